@@ -4,8 +4,7 @@
 //
 // Connections send DEPTH requests in one write and wait for all the replies before the next ones; with a
 // RATE, also until their turn has come. Latencies then count from that moment, late or not. All keys exist
-// and all values have one size, so a reply's length is known: replies are counted by their bytes, and each
-// one's first byte is checked.
+// and all values are the same, so each reply is known, and is compared with what arrives.
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -22,6 +21,7 @@
 #include <memory>
 #include <random>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace {
@@ -29,10 +29,11 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr size_t kReadBytes = 64 * 1024;
+constexpr size_t kWritesInMix = 20;  // per cent
 
 struct Plan {
   bool memcached;
-  bool writes;
+  size_t writes;  // per cent
   int port;
   size_t connections;
   size_t depth;
@@ -57,22 +58,22 @@ std::string key_name(size_t number) {
   return text;
 }
 
-std::string make_request(const Plan& plan, const std::string& key) {
-  const std::string value(plan.writes ? plan.value_bytes : 0, 'x');
+std::string make_request(const Plan& plan, const std::string& key, bool writes) {
+  const std::string value(writes ? plan.value_bytes : 0, 'x');
   if (plan.memcached) {
-    return plan.writes ? "set " + key + " 0 0 " + std::to_string(value.size()) + "\r\n" + value + "\r\n"
-                       : "get " + key + "\r\n";
+    return writes ? "set " + key + " 0 0 " + std::to_string(value.size()) + "\r\n" + value + "\r\n"
+                  : "get " + key + "\r\n";
   }
-  return plan.writes ? "*3\r\n" + bulk("SET") + bulk(key) + bulk(value) : "*2\r\n" + bulk("GET") + bulk(key);
+  return writes ? "*3\r\n" + bulk("SET") + bulk(key) + bulk(value) : "*2\r\n" + bulk("GET") + bulk(key);
 }
 
-std::string expected_reply(const Plan& plan) {
-  if (plan.writes) {
+std::string expected_reply(const Plan& plan, const std::string& key, bool writes) {
+  if (writes) {
     return plan.memcached ? "STORED\r\n" : "+OK\r\n";
   }
   const std::string value(plan.value_bytes, 'x');
   if (plan.memcached) {
-    return "VALUE " + key_name(0) + " 0 " + std::to_string(value.size()) + "\r\n" + value + "\r\nEND\r\n";
+    return "VALUE " + key + " 0 " + std::to_string(value.size()) + "\r\n" + value + "\r\nEND\r\n";
   }
   return bulk(value);
 }
@@ -80,15 +81,15 @@ std::string expected_reply(const Plan& plan) {
 struct Connection {
   int descriptor = -1;
   SSL* ssl = nullptr;
-  size_t reply_bytes = 0;  // come so far, of the batch
+  std::string expected;    // the replies to its batch
+  size_t reply_bytes = 0;  // of those, so far
   Clock::time_point sent;  // with a rate: when it was due
   bool is_resting = false;
 };
 
 class Load {
  public:
-  Load(const Plan& plan, SSL_CTX* context)
-      : plan_(plan), epoll_(epoll_create1(0)), reply_(expected_reply(plan)) {
+  Load(const Plan& plan, SSL_CTX* context) : plan_(plan), epoll_(epoll_create1(0)) {
     for (size_t i = 0; i < plan.connections; ++i) {
       connections_.push_back(connect(context));
     }
@@ -178,8 +179,12 @@ class Load {
     }
     ++batches_sent_;
     request_.clear();
+    connection.expected.clear();
     for (size_t i = 0; i < plan_.depth; ++i) {
-      request_ += make_request(plan_, key_name(random_() % plan_.keys));
+      const std::string key = key_name(random_() % plan_.keys);
+      const bool writes = random_() % 100 < plan_.writes;
+      request_ += make_request(plan_, key, writes);
+      connection.expected += expected_reply(plan_, key, writes);
     }
     if (plan_.rate == 0) {
       connection.sent = Clock::now();
@@ -201,27 +206,17 @@ class Load {
       if (bytes <= 0) {
         fail("the server closed a connection");
       }
-      check(connection.reply_bytes, static_cast<size_t>(bytes));
-      connection.reply_bytes += static_cast<size_t>(bytes);
+      // An error reply must not pass for a fast success.
+      const std::string_view got(buffer_, static_cast<size_t>(bytes));
+      if (connection.expected.compare(connection.reply_bytes, got.size(), got) != 0) {
+        fail("an unexpected reply: " + std::string(got.substr(0, 100)));
+      }
+      connection.reply_bytes += got.size();
     } while (SSL_pending(connection.ssl) > 0);
-    const size_t expected = plan_.depth * reply_.size();
-    if (connection.reply_bytes > expected) {
-      fail("more came back than was asked for");
-    }
-    if (connection.reply_bytes == expected) {
+    if (connection.reply_bytes == connection.expected.size()) {
       latencies_.push_back(std::chrono::duration<double, std::milli>(Clock::now() - connection.sent).count());
       connection.sent += interval();
       rest_or_send(connection);
-    }
-  }
-
-  // An error reply must not pass for a fast success.
-  void check(size_t offset, size_t bytes) const {
-    const size_t size = reply_.size();
-    for (size_t at = (size - offset % size) % size; at < bytes; at += size) {
-      if (buffer_[at] != reply_[0]) {
-        fail("an unexpected reply: " + std::string(buffer_ + at, std::min<size_t>(bytes - at, 60)));
-      }
     }
   }
 
@@ -238,7 +233,6 @@ class Load {
 
   Plan plan_;
   int epoll_;
-  std::string reply_;
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<double> latencies_;
   size_t batches_sent_ = 0;
@@ -246,6 +240,13 @@ class Load {
   std::minstd_rand random_{1};
   char buffer_[kReadBytes];
 };
+
+size_t writes_of(std::string_view command) {
+  if (command == "mix") {
+    return kWritesInMix;
+  }
+  return command == "set" ? 100 : 0;
+}
 
 SSL_CTX* make_context(const char* cert, const char* key, const char* ca) {
   SSL_CTX* context = SSL_CTX_new(TLS_client_method());
@@ -264,15 +265,16 @@ SSL_CTX* make_context(const char* cert, const char* key, const char* ca) {
 
 int main(int argc, char** argv) {
   if (argc != 12 && argc != 13) {
-    std::fprintf(stderr,
-                 "usage: load resp|memcached set|get PORT CONNECTIONS DEPTH REQUESTS KEYS VALUE_BYTES CERT "
-                 "KEY CA [RATE]\n");
+    std::fprintf(
+        stderr,
+        "usage: load resp|memcached set|get|mix PORT CONNECTIONS DEPTH REQUESTS KEYS VALUE_BYTES CERT "
+        "KEY CA [RATE]\n");
     return 2;
   }
   const auto number = [argv](int index) { return std::strtoul(argv[index], nullptr, 10); };
   const size_t depth = std::max(1UL, number(5));
   const Plan plan{.memcached = std::string(argv[1]) == "memcached",
-                  .writes = std::string(argv[2]) == "set",
+                  .writes = writes_of(argv[2]),
                   .port = std::atoi(argv[3]),
                   .connections = number(4),
                   .depth = depth,

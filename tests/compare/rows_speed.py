@@ -26,13 +26,15 @@ MGET_KEYS = 100
 
 @dataclass(frozen=True)
 class Load:
-    command: str  # set or get
+    command: str  # set, get, mget or mix; with `sent`, only a name
     depth: int
     size: int
     ours: bool = False  # load.cpp rather than redis-benchmark
     connections: int = 0  # 0: the bench's
     many_keys: bool = False
     times: int = 1  # as long as others
+    sent: tuple = ()  # what tells redis-benchmark the commands
+    commands: int = 1  # that it sends for each of its requests
 
     def requests(self, bench):
         count = bench.counts.requests[self.depth] * (1 if bench.quick else self.times)
@@ -43,7 +45,7 @@ class Load:
 
     def words(self):
         """As redis-benchmark wants them."""
-        return ("MGET", *["key:__rand_int__"] * MGET_KEYS) if self.command == "mget" else ("-t", self.command)
+        return ("MGET", *["key:__rand_int__"] * MGET_KEYS) if self.command == "mget" else self.sent or ("-t", self.command)
 
 
 def groups():
@@ -67,15 +69,12 @@ def group(mode, size, names, kinds, ours=False):
             load = Load(command, depth, size, ours, many_keys=mode == "many")
             name = f"MGET of {MGET_KEYS} keys" if command == "mget" else command.upper()
             what = f"{name}, depth {depth}, values of {size} bytes, " + ("our own load generator" if ours else mode)
-            rows.append(
-                Row(
-                    f"{mode}.{command}.d{depth}.v{size}",
-                    what,
-                    functools.partial(measure_load, load=load),
-                    functools.partial(warm_up, load=load),
-                )
-            )
+            rows.append(row_of(f"{mode}.{command}.d{depth}.v{size}", what, load))
     return Group(names, functools.partial(open_filled, kinds=kinds, size=size, load=load), rows)
+
+
+def row_of(name, what, load):
+    return Row(name, what, functools.partial(measure_load, load=load), functools.partial(warm_up, load=load))
 
 
 @contextlib.contextmanager
@@ -105,9 +104,10 @@ def measure_load(bench, system, load):
     many = load.requests(bench)
     short_cpu, short_front, _ = run(bench, system, load, few)
     cpu, front, seen = run(bench, system, load, many)
-    sample = {"cpu_us": (cpu - short_cpu) / (many - few) / 1000}
+    operations = (many - few) * load.commands
+    sample = {"cpu_us": (cpu - short_cpu) / operations / 1000}
     if system.front_pids:
-        sample["front_cpu_us"] = (front - short_front) / (many - few) / 1000
+        sample["front_cpu_us"] = (front - short_front) / operations / 1000
     return {**sample, **seen}
 
 
