@@ -88,7 +88,7 @@ int wait_for_moves(const Session& session) {
     const auto reply = (*connection)->call(std::vector<std::string>{"CLUSTER", "STATUS"});
     if (!reply) return report(reply.error());
     const Json status = Json::parse(reply->text, nullptr, /*allow_exceptions=*/false);
-    if (!status.is_object()) return report(Error{"the server's status makes no sense"});
+    if (!status.is_object()) return report(Error{"the server's status is not a JSON object"});
     const Json& pending = field(status, "pending");
     if (const std::string error = text_of(pending, "error"); !error.empty()) return report(Error{error});
     const double left = number_of(field(status, "migration"), "slots").value_or(0);

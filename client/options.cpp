@@ -19,22 +19,18 @@ namespace {
 
 constexpr const char* kSummary =
     "Sends commands to Ringhold (or any Redis) over TLS.\n\n"
-    "ringhold [OPTIONS] COMMAND [ARG...]  runs one command; what stands behind its name is sent as it is\n"
+    "ringhold [OPTIONS] COMMAND [ARG...]  runs one command; its arguments are sent unchanged\n"
     "ringhold [OPTIONS]                   reads commands: from a pipe, or from a terminal with line editing\n"
-    "ringhold [OPTIONS] status [OPTIONS]  shows the cluster; with --json as a document, with --watch again "
-    "and "
-    "again\n"
+    "ringhold [OPTIONS] status [OPTIONS]  shows the cluster; --json prints JSON, --watch keeps refreshing\n"
     "ringhold [OPTIONS] cluster plan|apply FILE, add SHARD ADDRESS..., remove SHARD, pause, resume,\n"
-    "                   forget SHARD     what a servers.json would move, and moving it; with --wait until "
-    "that "
-    "is done\n"
+    "                   forget SHARD     previews or changes the topology; --wait waits until it is done\n"
     "ringhold [OPTIONS] --latency         measures how long PING takes\n"
-    "ringhold [OPTIONS] --scan            prints all keys, one a line\n"
+    "ringhold [OPTIONS] --scan            prints all keys, one per line\n"
     "ringhold [OPTIONS] --bigkeys         looks for the largest keys of each type\n"
     "ringhold [OPTIONS] --stat            prints keys, memory, clients and requests every second\n"
     "ringhold [OPTIONS] -- WORD...        sends a command, even if its name is one of the client's own "
     "words\n\n"
-    "What no option says is taken from RINGHOLD_ADDR, RINGHOLD_CERTS (a folder) and RINGHOLD_PASSWORD, then "
+    "Default settings are read from RINGHOLD_ADDR, RINGHOLD_CERTS (a folder) and RINGHOLD_PASSWORD, then "
     "from\n"
     "~/.config/ringhold.toml, else /etc/ringhold/client.toml.\n\n"
     "Exit: 0; 1 on an error reply or a lost connection; 2 on bad usage.";
@@ -146,9 +142,9 @@ void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
       {{"auto", ColourChoice::kAuto}, {"always", ColourChoice::kAlways}, {"never", ColourChoice::kNever}},
       "auto: on a terminal, unless NO_COLOR is set");
   line.text("watch", texts.watch, "With 'status': again every so many seconds, 1 if none is given");
-  line.flag("wait", options.waits, "With 'cluster apply' and the like: until nothing moves any more");
+  line.flag("wait", options.waits, "With 'cluster apply' and the like: wait until all slots have moved");
   line.flag("latency", options.latency, "Time PINGs until Ctrl-C: min, average, p50, p99, max");
-  line.flag("scan", options.scan, "Print all keys, one a line");
+  line.flag("scan", options.scan, "Print all keys, one per line");
   line.text("pattern", options.pattern, "With --scan: only keys that match, as in KEYS");
   line.text("type", options.type,
             "With --scan: only keys of this type: string, list, set, zset, hash, stream");

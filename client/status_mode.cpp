@@ -25,7 +25,7 @@ Result<std::string> ask_status(Connection& connection, const Address& address) {
   auto reply = connection.call(std::vector<std::string>{"CLUSTER", "STATUS"});
   if (!reply) return reply.error();
   if (reply->is_error())
-    return Error{fmt::format("{} cannot tell its status: {}", address.text(), reply->text)};
+    return Error{fmt::format("{} cannot report its status: {}", address.text(), reply->text)};
   return std::move(reply->text);
 }
 

@@ -159,10 +159,9 @@ std::string times_text(const std::vector<Json>& shards, const StatusStyle& style
   for (const Json& shard : shards) {
     const auto ahead = number_of(shard, "time_ahead_ms");
     if (!ahead || *ahead <= 0) continue;
-    text += fitted(fmt::format(
-                       "the time by which keys of shard {} expire is {} ahead of the clock, which was wrong "
-                       "before: what is to expire at a date does so too early",
-                       dash_if_empty(text_of(shard, "name")), duration_text(*ahead / 1000)),
+    text += fitted(fmt::format("the expiry time of shard {} is {} ahead of the clock, because a clock was "
+                               "wrong: keys with an expiry date expire too early",
+                               dash_if_empty(text_of(shard, "name")), duration_text(*ahead / 1000)),
                    style.columns) +
             "\n";
   }

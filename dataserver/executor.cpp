@@ -111,7 +111,7 @@ std::string Executor::refused(const Call& call, std::size_t bytes, const Stamp& 
   }
   if (bytes >
       limits::kReplicaCommandBytesMax + limits::kMiB)  // a value of that size, its key and its options
-    return fmt::format("ERR a command to a shard that keeps a log may have {} MB at most",
+    return fmt::format("ERR a command to a shard with --data-dir is limited to {} MB",
                        limits::kReplicaCommandBytesMax / limits::kMiB);
   // One that was executed already takes no room, and gets the reply that it had.
   if (!has_room(call) && !node_.replica->has_executed(stamp)) return std::string(out_of_memory(call));

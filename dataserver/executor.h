@@ -32,7 +32,7 @@ struct Call {
 };
 
 inline constexpr std::string_view kNoStamps =
-    "ERR this shard keeps no log, so it does not know a command again: send it without a stamp";
+    "ERR this shard is not durable, so it cannot deduplicate commands: send the command without a stamp";
 
 class Executor {
  public:

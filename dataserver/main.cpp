@@ -186,11 +186,11 @@ int run(int argc, char** argv) {
   line.text("name", flags.name, "The shard that this server is a replica of");
   line.size("value-bytes-max", flags.value_bytes_max,
             "The largest value that is accepted (with --data-dir: 16mb at most)");
-  line.size("max-memory", flags.max_memory, "The most memory that keys and values may take (0: no bound)");
+  line.size("max-memory", flags.max_memory, "The memory limit for keys and values (0: no limit)");
   line.choice(
       "eviction", flags.eviction,
       {{"lru", Eviction::kLru}, {"volatile", Eviction::kVolatileLru}, {"none", Eviction::kNone}},
-      "At --max-memory the least recently used keys go: any, only those with a deadline, or none; default: "
+      "What to evict at --max-memory, least recently used first: any key, expiring keys, or none; default: "
       "none with --data-dir, else lru");
   line.text(
       "data-dir", flags.data_dir,
@@ -198,10 +198,10 @@ int run(int argc, char** argv) {
       "is acknowledged; without it, this is a cache");
   line.text("join", flags.join, "HOST:PORT of a replica whose shard this one joins, if --data-dir is empty");
   line.flag("bootstrap", flags.bootstrap,
-            "Only found a shard of one replica, --name, in the empty --data-dir, and print its id");
+            "Create shard --name with one replica in the empty --data-dir, print its id and exit");
   line.text("force-new-group", flags.force_new_group,
-            "Only make this the one replica of its shard, whose majority is gone for good; ask says what "
-            "that means");
+            "Make this the only replica of a shard that has lost its majority, and exit; the value ask "
+            "explains it");
   line.choice(
       "reads", flags.reads, {{"lease", Reads::kLease}, {"quorum", Reads::kQuorum}, {"local", Reads::kLocal}},
       "How a replica makes sure that a read is not stale: by the leader's lease, by asking a majority, "
@@ -209,8 +209,8 @@ int run(int argc, char** argv) {
   line.text("backup", flags.backup,
             "The file that the keys are backed up to, and restored from at the start");
   line.text("backup-interval", flags.backup_interval,
-            "The time between two backups (0: only SAVE, BGSAVE and the end)");
-  line.text("check-backup", flags.check_backup, "Only read this backup, and say what is in it");
+            "The time between two backups (0: only on SAVE, BGSAVE and shutdown)");
+  line.text("check-backup", flags.check_backup, "Verify this backup, print a summary and exit");
   if (const auto code = line.parse(argc, argv)) return *code;
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
   if (!parse_duration(flags.backup_interval)) {
@@ -224,13 +224,14 @@ int run(int argc, char** argv) {
   if (!flags.check_backup.empty()) return check(line, flags.check_backup);
   if (!flags.data_dir.empty() && !flags.backup.empty()) {
     return line.usage_error(
-        "--backup is for caches: with --data-dir, snapshots of the same format stand in DATA_DIR/raft");
+        "--backup is for caches: with --data-dir, snapshots in the same format are written to DATA_DIR/raft");
   }
   const bool is_once = flags.bootstrap || !flags.force_new_group.empty();
   if (is_once && flags.data_dir.empty())
     return line.usage_error("--bootstrap and --force-new-group need --data-dir");
   if (flags.bootstrap && (flags.name.empty() || !flags.join.empty() || !flags.force_new_group.empty()))
-    return line.usage_error("--bootstrap needs --name, and goes with neither --join nor --force-new-group");
+    return line.usage_error(
+        "--bootstrap needs --name, and cannot be combined with --join or --force-new-group");
   if (flags.data_dir.empty() && (!flags.join.empty() || flags.reads != Reads::kLease))
     return line.usage_error("--join and --reads need --data-dir: a cache has no replicas");
   if (!flags.join.empty()) {

@@ -61,7 +61,7 @@ std::optional<UnixMs> SlotArrivals::time_ahead(const Arrival& open) {
 
 void SlotArrivals::take(std::string_view payload, const Answer& answer) {
   std::optional<Arrival> arrival = decode_arrival(payload);
-  if (!arrival) return answer(EditStatus::kRefused, "it makes no sense");
+  if (!arrival) return answer(EditStatus::kRefused, "the request is malformed");
   if (const std::string why = why_not_ready(*arrival); !why.empty())
     return answer(EditStatus::kNotReady, why);
   std::string entry(payload);

@@ -36,7 +36,7 @@ Result<void> Stamper::introduce(Connection& connection) {
   ahead_ = *now - steady_now();
   const auto known = connection.call(command({next_, 0}, next_));
   if (!known) return known.error();
-  if (known->is_error()) return Error{"exactly_once: the server knows no stamps: " + known->text};
+  if (known->is_error()) return Error{"exactly_once: the server does not support stamps: " + known->text};
   return {};
 }
 

@@ -83,7 +83,7 @@ class TreeBuilder : public nlohmann::json_sax<nlohmann::json> {
     auto& members = std::get<JsonObject>(open_.back().value);
     for (const JsonMember& member : members) {
       if (member.name != name) continue;
-      return fail(fmt::format("\"{}\" stands twice in one object (first on line {}); keep one of them",
+      return fail(fmt::format("\"{}\" appears twice in one object (first on line {}); keep one of them",
                               printable(name), member.line));
     }
     if (members.size() == limits::kJsonMembersMax) {
@@ -146,12 +146,13 @@ class TreeBuilder : public nlohmann::json_sax<nlohmann::json> {
     if (const std::string_view what = describe_lookalike(at); !what.empty())
       return fmt::format("here is {}", what);
     if (at.starts_with('/') || at.starts_with('#')) return "JSON has no comments; remove this one";
-    if (at.starts_with("```")) return "``` is a mark of Markdown and no part of the file; remove this line";
-    if (at.starts_with('\'')) return "JSON knows no ' around text; write \" instead";
+    if (at.starts_with("```"))
+      return "``` is a Markdown code fence and not part of the file; remove this line";
+    if (at.starts_with('\'')) return "JSON strings cannot be quoted with '; write \" instead";
     const auto first = static_cast<unsigned char>(at.empty() ? ' ' : at.front());
     const bool is_word = first >= 0x80 || ((first | 0x20U) >= 'a' && (first | 0x20U) <= 'z');
     if (!is_word) return "";
-    if (open_.empty() && !root_) return "JSON begins with { or [; remove what stands before it";
+    if (open_.empty() && !root_) return "JSON begins with { or [; remove the text before it";
     return "this is not JSON; text needs quotation marks: \"...\"";
   }
 

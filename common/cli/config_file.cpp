@@ -68,7 +68,8 @@ Result<std::string> quoted_value(std::string_view text) {
     }
     const auto meant = ++at < text.size() ? unescaped(text[at]) : std::nullopt;
     if (!meant)
-      return Error{R"(within "..." a \ stands before another character; write \\, or the value in '...')"};
+      return Error{
+          R"(unknown escape sequence within "..."; write \\ for a backslash, or put the value in '...')"};
     value += *meant;
   }
   if (at >= text.size()) return Error{fmt::format("the closing {} is missing", quote)};
@@ -100,7 +101,7 @@ Result<std::string> read_value(std::string_view text) {
 // A line without '=': a switch, or one of the mistakes that people make most.
 Result<std::optional<std::string>> read_lone_name(std::string_view line) {
   if (line.starts_with("```"))
-    return Error{"``` is a mark of Markdown and no part of the file; remove this line"};
+    return Error{"``` is a Markdown code fence and not part of the file; remove this line"};
   if (line.starts_with('{')) return Error{"this is not TOML; write one option per line: NAME = VALUE"};
   if (line.find_first_of(" \t:") == std::string_view::npos) return std::optional<std::string>();
   return Error{fmt::format("'{}' has no '='; write NAME = VALUE", printable(line))};

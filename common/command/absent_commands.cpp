@@ -15,7 +15,7 @@ struct Absent {
 // A container stands for all its subcommands.
 constexpr Absent kAbsent[] = {
     {"Ringhold has no commands to test its HyperLogLogs", "pfdebug pfselftest"},
-    {"users stand in the password file, and roles in certificates",
+    {"users are defined in the password file, and roles in certificates",
      "acl|cat acl|deluser acl|dryrun acl|genpass acl|getuser acl|load acl|log acl|save acl|setuser "
      "acl|users"},
     {"servers.json says which replicas a shard has", "replicaof slaveof failover sync psync replconf"},
@@ -23,8 +23,8 @@ constexpr Absent kAbsent[] = {
     {"DUMP and RESTORE carry keys to another server", "restore-asking migrate"},
     {"Ringhold has no append-only file", "bgrewriteaof"},
     {"Ringhold has no modules", "module|load module|loadex module|unload"},
-    {"Ringhold does not have it; SLOWLOG and /metrics tell what takes long", "latency|graph monitor"},
-    {"Ringhold does not tell clients what has changed",
+    {"Ringhold does not have it; SLOWLOG and /metrics show slow commands", "latency|graph monitor"},
+    {"Ringhold does not support client-side caching",
      "client|caching client|getredir client|tracking client|trackinginfo"},
     {"the topology changes by edits of servers.json",
      "cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|delslots cluster|delslotsrange "

@@ -130,7 +130,7 @@ void write_key_specs(ReplyWriter& reply, const KeySpec& keys) {
     write_unknown_keys(reply, kKeyRo | kKeyAccess, "The keys that BY and GET read depend on what is sorted");
   }
   if (keys.store_flags != 0) {
-    write_unknown_keys(reply, keys.store_flags, "The word STORE may stand anywhere among the options");
+    write_unknown_keys(reply, keys.store_flags, "The word STORE may appear anywhere among the options");
   }
 }
 

@@ -84,7 +84,7 @@ Result<NewLibraries> read_new_libraries(const CommandRow& row, std::span<const s
   std::size_t bytes = added->replaces_all ? 0 : old.bytes();
   for (const auto& [name, code] : added->codes) bytes += name.size() + code.size();
   if (bytes > limits::kFunctionBytesMax)
-    return Error{fmt::format("ERR all libraries together may have {} MB at most",
+    return Error{fmt::format("ERR function libraries are limited to {} MB in total",
                              limits::kFunctionBytesMax / limits::kMiB)};
   return added;
 }

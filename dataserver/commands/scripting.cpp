@@ -12,7 +12,7 @@ namespace ringhold::handlers {
 namespace {
 
 constexpr std::string_view kNoScripts = "ERR scripts cannot run here";
-constexpr std::string_view kNonsense = "ERR what this script has written makes no sense";
+constexpr std::string_view kNonsense = "ERR the recorded writes of this script are malformed";
 
 }  // namespace
 

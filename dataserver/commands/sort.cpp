@@ -16,7 +16,7 @@ namespace ringhold::handlers {
 
 namespace {
 
-constexpr std::string_view kTooMuch = "ERR what its patterns lead to is too much for one command";
+constexpr std::string_view kTooMuch = "ERR the BY and GET patterns of SORT read too much data";
 
 struct SortArguments {
   sorting::SortOptions options;
@@ -132,7 +132,7 @@ void run(CommandContext& context, bool may_store) {
     return context.reply.error("ERR One or more scores can't be converted into double");
   }
   if (parsed.gets.size() > 1 && result.elements.size() > limits::kSortItemsMax / parsed.gets.size()) {
-    return context.reply.error("ERR so many elements with so many GETs are too much for one command");
+    return context.reply.error("ERR the result of SORT has too many items: use LIMIT or fewer GET patterns");
   }
   if (parsed.destination) return store_sorted(context, parsed, std::move(result.elements));
   reply_sorted(context, parsed, result.elements);

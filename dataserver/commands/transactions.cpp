@@ -50,7 +50,7 @@ void transact(CommandContext& context) {
     commands.push_back({find_command(args).row, args});
     makes_sense = makes_sense && commands.back().row != nullptr;
   }
-  if (!makes_sense || !arguments.ok()) return context.reply.error("ERR this transaction makes no sense");
+  if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   context.reply.array(commands.size());
   const Database database = context.store.database();

@@ -27,7 +27,7 @@ void take_turn(CommandContext& context) {
   std::vector<std::uint32_t> keys;
   if (row == nullptr || !row->has(kBlocking) || row->id == CommandId::kTakeTurn ||
       !key_positions(*row, own, keys))
-    return context.reply.error("ERR this turn makes no sense");
+    return context.reply.error("ERR malformed turn of a waiting command");
   // Where an element goes is no place that it comes from.
   if (row->keys.second_flags != 0) keys.resize(1);
   // It looks at all its streams together.

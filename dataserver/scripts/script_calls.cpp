@@ -96,7 +96,7 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   if (!rights_.may_add && row.has(kDenyOom) && !has_written_)
     return "OOM command not allowed when used memory > 'maxmemory'.";
   if (context_.writes != nullptr && context_.writes->bytes().size() > limits::kScriptWritesBytesMax)
-    return "ERR the script has written more than a shard that keeps a log takes at once";
+    return "ERR the script has exceeded the write limit of a durable shard: write less per call";
   if (context_.writes != nullptr && row.is_write() && level_of(row, args) > context_.writes->level())
     return kNotKnownYet;
   if (context_.clustered && has_foreign_key(row, args)) return kForeignKey;

@@ -225,7 +225,7 @@ def exactly_once():
                 assert client.ask("INCR n") == f"ok {count}"
     with standalone() as server, probe(server.port, "exactly-once") as client:
         answer = client.ask("SET k v")
-        assert answer.startswith("failed error-reply") and "keeps no log" in answer, answer
+        assert answer.startswith("failed error-reply") and "is not durable" in answer, answer
         assert client.ask("GET k") == "none"
 
 

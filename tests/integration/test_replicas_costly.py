@@ -24,7 +24,7 @@ def short_commands_for_hours_of_work():
             ["BITOP", "OR", "{t}d", *["{t}b"] * 1000],
         ):
             assert "named too often" in str(say(*command)), command[0]
-        assert "too much for one command" in str(say("SORT", "{t}l", "BY", "nosort", *["GET", "#"] * 50_000, "STORE", "{t}d"))
+        assert "result of SORT has too many items" in str(say("SORT", "{t}l", "BY", "nosort", *["GET", "#"] * 50_000, "STORE", "{t}d"))
         assert say("EXISTS", "{t}d") == 0
         # Nobody is refused what is no more than usual.
         assert say("SUNIONSTORE", "{t}d", *["{t}s"] * 1000) == 512

@@ -200,7 +200,7 @@ TEST_CASE("command line: an error of a configuration file names file, line and c
       {"connections-max = 1.5", "line 1: connections-max: '1.5' is not a number from 1"},
       {"key = \"a", "line 1: key: the closing \" is missing"},
       {"key = \"a\" b", "line 1: key: unexpected 'b' after the closing \"; remove it"},
-      {"key = \"a\\q\"", "line 1: key: within \"...\" a \\ stands before another character"},
+      {"key = \"a\\q\"", "line 1: key: unknown escape sequence within \"...\""},
       {"key = \"\"\"a\"\"\"", "line 1: key: multi-line strings are not supported"},
       {"key = \xE2\x80\x9C"
        "a\xE2\x80\x9D",
@@ -213,7 +213,7 @@ TEST_CASE("command line: an error of a configuration file names file, line and c
       {"key: a", "line 1: 'key: a' has no '='; write NAME = VALUE"},
       {"--key a", "line 1: '--key a' has no '='"},
       {"{\"key\": \"a\"}", "line 1: this is not TOML"},
-      {"```toml\nkey = a", "line 1: ``` is a mark of Markdown"},
+      {"```toml\nkey = a", "line 1: ``` is a Markdown code fence"},
       {"config = other.toml", "line 1: 'config' is not an option"},
   };
   for (const auto& one : bad) {

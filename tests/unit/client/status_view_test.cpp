@@ -127,8 +127,7 @@ TEST_CASE("render_status: a shard whose time is ahead, because a clock was wrong
     {"name": "a", "replicas": [], "time_ahead_ms": 3600000},
     {"name": "b", "replicas": [], "time_ahead_ms": 0}]})",
                                   {});
-  CHECK(text->find("\nthe time by which keys of shard a expire is 60 min ahead of the clock") !=
-        std::string::npos);
+  CHECK(text->find("\nthe expiry time of shard a is 60 min ahead of the clock") != std::string::npos);
   CHECK(text->find("shard b") == std::string::npos);
 }
 

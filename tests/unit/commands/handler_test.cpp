@@ -197,7 +197,7 @@ TEST_CASE("SCAN: pages of several shards, merged by the smallest cursor, are all
 TEST_CASE("SORT: patterns that lead to the same large value again and again are refused") {
   Store store({});
   const std::string large(16 * limits::kMiB, 'x');
-  const std::string too_much = "-ERR what its patterns lead to is too much for one command\r\n";
+  const std::string too_much = "-ERR the BY and GET patterns of SORT read too much data\r\n";
   run(store, {"RPUSH", "large", large});
   run(store, {"SET", "weight", large});
   std::vector<std::string> small = {"RPUSH", "small"};
