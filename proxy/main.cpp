@@ -98,8 +98,8 @@ Result<void> serve(const Flags& flags) {
   if ((*tls)->role() != Role::kNode) {
     return Error{
         fmt::format("the certificate in {} has the role {}; a proxy needs one with the role node (OU=node), "
-                    "such as make-certs makes as server.crt",
-                    flags.tls.cert_file, role_name((*tls)->role()))};
+                    "such as the server.crt that {} creates",
+                    flags.tls.cert_file, role_name((*tls)->role()), make_certs_command())};
   }
   auto authenticator = load_password_file(flags.password_file);
   if (!authenticator) return authenticator.error();

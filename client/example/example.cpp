@@ -1,7 +1,7 @@
 // A visit counter: what a program that uses Ringhold looks like.
 //
 //   example HOST:PORT DIRECTORY      where DIRECTORY holds ca.crt, client.crt and client.key
-//   (certs/make-certs)
+//   (created by ringhold-make-certs, or by certs/make-certs in a checkout)
 #include <ringhold/client.h>
 
 #include <cstdint>

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <string_view>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -52,14 +54,14 @@ Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& ma
     ERR_clear_error();
     return Error{
         fmt::format("the key in {} does not belong to the certificate in {}; delete both, and create new "
-                    "ones with make-certs",
-                    options.key_file, options.cert_file)};
+                    "ones with {}",
+                    options.key_file, options.cert_file, make_certs_command())};
   }
   if (const std::string why = invalid_now(chain->front().get()); !why.empty()) {
     return Error{
-        fmt::format("the certificate in {} {}; delete it and {}, and create new ones with make-certs "
+        fmt::format("the certificate in {} {}; delete it and {}, and create new ones with {} "
                     "(with the same --host as before)",
-                    options.cert_file, why, options.key_file)};
+                    options.cert_file, why, options.key_file, make_certs_command())};
   }
   identity.chain = std::move(*chain);
   identity.key = std::move(*key);
@@ -136,6 +138,18 @@ bool is_in(const std::vector<X509Ptr>& certificates, const X509* wanted) {
 
 }  // namespace
 
+std::string make_certs_command(const std::string& program) {
+  std::error_code ignored;
+  std::filesystem::path folder = std::filesystem::canonical(program, ignored).parent_path();
+  for (const char* name : {"ringhold-make-certs", "make-certs"}) {
+    if (std::filesystem::exists(folder / name, ignored)) return name;
+  }
+  for (; folder.has_relative_path(); folder = folder.parent_path()) {
+    if (std::filesystem::exists(folder / "certs" / "make-certs", ignored)) return "certs/make-certs";
+  }
+  return "ringhold-make-certs";
+}
+
 Result<TlsMaterial> TlsContext::read_material(const TlsOptions& options) {
   TlsMaterial material;
   const std::array<std::pair<const std::string*, std::string*>, 3> files = {
@@ -146,9 +160,9 @@ Result<TlsMaterial> TlsContext::read_material(const TlsOptions& options) {
     if (path->empty()) continue;
     auto read = read_whole_file(*path, kPemBytesMax);
     if (!read) {
-      return Error{fmt::format(
-          "{}; create certificates with make-certs, and pass their paths by --cert, --key and --ca",
-          read.error().message)};
+      return Error{
+          fmt::format("{}; create certificates with {}, and pass their paths by --cert, --key and --ca",
+                      read.error().message, make_certs_command())};
     }
     if (is_binary_form(*read)) {
       return Error{fmt::format(

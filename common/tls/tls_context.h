@@ -38,6 +38,10 @@ struct TlsMaterial {
   bool operator==(const TlsMaterial&) const = default;
 };
 
+// The command that creates certificates, for error messages: `ringhold-make-certs` in an installation,
+// `make-certs` in the container image, `certs/make-certs` if `program` was built inside a checkout. Blocks.
+std::string make_certs_command(const std::string& program = "/proc/self/exe");
+
 class TlsContext {
  public:
   // Errors name the file: missing, unreadable, damaged, key and certificate do not belong together, expired.

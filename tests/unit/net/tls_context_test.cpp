@@ -51,13 +51,25 @@ TEST_CASE("tls files: good ones load") {
   CHECK((*context)->server() != nullptr);
 }
 
+TEST_CASE("tls files: messages name the make-certs that belongs to the program") {
+  TempDir dir;
+  REQUIRE(::mkdir(dir.path("bin").c_str(), 0700) == 0);
+  REQUIRE(::mkdir(dir.path("certs").c_str(), 0700) == 0);
+  dir.write("bin/program", "");
+  dir.write("certs/make-certs", "");
+  CHECK(make_certs_command(dir.path("bin/program")) == "certs/make-certs");
+  dir.write("bin/make-certs", "");
+  CHECK(make_certs_command(dir.path("bin/program")) == "make-certs");
+  dir.write("bin/ringhold-make-certs", "");
+  CHECK(make_certs_command(dir.path("bin/program")) == "ringhold-make-certs");
+}
+
 TEST_CASE("tls files: each failure is named") {
   const Files files;
   SUBCASE("missing") {
     ::unlink(files.dir.path("server.key").c_str());
-    CHECK(files.load() ==
-          "server.key does not exist; create certificates with make-certs, and pass their paths by "
-          "--cert, --key and --ca");
+    CHECK(files.load() == "server.key does not exist; create certificates with " + make_certs_command() +
+                              ", and pass their paths by --cert, --key and --ca");
   }
   SUBCASE("a directory") {
     ::unlink(files.dir.path("ca.crt").c_str());
@@ -82,14 +94,15 @@ TEST_CASE("tls files: each failure is named") {
     files.dir.write("server.key", files.authority.issue({}).key);
     CHECK(files.load() ==
           "the key in server.key does not belong to the certificate in server.crt; delete both, and create "
-          "new ones with make-certs");
+          "new ones with " +
+              make_certs_command());
   }
   SUBCASE("expired") {
     const PemPair old = files.authority.issue({.starts_in = -7200, .ends_in = -3600});
     files.dir.write("server.crt", old.cert);
     files.dir.write("server.key", old.key);
     CHECK(files.load().find("the certificate in server.crt expired on 20") == 0);
-    CHECK(files.load().find("and create new ones with make-certs") != std::string::npos);
+    CHECK(files.load().find("and create new ones with " + make_certs_command()) != std::string::npos);
   }
   SUBCASE("not valid yet") {
     const PemPair young = files.authority.issue({.starts_in = 86400});
