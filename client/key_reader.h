@@ -45,8 +45,8 @@ class KeyReader {
   // Whether an unfinished sequence is waiting.
   bool waits() const { return at_ < pending_.size(); }
   void drop();
-  // If Ctrl-C was typed among what waits: drops everything up to it. For whoever is about to do what was
-  // asked for before.
+  // If the pending input contains Ctrl-C, drops everything up to it. Call this before acting on earlier
+  // input.
   bool take_interrupt();
 
  private:

@@ -1,4 +1,4 @@
-// SCAN from its beginning to its end, a page of keys at a time. Pure: whoever walks sends the commands.
+// SCAN from its beginning to its end, a page of keys at a time. Pure: the caller sends the commands.
 #pragma once
 
 #include <cstdint>

@@ -35,7 +35,7 @@ std::string common_prefix(const std::vector<std::string>& candidates) {
 LineEditor::LineEditor(Options options) : options_(std::move(options)), history_(options_.history_file) {
   if (!Terminal::can_edit()) return;
   Terminal::write(kPasteMarksOn);
-  terminal_.set_farewell(kPasteMarksOff);
+  terminal_.set_reset_sequence(kPasteMarksOff);
   terminal_.set(Terminal::Mode::kQuiet);
 }
 

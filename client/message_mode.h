@@ -2,8 +2,8 @@
 // after them until somebody presses Ctrl-C.
 //
 // Neither are replies that Connection::call() could wait for: in RESP3 they are pushes, in RESP2 they would
-// pass for the replies to later commands. At a terminal and in batch mode alike, whoever has subscribed only
-// listens from then on; the end of the connection is the end of its subscriptions.
+// pass for the replies to later commands. At a terminal and in batch mode alike, a client that has subscribed
+// only listens from then on; the end of the connection is the end of its subscriptions.
 #pragma once
 
 #include <functional>

@@ -69,7 +69,7 @@ class Asker {
 class Screen {
  public:
   Screen() {
-    terminal_.set_farewell("\x1b[?25h\x1b[?1049l");
+    terminal_.set_reset_sequence("\x1b[?25h\x1b[?1049l");
     Terminal::write("\x1b[?1049h\x1b[?25l");
     terminal_.set(Terminal::Mode::kQuiet);
   }

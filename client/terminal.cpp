@@ -24,15 +24,15 @@ struct Restore {
   termios found{};
   bool valid = false;
   Terminal::Mode mode = Terminal::Mode::kLines;
-  char farewell[128] = {};  // the innermost one's stands last
-  std::size_t farewell_bytes = 0;
+  char reset_sequence[128] = {};  // the innermost Terminal's comes last
+  std::size_t reset_bytes = 0;
   int depth = 0;
 };
 Restore g_restore;
 
 void restore_terminal() {
   if (!g_restore.valid) return;
-  (void)!::write(STDOUT_FILENO, g_restore.farewell, g_restore.farewell_bytes);
+  (void)!::write(STDOUT_FILENO, g_restore.reset_sequence, g_restore.reset_bytes);
   tcsetattr(STDIN_FILENO, TCSANOW, &g_restore.found);
 }
 
@@ -90,7 +90,7 @@ Terminal::Terminal() : before_(g_restore.mode) {
 }
 
 Terminal::~Terminal() {
-  set_farewell({});
+  set_reset_sequence({});
   set(before_);
   if (--g_restore.depth == 0) g_restore.valid = false;
 }
@@ -111,15 +111,15 @@ void Terminal::set(Mode mode) {
 }
 
 // Says the one before, if there is one.
-void Terminal::set_farewell(std::string_view bytes) {
+void Terminal::set_reset_sequence(std::string_view bytes) {
   const SignalsHeld held;
-  char* const own = g_restore.farewell + g_restore.farewell_bytes - farewell_bytes_;
-  if (farewell_bytes_ > 0) (void)!::write(STDOUT_FILENO, own, farewell_bytes_);
-  const auto room = static_cast<std::size_t>(std::end(g_restore.farewell) - own);
+  char* const own = g_restore.reset_sequence + g_restore.reset_bytes - reset_bytes_;
+  if (reset_bytes_ > 0) (void)!::write(STDOUT_FILENO, own, reset_bytes_);
+  const auto room = static_cast<std::size_t>(std::end(g_restore.reset_sequence) - own);
   INVARIANT(bytes.size() <= room);
   bytes.copy(own, bytes.size());
-  g_restore.farewell_bytes += bytes.size() - farewell_bytes_;
-  farewell_bytes_ = bytes.size();
+  g_restore.reset_bytes += bytes.size() - reset_bytes_;
+  reset_bytes_ = bytes.size();
 }
 
 void Terminal::suspend() {

@@ -18,14 +18,14 @@ namespace ringhold::client {
 class Terminal {
  public:
   enum class Mode : std::uint8_t {
-    kLines,  // as it was found: lines with echo, for whoever comes next
+    kLines,  // as it was found: lines with echo, for the next program
     kKeys,   // every key at once, Ctrl-C too
     kQuiet,  // nothing is echoed and nothing waits for Enter, but Ctrl-C is a signal
   };
 
   // What the terminal can do; false on those that cannot move their cursor.
   static bool can_edit();
-  // Of stdout.
+  // The size of the terminal at stdout.
   static ScreenSize size();
 
   Terminal();
@@ -34,9 +34,9 @@ class Terminal {
   Terminal& operator=(const Terminal&) = delete;
 
   void set(Mode mode);
-  // What is to be written in any case at its end, or the program's: it undoes what the modes do not. At most
-  // 40 bytes.
-  void set_farewell(std::string_view bytes);
+  // An escape sequence that is written when this object or the program ends, to undo what restoring the mode
+  // does not. At most 40 bytes.
+  void set_reset_sequence(std::string_view bytes);
   // Gives the terminal back and stops the program until it is continued (Ctrl-Z).
   void suspend();
 
@@ -53,7 +53,7 @@ class Terminal {
 
  private:
   Mode before_;
-  std::size_t farewell_bytes_ = 0;
+  std::size_t reset_bytes_ = 0;
 };
 
 }  // namespace ringhold::client

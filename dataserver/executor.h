@@ -43,9 +43,9 @@ class Executor {
   // Whether all its keys are this server's, now; or by topology `version` already, by which it was sent.
   bool owns(const Call& call) const;
   bool owned_since(const Call& call, TopologyVersion version) const;
-  // Of a replica that leads: whether the command has to go by the log. All do that change something; a read
-  // does if a write of the same sender to its slot is on its way, or if time is over for a key of it and the
-  // log does not say so yet.
+  // Whether the command must go through the log. Every write does; a read does if the same sender has a write
+  // to its slot in flight, or if one of its keys has expired and the log does not record that yet. Leader
+  // only.
   bool goes_by_log(const Call& call, std::uint64_t sender);
   // As ReplicaCommand wants them; valid until the next call.
   std::string_view encode(std::span<const std::string_view> args);

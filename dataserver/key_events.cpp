@@ -49,7 +49,7 @@ void KeyEvents::set_wanted(bool wanted) {
 
 void KeyEvents::on_event(KeyEvent what, const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
-  // A shard that keeps a log evicts by deleting.
+  // A durable shard evicts by deleting.
   if (what == KeyEvent::kDel && node_.logged_eviction.is_evicting(name)) what = KeyEvent::kEvicted;
   const auto [event, which] = described(what);
   add(event, which, std::move(name), events_.size());

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// Of one that keeps a log; empty: it can go there.
+// Why a durable shard cannot append the request to its log, or empty if it can.
 std::string why_not_logged(const Node& node) {
   if (!node.replica_leads() || !node.replica->leads_with_all())
     return fmt::format("{} does not lead its shard, or not yet", node.self.text());

@@ -1,5 +1,5 @@
-// Stamper: numbers the writes of one client, so that a shard which keeps a log knows one that is sent again:
-// it answers what it answered the first time (CLIENT STAMP).
+// Stamper: numbers the writes of one client, so that a durable shard recognises a retry and repeats its first
+// reply (CLIENT STAMP).
 //
 // A stamp stays the same however often its command is sent. It ends at a time by the server's clock, which is
 // learned with each connection; after that the shard refuses the command, executed or not.
@@ -32,7 +32,7 @@ class Stamper {
   Stamp next(std::chrono::milliseconds left);
   // What goes before the command. Nobody sends a command again whose stamp is below `finished_below`.
   std::vector<std::string> command(const Stamp& stamp, std::uint64_t finished_below) const;
-  // Of what comes next.
+  // The sequence number of the next write.
   std::uint64_t next_sequence() const { return next_; }
 
  private:

@@ -248,9 +248,9 @@ struct EventMessage {
 // as malformed edits.
 enum class EditAsk : std::uint8_t {
   kEdit = 0,
-  // Of an earlier release, whose shards give up slots only while they are empty. It asked a shard to stay so
-  // until `expected` has a successor (refused now), and the shard that decides, whether an edit that is under
-  // way can still replace `expected`.
+  // Sent by an earlier release, whose shards give up slots only while they are empty. It asked a shard to
+  // stay empty until `expected` has a successor (refused now), and asked the authority whether an edit in
+  // progress can still replace `expected`.
   kCarefulEdit = 1,
   kPromise = 2,
   kIsSettled = 3,
@@ -271,7 +271,7 @@ struct EditMessage {
   std::vector<ShardFounder> founders;
   EditAsk ask = EditAsk::kEdit;
   std::string_view payload = {};  // of kHandOver and kArrival, which have no servers
-  // Of kMovingEdit: as in ShardNews, and whether slots are to go on moving.
+  // For kMovingEdit: as in ShardNews, and whether slots are to go on moving.
   std::vector<std::string> caches = {};
   std::string forgotten = {};
   enum class Pace : std::uint8_t { kAsBefore = 0, kPause = 1, kResume = 2 };

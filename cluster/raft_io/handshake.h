@@ -73,7 +73,7 @@ void write_message(ByteBuffer& out, const RaftHello& message);
 void write_message(ByteBuffer& out, const RaftWelcome& message);
 void write_message(ByteBuffer& out, const RaftPing& message);
 void write_message(ByteBuffer& out, const RaftPong& message);
-// Of a message of another version, only the version is read: the other fields may have changed.
+// If a message has another version, only the version is read: the other fields may have changed.
 bool read_message(std::string_view body, RaftHello& message);
 bool read_message(std::string_view body, RaftWelcome& message);
 bool read_message(std::string_view body, RaftPing& message);

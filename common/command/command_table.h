@@ -20,9 +20,9 @@
 
 namespace ringhold {
 
-// Who answers a command, and how the proxy brings it there.
+// Which component answers a command, and how the proxy routes it.
 enum class Routing : std::uint8_t {
-  kConnection,  // by whoever holds the client's connection (PING, HELLO, CLIENT, COMMAND); common/session
+  kConnection,  // by the client's session (PING, HELLO, CLIENT, COMMAND); common/session
   kServer,      // by the process the client is connected to, about itself (INFO, CONFIG, SLOWLOG, CLUSTER)
   kKeys,        // by the shard that owns the slot of its keys, all in one slot
   kSplit,       // like kKeys, but its keys may be of several slots: split by shard and gathered
@@ -103,7 +103,8 @@ struct KeySpec {
   // If > 0: args[numkeys_at] says how many keys follow it (LMPOP, ZUNION, ...).
   std::int16_t numkeys_at = 0;
   std::uint16_t flags = 0;  // KeyFlag
-  // Of all keys behind the first one, where they are used otherwise (RENAME, SUNIONSTORE, ZUNIONSTORE).
+  // The flags of all keys after the first, where those are used differently (RENAME, SUNIONSTORE,
+  // ZUNIONSTORE).
   std::uint16_t second_flags = 0;
   // If not 0: the argument behind the word STORE is a key, too (SORT).
   std::uint16_t store_flags = 0;
@@ -137,7 +138,8 @@ struct CommandRow {
   std::string_view deprecated_since;
   std::string_view replaced_by;
   std::string_view rewrite;  // short forms: "SET $1 $2 EX $3"; empty for full commands
-  // Of the first release that knows it: until all replicas of a shard do, it must not stand in their log.
+  // The level of the first release that supports it. It must not enter a shard's log until all replicas have
+  // that level.
   ReleaseLevel level = kFirstLevel;
   Audit audit = Audit::kDefault;
 
@@ -185,7 +187,7 @@ inline bool is_message(const CommandRow& row) {
   return row.id == CommandId::kPublish || row.id == CommandId::kSpublish;
 }
 
-// Of the first release that knows the command with these options.
+// The level of the first release that supports the command with these options.
 ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args);
 
 // All rows; containers ("config") come before their subcommands ("config|get").
@@ -219,7 +221,7 @@ void rewrite_short_form(const CommandRow& row, std::span<const std::string_view>
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,
                            std::vector<std::uint32_t>& positions);
 
-// Of XREAD and XREADGROUP.
+// An error of XREAD and XREADGROUP.
 inline constexpr std::string_view kUnbalancedStreams =
     "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
 

@@ -1,6 +1,6 @@
-// The errors for requests that name no command, word for word Redis 7.0's: clients compare them. Of a command
-// that Redis has, they say in place of the arguments what Ringhold does not have. And what keys that do not
-// go together are told: Redis's words, and behind them the way out.
+// The errors for requests that name no command, word for word Redis 7.0's: clients compare them. For a
+// command that only Redis has, they name the missing feature instead of the arguments. Also the errors for
+// keys that cannot be used together: Redis's text, followed by the remedy.
 #pragma once
 
 #include <span>

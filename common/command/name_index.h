@@ -60,7 +60,7 @@ struct PackedName {
     std::memcpy(&last, name.data() + size - sizeof(last), sizeof(last));
     return first | std::uint64_t{last} << (8U * (size - sizeof(last)));
   }
-  // Of eight bytes at once: the upper bit of each tells whether it is beyond 'A' - 1, or beyond 'Z'.
+  // Converts eight bytes at once: the upper bit of each tells whether it is beyond 'A' - 1, or beyond 'Z'.
   static std::uint64_t lower_case(std::uint64_t word) {
     constexpr std::uint64_t kEachByte = 0x0101010101010101U;
     const std::uint64_t low_bits = word & 0x7F * kEachByte;

@@ -117,7 +117,7 @@ struct ReplicationFigures {
   bool follows = false;
   Address leader;             // of a follower; no host: no known leader
   std::uint64_t applied = 0;  // its own offset
-  // Of a leader: its followers.
+  // The followers. Leader only.
   struct Follower {
     Address address;
     std::uint64_t offset = 0;

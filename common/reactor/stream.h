@@ -78,9 +78,10 @@ class Stream {
   // Bytes that were flushed and have not reached the kernel.
   virtual std::size_t unsent() const = 0;
   // While paused, on_input is not called, and input() may still grow to input_room(); then the kernel's
-  // buffer fills up: back-pressure. Whoever resumes looks at input() too. If the peer closes the connection
-  // meanwhile, the data that it sent before is still delivered: on_closed is delayed until reading resumes,
-  // but at most by limits::kCloseTimeout without progress, and hardly at all if the peer rejects our data.
+  // buffer fills up: back-pressure. After resuming, the caller must check input() too. If the peer closes the
+  // connection meanwhile, the data that it sent before is still delivered: on_closed is delayed until reading
+  // resumes, but at most by limits::kCloseTimeout without progress, and hardly at all if the peer rejects our
+  // data.
   virtual void pause_reading() = 0;
   virtual void resume_reading() = 0;
   // Sends the content of output() and a close notification, then closes. Discards further input. on_closed

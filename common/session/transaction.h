@@ -64,10 +64,10 @@ class Transaction {
     return session_commands_ > 0 || !needs_shard() || database().value_or(selected) != selected;
   }
   std::size_t commands_for_shard() const { return needs_shard() ? commands_.size() - session_commands_ : 0; }
-  // Of the commands for the shard, in their order.
+  // The ids of the commands for the shard, in order.
   std::vector<CommandId> ids_for_shard() const;
-  // Of a queued command: whether the session answers it, and its arguments, which are valid until the next
-  // call.
+  // Whether the session answers a queued command, and that command's arguments, which are valid until the
+  // next call.
   bool is_for_session(std::size_t index) const;
   Args command(std::size_t index);
 

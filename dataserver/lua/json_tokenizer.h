@@ -47,9 +47,9 @@ class JsonTokenizer {
   // Up to where the text has been read.
   std::size_t read_bytes() const { return static_cast<std::size_t>(at_ - text_); }
 
-  // Of kNumber.
+  // The value of a kNumber.
   lua_Number number() const { return number_; }
-  // Of kString, until next().
+  // The value of a kString; valid until next().
   std::string_view string() const { return string_; }
 
  private:
@@ -71,7 +71,7 @@ class JsonTokenizer {
   const char* error_ = nullptr;
   lua_Number number_ = 0;
   std::string_view string_;
-  // Of a string with escapes.
+  // The decoded text of a string with escapes.
   TextBuffer decoded_;
 };
 

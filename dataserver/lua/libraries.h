@@ -18,7 +18,7 @@ struct Function {
 // Pushes a table with redis.register_function alone. What it registers is noted in the table at `index`, by
 // name.
 void push_registration(lua_State* lua, int index);
-// Of what was noted, the function on top of the stack.
+// Describes the registered function that is on top of the stack.
 Function registered_function(lua_State* lua);
 // Pushes what is to be called.
 void push_callback(lua_State* lua);

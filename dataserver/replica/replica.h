@@ -212,7 +212,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
     std::uint64_t origin = 0;
     raft::Payload payload;
   };
-  // Of propose().
+  // The state of one call of propose().
   struct Other {
     std::size_t parts = 0;  // that are not finished
     ProposalDone done;

@@ -2,7 +2,7 @@
 //
 // Nothing is noted while nobody watches. The first WATCH begins an era, which has a random number; it ends
 // when nobody has watched for kWatchTime, and when the shard gets slots, of whose past it knows nothing.
-// Whoever holds a state of another era is told that his key has changed.
+// A key whose watch state is from another era counts as changed.
 //
 // Deleting notes nothing: a key that was there and is gone has changed. So the answer does not depend on when
 // a key whose time is over is erased. On a replica, all of it is a function of the shard's log.

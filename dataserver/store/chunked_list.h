@@ -9,7 +9,7 @@
 //
 // No operation touches more items than it returns or compares, but for those of one chunk.
 //
-// While somebody reads it slowly (ListReader), chunks that were there when he began are not changed: the list
+// While a ListReader reads it slowly, chunks that existed when the reader began are not changed: the list
 // goes on with a copy, and the old one is kept until its readers are done. The list's clock counts readers; a
 // chunk is young if it was made after the last of them began.
 #pragma once
@@ -104,7 +104,7 @@ class ChunkedList final : public Collection {
     return chunk;
   }
   void replace_kept(CountedHeap& heap, ListChunk& chunk);
-  // Of a chunk that is not in the list any more.
+  // Precondition: the chunk is no longer in the list.
   void release_chunk(CountedHeap& heap, ListChunk& chunk);
   void keep_chunk(CountedHeap& heap, const ListChunk& chunk);
   ChunkedList* free_cut_part(CountedHeap& heap, ChunkedList* part);

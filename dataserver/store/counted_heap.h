@@ -3,8 +3,8 @@
 // Up to 512 bytes the classes are those of SmallBlocks, from which the memory comes then; beyond that,
 // jemalloc's (four to each doubling). Because the store asks for exactly a class, it knows an allocation's
 // true size from what it holds, without asking the allocator: no field for the capacity, no call of
-// malloc_usable_size, and the same figures in every run, which the simulator needs. Of jemalloc's, the count
-// is what malloc_usable_size adds up to; of another allocator's, what was asked of it.
+// malloc_usable_size, and the same figures in every run, which the simulator needs. With jemalloc, the count
+// is the sum of malloc_usable_size; with another allocator, the bytes requested.
 #pragma once
 
 #include <bit>

@@ -19,7 +19,7 @@
 
 namespace ringhold::dumps {
 
-// Of the values of a hash and the scores of a sorted set.
+// One element of a collection; `value` is used by hashes, `score` by sorted sets.
 struct Item {
   std::string_view name;
   std::string_view value = {};

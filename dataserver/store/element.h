@@ -38,7 +38,7 @@ class Element {
     return {base() + layout.value_at(), layout.value_size};
   }
   char* mutable_value() { return base() + layout().value_at(); }
-  // Of its allocation.
+  // The size of its allocation.
   std::size_t bytes() const { return layout().bytes(); }
 
  private:

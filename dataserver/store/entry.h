@@ -78,7 +78,7 @@ struct StringValue {
   static StringValue number(std::int64_t value) { return {.integer = value, .is_integer = true}; }
   // An integer is written into `scratch`.
   std::string_view text(IntText& scratch) const { return is_integer ? integer_text(scratch) : bytes; }
-  // Of two that were encoded: no text is both an integer and raw.
+  // Both values must be encoded, so that no text is both an integer and raw.
   bool operator==(const StringValue& other) const {
     if (is_integer != other.is_integer) return false;
     return is_integer ? integer == other.integer : bytes == other.bytes;
@@ -179,7 +179,7 @@ class Entry {
 
   // The bytes of its allocations.
   std::size_t bytes() const { return own_bytes() + heap_bytes(); }
-  // Of these, what hangs off it rather than being part of it.
+  // The part of bytes() that is allocated outside the entry.
   std::size_t heap_bytes() const;
 
   // Changes. Each returns the entry's new address, which is the old one if its size class did not change.

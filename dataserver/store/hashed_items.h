@@ -21,7 +21,7 @@ class HashedItems {
 
   // `seed` is StoreOptions::seed.
   explicit HashedItems(std::uint64_t seed) : seed_(seed) {}
-  // Of every `step`th packed item, beginning with the first; positions are those in `items`.
+  // Hashes every `step`th packed item, beginning with the first; positions are those in `items`.
   static HashedItems of(const PackedItems& items, std::size_t step, std::uint64_t seed);
 
   void add(const StringValue& name, std::size_t position);

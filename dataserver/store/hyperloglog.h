@@ -7,8 +7,7 @@
 //           01nnnnnn nnnnnnnn   the same, up to 16,384
 //           1vvvvvnn            n+1 registers are v+1
 //
-// A string is a value like others: whoever sets one with such a head is believed only as far as it makes
-// sense.
+// A client can SET any string with such a header, so the contents are validated, never trusted.
 #pragma once
 
 #include <array>
@@ -38,9 +37,9 @@ Mark mark_of(std::string_view element);
 
 // Precondition: is_one(bytes). A sparse one that gets too long becomes dense.
 Outcome raise(std::string& bytes, const Mark& mark);
-// Of a dense one.
+// Whether the mark would change a dense HyperLogLog.
 bool would_raise(std::string_view bytes, const Mark& mark);
-// ... in its place. True if it has changed.
+// Raises a dense one in place. True if it has changed.
 bool raise_dense(char* bytes, const Mark& mark);
 // The last count does not hold any more.
 void forget_count(char* bytes);
@@ -50,7 +49,7 @@ bool make_dense(std::string& bytes);
 // Raises `registers` to those of `bytes` where these are higher. False if they are corrupt.
 bool merge(std::string_view bytes, Registers& registers);
 std::uint64_t count(const Registers& registers);
-// Of bytes that say it themselves; false: they do not.
+// Reads the count that is cached in the bytes; false if there is none.
 bool last_count(std::string_view bytes, std::uint64_t& count);
 
 }  // namespace ringhold::hyperloglog

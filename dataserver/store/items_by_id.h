@@ -4,7 +4,7 @@
 //   | time, varint | number, varint | anything |
 //
 // They lie in a ChunkedList, so that the end grows, and the front goes, at next to no cost; an item in the
-// middle is found by halves. Whoever has it releases it.
+// middle is found by binary search. The owner must release it.
 #pragma once
 
 #include <cstddef>
@@ -26,7 +26,7 @@ struct ItemById {
 class ItemsById {
  public:
   explicit ItemsById(CountedHeap& heap) : list_(make_counted<ChunkedList>(heap, kChunkBytesMax)) {}
-  // Of a list that another one has cloned.
+  // Adopts a list that was cloned from another ItemsById.
   explicit ItemsById(Collection* list) : list_(static_cast<ChunkedList*>(list)) {}
   ItemsById clone(CountedHeap& heap) const { return ItemsById(list_->clone(heap)); }
   // As Collection::free_some. Once it has said true, release().

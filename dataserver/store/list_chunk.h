@@ -2,7 +2,7 @@
 //
 // Pushing at either end moves nothing while there is room; else the buffer doubles up to what its list allows
 // for a chunk, so that only the chunks at the ends of a list have much room to spare. In the middle, the
-// shorter part of the bytes moves. It is plain bytes, kept in a SlidingArray: whoever has it releases it.
+// shorter part of the bytes moves. It is plain bytes, kept in a SlidingArray: the owner must release it.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ class ListChunk {
   static ListChunk copy(CountedHeap& heap, std::string_view items, std::size_t count);
   ListChunk clone(CountedHeap& heap) const { return copy(heap, bytes(), count_); }
   void release(CountedHeap& heap) { heap.release_apart(data_, capacity_); }
-  // Its memory, for whoever releases it some other way.
+  // Its memory, for a caller that releases it some other way.
   char* buffer() const { return data_; }
   // When it was made, by the clock of its list (see ChunkedList::begin_reading).
   std::uint32_t birth() const { return birth_; }

@@ -16,7 +16,7 @@
 
 namespace ringhold::lists {
 
-// Of an entry that holds a list.
+// The number of elements. Precondition: the entry holds a list.
 std::size_t size_of(const Entry& list);
 
 // The list at one key, for the time of one command: valid until the store changes by anything but it. A
@@ -26,7 +26,7 @@ class List {
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 
   List(Store& store, std::string_view key, UnixMs now, Use use);
-  // Of another type; then nothing else may be asked.
+  // Whether the key holds another type; if so, no other method may be called.
   bool is_wrong_type() const { return place_ && place_.entry->type() != ValueType::kList; }
 
   std::size_t size() const;

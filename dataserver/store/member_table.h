@@ -81,7 +81,7 @@ class MemberTable {
   // As Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);
 
-  // Of class MemberReader.
+  // The MemberReaders that are reading this table.
   ReaderList& readers() { return readers_; }
 
  private:

@@ -13,7 +13,7 @@
 //   1110nnnn n           a string of 64 to 4,095 bytes    11110011 i32   ... of 4
 //                                                         11110100 i64   ... of 8
 //
-// Positions are byte offsets; the end is size(). All of it is pure: whoever holds the bytes moves them.
+// Positions are byte offsets; the end is size(). All of it is pure: the owner of the bytes moves them.
 #pragma once
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 //
 //   | width, 1 byte: 2, 4 or 8 | integers of that width |
 //
-// The width is that of the integer that needs the most. It is pure: whoever holds the bytes moves them.
+// The width is that of the integer that needs the most. It is pure: the owner of the bytes moves them.
 #pragma once
 
 #include <cstddef>

@@ -45,7 +45,7 @@ class PackedScores {
     std::size_t rank;
   };
   Position position_of(const ScoreCut& cut) const;
-  // Of the member with this rank, or the end.
+  // The offset of the member with this rank, or the end.
   std::size_t at_rank(std::size_t rank) const { return items_.nth(2 * rank); }
 
   // As ScoreTree::walk: visits (std::string_view member, double score). An integer's text is valid during the

@@ -2,8 +2,8 @@
 //
 // As a cursor it is one number, slot << 39 | hash, below 2^53, so that JavaScript clients read it exactly;
 // the slot is counted within its database. 0 is the start, and as an answer the end. All keys of a slot come
-// after all keys of the slot before, so whoever merges the scans of several shards goes on from the smallest
-// cursor that is not 0, and drops the keys of slots beyond it.
+// after all keys of the slot before, so a caller that merges the scans of several shards continues from the
+// smallest cursor that is not 0, and drops the keys of slots beyond it.
 #pragma once
 
 #include <cstdint>

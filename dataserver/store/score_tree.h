@@ -121,7 +121,8 @@ class ScoreTree {
   static std::uint64_t count_of(const Node& node);
   static const Element* first_of(const Node& node);
   static Child child_of(Node* node);
-  // Of the first child whose elements may hold the cut: the last one that starts before it, or the first.
+  // The index of the first child whose elements may hold the cut: the last one that starts before it, or the
+  // first.
   static std::size_t child_at(const Node& node, const ScoreCut& cut);
 
   Node* allocate(CountedHeap& heap, std::uint32_t level, std::size_t items);

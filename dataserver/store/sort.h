@@ -23,7 +23,7 @@ struct SortOptions {
   bool keep_order = false;
   // Elements are ordered by the values that this pattern leads to: see Lookups.
   std::optional<std::string_view> by;
-  // Of the result: so many elements are skipped, and so many taken, all if negative.
+  // LIMIT: `offset` elements of the result are skipped and `count` are taken, all if it is negative.
   std::int64_t offset = 0;
   std::int64_t count = -1;
 };

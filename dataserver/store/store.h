@@ -4,8 +4,8 @@
 // keeps the counts: keys and bytes per slot, deadlines, bytes in all. The meaning of the types stands on top
 // of it (strings.h). It lives on the data server's loop; nothing in it is shared.
 //
-// Who executes a command selects its database before: hash() and what concerns all keys of a database go by
-// that.
+// Select a command's database before executing it: hash() and the operations on all keys of a database use
+// the selected one.
 //
 // Time comes in as `now`. A key whose deadline is at or before it is absent for every command; it is removed
 // when it is met, or by expire_slice. Whatever could take long is cut in slices that the caller spaces out:
@@ -96,7 +96,7 @@ struct ExpirySlice {
   bool more = false;  // the budget ran out before all due keys were found
 };
 
-// Who writes the keys down, at one point in time, while they go on changing.
+// Writes a point-in-time copy of the keys while they keep changing.
 class BackupObserver {
  public:
   virtual ~BackupObserver() = default;
@@ -107,7 +107,7 @@ class BackupObserver {
   virtual void on_flush() = 0;
 };
 
-// Who copies keys to somewhere else while they go on changing.
+// Copies keys elsewhere while they keep changing.
 class KeyWatcher {
  public:
   virtual ~KeyWatcher() = default;
@@ -117,19 +117,19 @@ class KeyWatcher {
   virtual void on_flush() = 0;
 };
 
-// Who notes which keys are there anew, or with another value or deadline. It hears of none that goes.
+// Notified when a key is created or gets another value or deadline, but not when it is removed.
 class ChangeListener {
  public:
   virtual ~ChangeListener() = default;
   virtual void on_change(const HashedKey& key) = 0;
 };
 
-// Who waits for something at a key.
+// Notified of changes to keys on behalf of clients that wait for them.
 class KeyNews {
  public:
   virtual ~KeyNews() = default;
-  // The key has come into being or, of a stream, has got an entry, or goes. In the middle of the command that
-  // does it.
+  // The key was created, or it is a stream that got an entry or is being removed. Called in the middle of the
+  // command that does so.
   virtual void on_news(const HashedKey& key) = 0;
   // All keys have gone, or all of a database.
   virtual void on_flush() = 0;

@@ -60,12 +60,12 @@ class StreamGroup {
   const ItemsById& pending() const { return pending_; }
   static PendingEntry read_pending(const ItemById& item);
   std::optional<PendingEntry> find_pending(const StreamId& id) const;
-  // In the place of what there was for its ID, whoever had it.
+  // Replaces any pending entry with the same ID, whichever consumer had it.
   void put_pending(CountedHeap& heap, const PendingEntry& entry);
   bool remove_pending(CountedHeap& heap, const StreamId& id);
 
  private:
-  // Of a consumer, but for what it has pending.
+  // The size of a consumer, without its pending entries.
   static std::size_t bytes_of(std::string_view name);
 
   ItemsById pending_;

@@ -56,9 +56,9 @@ struct ClientOptions {
   // not hold for commands that wait on purpose.
   std::chrono::milliseconds call_timeout{10000};
   ReconnectPolicy reconnect{};
-  // For shards that keep a log (--data-dir): writes are numbered, and sent again within call_timeout until
-  // there is an answer, and yet take effect once. So losing a server, or a connection, fails no call that is
-  // patient enough. A cache refuses such writes.
+  // For durable shards (--data-dir): writes are numbered and retried within call_timeout until they are
+  // answered, and take effect only once. So a lost server or connection fails no call whose timeout is long
+  // enough. A cache refuses such writes.
   bool exactly_once = false;
   // 1 to 15 are whole: any command may take any of their keys together. A connection that is made anew is in
   // it, too.

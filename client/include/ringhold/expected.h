@@ -24,7 +24,8 @@ struct Failure {
 
   Kind kind = Kind::kNotConnected;
   std::string message{};
-  // Of kErrorReply, and of kUnknownOutcome where a proxy said so: "WRONGTYPE", "CLUSTERDOWN", "UNCERTAIN".
+  // The error word of a kErrorReply, or of a kUnknownOutcome that a proxy reported: "WRONGTYPE",
+  // "CLUSTERDOWN", "UNCERTAIN".
   std::string code{};
 
   bool outcome_unknown() const { return kind == Kind::kUnknownOutcome; }
@@ -63,7 +64,8 @@ class [[nodiscard]] Expected {
     return *std::get_if<1>(&state_);
   }
 
-  // Of a reply: its value as a U, or this failure, or what makes it no U. See reply.h for what fits what.
+  // Converts the reply to a U. Returns this failure if there is one, or a failure that says why the reply
+  // cannot be converted. reply.h lists the conversions.
   template <typename U>
   requires std::same_as<T, Reply> Expected<U> as()
   const& {

@@ -31,7 +31,7 @@ Expected<std::string> read_text(Reply&& reply);
 Expected<std::int64_t> read_integer(const Reply& reply);
 Expected<double> read_number(const Reply& reply);
 Expected<bool> read_boolean(const Reply& reply);
-// Of an array or a set.
+// The elements of an array or a set.
 Expected<std::vector<Reply>> read_elements(Reply&& reply);
 // key, value, key, value.
 Expected<std::vector<Reply>> read_pairs(Reply&& reply);
