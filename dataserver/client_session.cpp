@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "cluster/admin/cluster_commands.h"
@@ -14,6 +15,7 @@
 #include "dataserver/about.h"
 #include "dataserver/member_commands.h"
 #include "dataserver/script_job.h"
+#include "dataserver/store/keys_ahead.h"
 
 namespace ringhold {
 
@@ -77,6 +79,14 @@ bool changes_client(const CommandRow& row) {
 }
 
 }  // namespace
+
+void DataSession::prepare(std::span<const Args> requests) {
+  static_assert(RequestParser::kBatchMax <= kKeysAhead);
+  if (requests.size() < 2) return node_.store.read_ahead({});
+  std::array<ComingKey, kKeysAhead> keys;
+  for (std::size_t i = 0; i < requests.size(); ++i) keys[i] = coming_key(requests[i], client().database);
+  node_.store.read_ahead(std::span(keys).first(requests.size()));
+}
 
 bool DataSession::must_wait(const CommandRow& row) {
   if (node_.must_wait(row)) return true;
@@ -184,7 +194,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const Result<Call> call = executor_.read(row, args, database);
   if (!call) return error(call.error().message);
   const bool is_owned = executor_.owns(*call);
-  const Slot first = slot_of(args[call->keys.front()], database);
+  const Slot first = call->slot ? *call->slot : slot_of(args[call->keys.front()], database);
   if (is_spread && !call->slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
     error(kCrossSlot);
   } else if (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&

@@ -16,7 +16,6 @@
 #include "dataserver/executor.h"
 #include "dataserver/node.h"
 #include "dataserver/replica/read_gate.h"
-#include "dataserver/store/keys_ahead.h"
 
 namespace ringhold {
 
@@ -67,7 +66,7 @@ class DataSession final : public RespSession,
     return node_.topology.current() != nullptr && !database.is_whole();
   }
   bool awaits_script() const override { return node_.work.is_long(); }
-  void prepare(std::span<const std::string_view> keys) override { read_ahead(node_.store, keys); }
+  void prepare(std::span<const Args> requests) override;
   UnixMs key_time() override { return node_.log_time(); }
   LargeBytes take(std::string_view bytes) override { return take_argument(bytes); }
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;

@@ -26,7 +26,7 @@ Result<Call> Executor::read(const CommandRow& row, std::span<const std::string_v
   if (const Result<void> found = key_positions(row, args, positions_); !found) return found.error();
   INVARIANT(!positions_.empty());
   call.keys = positions_;
-  const Slot first = slot_of(args[positions_.front()], database);
+  const Slot first = node_.store.slot(args[positions_.front()], database);
   const bool one_slot = std::all_of(positions_.begin() + 1, positions_.end(),
                                     [&](std::uint32_t at) { return slot_of(args[at], database) == first; });
   // Keys that nobody knows beforehand may be of any slot where all are in one place.
@@ -98,7 +98,7 @@ bool Executor::goes_by_log(const Call& call, std::uint64_t sender) {
   if (row.routing == Routing::kScatter || row.keys.patterns) return may_see_due_keys(logged, now);
   return std::any_of(call.keys.begin(), call.keys.end(), [&](std::uint32_t at) {
     const std::string_view key = call.args[at];
-    return node_.store.is_due_since(key, slot_of(key, call.database), logged, now);
+    return node_.store.is_due_since(key, node_.store.slot(key, call.database), logged, now);
   });
 }
 

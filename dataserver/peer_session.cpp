@@ -70,6 +70,15 @@ void PeerSession::on_closed(const Error& why) {
 
 void PeerSession::process() {
   timer_.begin();
+  handle_received();
+  // The input may change before the next call.
+  frames_ahead_ = 0;
+  node_.store.read_ahead({});
+  timer_.settle();
+  if (!gone_ && !stream_->output().empty()) stream_->flush();
+}
+
+void PeerSession::handle_received() {
   while (!closing_ && !gone_ && (!in_line_ || finishing_)) {
     if (finishing_ && consumed_ >= last_position_) break;
     if (stream_->unsent() > limits::kOutputHighBytes) {
@@ -103,10 +112,13 @@ void PeerSession::process() {
       return;
     }
     consumed_ += consumed;
-    if (!closing_) stream_->input().consume(std::exchange(taken_, false) ? 0 : consumed);
+    if (closing_) return;
+    const std::size_t capacity = stream_->input().capacity();
+    const bool was_taken = std::exchange(taken_, false);
+    stream_->input().consume(was_taken ? 0 : consumed);
+    // Keys that were read ahead have moved, or have been freed.
+    if (was_taken || stream_->input().capacity() != capacity) frames_ahead_ = 0;
   }
-  timer_.settle();
-  if (!gone_ && !stream_->output().empty()) stream_->flush();
 }
 
 // Pings may stand behind the command that waits for a script: so it says by itself that it is there.
@@ -120,17 +132,17 @@ void PeerSession::tell_busy() {
 // Has the keys of the next commands read from memory together.
 void PeerSession::look_ahead() {
   std::string_view input = stream_->input().view();
-  std::array<std::string_view, kKeysAhead> keys;
+  std::array<ComingKey, kKeysAhead> keys;
   FrameParser frames;
   for (frames_ahead_ = 0; frames_ahead_ < keys.size(); ++frames_ahead_) {
     if (frames.next(input) != FrameParser::Status::kFrame) break;
     CommandMessage message;
     const bool is_command = static_cast<PeerMessage>(frames.frame().type) == PeerMessage::kCommand &&
                             read_message(frames.frame().body, message);
-    keys[frames_ahead_] = is_command ? second_argument(message.arguments) : std::string_view();
+    if (is_command) keys[frames_ahead_] = coming_key(first_arguments(message.arguments), message.database);
     input.remove_prefix(frames.consumed());
   }
-  read_ahead(node_.store, std::span(keys).first(frames_ahead_));
+  node_.store.read_ahead(std::span(keys).first(frames_ahead_));
 }
 
 void PeerSession::on_share() {

@@ -82,6 +82,7 @@ class PeerSession final : private StreamHandler,
   void on_share() override;
   void process();
   void tell_busy();
+  void handle_received();
   void look_ahead();
   bool must_wait(const Frame& frame);
   // False if the frame is malformed or unexpected.

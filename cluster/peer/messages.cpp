@@ -553,11 +553,12 @@ bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& a
   return in.done();
 }
 
-std::string_view second_argument(std::string_view encoded) {
+std::array<std::string_view, 4> first_arguments(std::string_view encoded) {
+  std::array<std::string_view, 4> args;
   WireReader in(encoded);
-  if (in.varint() < 2) return {};
-  in.bytes();
-  return in.bytes();
+  const std::uint64_t count = std::min<std::uint64_t>(in.varint(), args.size());
+  for (std::size_t i = 0; i < count; ++i) args[i] = in.bytes();
+  return args;
 }
 
 }  // namespace ringhold

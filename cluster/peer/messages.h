@@ -12,6 +12,7 @@
 // cluster/raft_io/handshake.h and message_codec.h.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -357,7 +358,8 @@ std::optional<HandOver> decode_hand_over(std::string_view encoded);
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args);
 // False unless `encoded` is exactly that, with at least one argument and at most limits::kArgumentsMax.
 bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args);
-// The argument after a command's name, usually a key. Empty if there is none, or if the bytes are malformed.
-std::string_view second_argument(std::string_view encoded);
+// A command's name and the three arguments after it; empty ones where it has none, or the bytes are
+// malformed.
+std::array<std::string_view, 4> first_arguments(std::string_view encoded);
 
 }  // namespace ringhold

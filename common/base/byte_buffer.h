@@ -48,7 +48,7 @@ class ByteBuffer {
   // Writable bytes at the end without growing.
   std::size_t room() const { return capacity_ - end_; }
 
-  // Drops the first `n` bytes. Precondition: n <= size().
+  // Drops the first `n` bytes. Their memory is freed only if capacity() falls. Precondition: n <= size().
   void consume(std::size_t n) {
     begin_ += n;
     if (begin_ == end_) begin_ = end_ = 0;

@@ -86,19 +86,22 @@ std::span<const CommandRow> subcommands_of(const CommandRow& row) {
   return std::span(kRows).subspan(first, last - first);
 }
 
+const CommandRow* find_command_row(std::span<const std::string_view> args) {
+  const NameIndex::Entry* entry = kIndex.find(args[0], kNoRow);
+  if (entry != nullptr && entry->container && args.size() > 1) entry = kIndex.find(args[1], entry->row);
+  if (entry == nullptr) return nullptr;
+  if (entry->short_row != kNoRow && short_form_fits(kRows[entry->short_row], args))
+    return &kRows[entry->short_row];
+  return kRows[entry->row].arity_ok(args.size()) ? &kRows[entry->row] : nullptr;
+}
+
 CommandLookup find_command(std::span<const std::string_view> args) {
+  if (const CommandRow* row = find_command_row(args); row != nullptr) return {row, {}};
   const NameIndex::Entry* entry = kIndex.find(args[0], kNoRow);
   if (entry == nullptr) return {nullptr, unknown_command_error(args)};
-  if (entry->container && args.size() > 1) {
-    entry = kIndex.find(args[1], entry->row);
-    if (entry == nullptr) return {nullptr, unknown_subcommand_error(args)};
-  }
-  if (entry->short_row != kNoRow && short_form_fits(kRows[entry->short_row], args)) {
-    return {&kRows[entry->short_row], {}};
-  }
-  const CommandRow& row = kRows[entry->row];
-  if (!row.arity_ok(args.size())) return {nullptr, arity_error(row), &row};
-  return {&row, {}};
+  if (entry->container && args.size() > 1) entry = kIndex.find(args[1], entry->row);
+  if (entry == nullptr) return {nullptr, unknown_subcommand_error(args)};
+  return {nullptr, arity_error(kRows[entry->row]), &kRows[entry->row]};
 }
 
 const CommandRow* find_row(std::string_view name) {

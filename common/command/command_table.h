@@ -207,6 +207,8 @@ struct CommandLookup {
 // allocation on success. Takes a row by name and arity, short forms included; a container's subcommand where
 // there is one.
 CommandLookup find_command(std::span<const std::string_view> args);
+// The same row, without the reason why there is none.
+const CommandRow* find_command_row(std::span<const std::string_view> args);
 
 // By full name ("config|get", any case) without regard to arity; null if there is none.
 const CommandRow* find_row(std::string_view name);

@@ -27,13 +27,19 @@ struct PackedName {
 
   static constexpr std::size_t kBytesMax = 23;
 
-  static constexpr PackedName pack(std::string_view name) {
-    PackedName packed;
+  [[gnu::always_inline]] static constexpr PackedName pack(std::string_view name) {
     if (!std::is_constant_evaluated() && std::endian::native == std::endian::little && name.size() - 1 < 8) {
-      packed.words[0] = lower_case(load(name));
-      packed.words[2] = std::uint64_t{name.size()} << 56U;
-      return packed;
+      return {{lower_case(load(name)), 0, std::uint64_t{name.size()} << 56U}};
     }
+    return pack_bytewise(name);
+  }
+  constexpr bool operator==(const PackedName& other) const {
+    return words[0] == other.words[0] && words[1] == other.words[1] && words[2] == other.words[2];
+  }
+
+ private:
+  static constexpr PackedName pack_bytewise(std::string_view name) {
+    PackedName packed;
     if (name.size() > kBytesMax) return packed;
     for (std::size_t i = 0; i < name.size(); ++i) {
       const auto byte = static_cast<unsigned char>(name[i]);
@@ -44,9 +50,6 @@ struct PackedName {
     packed.words[2] |= std::uint64_t{name.size()} << 56U;
     return packed;
   }
-  constexpr bool operator==(const PackedName&) const = default;
-
- private:
   // One to eight bytes, the first one lowest, without a loop: the parts that are loaded may overlap.
   static std::uint64_t load(std::string_view name) {
     const std::size_t size = name.size();
@@ -85,7 +88,7 @@ class NameIndex {
   }
 
   // Null if there is no such name.
-  constexpr const Entry* find(std::string_view name, std::uint16_t parent) const {
+  [[gnu::always_inline]] constexpr const Entry* find(std::string_view name, std::uint16_t parent) const {
     const PackedName packed = PackedName::pack(name);
     for (std::size_t i = home(packed, parent);; i = (i + 1) % kBuckets) {
       const std::uint16_t at = buckets_[i];

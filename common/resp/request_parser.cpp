@@ -1,6 +1,7 @@
 #include "common/resp/request_parser.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include "common/base/text.h"
@@ -13,10 +14,6 @@ namespace {
 // Room for this many arguments is kept between requests; a longer list is freed, and read by itself.
 constexpr std::size_t kArgumentsKept = 256;
 
-bool is_digit(char c) {
-  return c >= '0' && c <= '9';
-}
-
 // The offset of `byte` at or after `from` and before `end`, or npos.
 std::size_t find_byte(std::string_view input, char byte, std::size_t from, std::size_t end) {
   if (from >= end) return std::string_view::npos;
@@ -25,89 +22,76 @@ std::size_t find_byte(std::string_view input, char byte, std::size_t from, std::
   return static_cast<std::size_t>(static_cast<const char*>(found) - input.data());
 }
 
-// Nearly every header is complete and has a few digits: then it is read, and `at` moves behind it. Anything
-// else goes the long way.
-bool read_short_header(std::string_view input, std::size_t& at, std::int64_t& number) {
-  const std::size_t available = input.size() - at;
-  if (available < 4) return false;
-  const char* const digits = input.data() + at + 1;
-  const std::size_t digits_max = std::min<std::size_t>(available - 3, 9);
-  std::size_t count = 0;
-  std::int64_t value = 0;
-  while (count < digits_max && is_digit(digits[count])) value = value * 10 + (digits[count++] - '0');
-  if (digits[count] != '\r' || (digits[0] == '0' ? count != 1 : count == 0)) return false;
-  at += count + 3;
-  number = value;
-  return true;
+// Nearly every header is complete and has a few digits: then the result points behind it. For anything else
+// it is null. `at` points to the type, which is not checked.
+inline const char* read_short_header(const char* at, const char* end, std::size_t& number) {
+  constexpr std::ptrdiff_t kDigitsMax = 9;
+  if (end - at < 4) return nullptr;
+  const auto digit_at = [](const char* byte) { return static_cast<unsigned char>(*byte - '0'); };
+  number = digit_at(at + 1);
+  if (number > 9) return nullptr;
+  if (at[2] == '\r') return at + 4;
+  if (number == 0) return nullptr;
+  const char* const last = at + std::min(end - at - 2, kDigitsMax + 1);
+  for (at += 2; *at != '\r'; ++at) {
+    if (digit_at(at) > 9 || at == last) return nullptr;
+    number = number * 10 + digit_at(at);
+  }
+  return at + 2;
+}
+
+// Fills `args` from the bulk strings at `at`, and returns their end; null if one is incomplete or unusual.
+inline const char* read_bulks(const char* at, const char* end, std::size_t bytes_max,
+                              std::span<std::string_view> args) {
+  for (std::string_view& argument : args) {
+    std::size_t length = 0;
+    const char* const bytes = read_short_header(at, end, length);
+    if (bytes == nullptr || *at != '$') return nullptr;
+    if (length > bytes_max || length + 2 > static_cast<std::size_t>(end - bytes)) return nullptr;
+    argument = {bytes, length};
+    at = bytes + length + 2;
+  }
+  return at;
 }
 
 }  // namespace
 
-RequestParser::Status RequestParser::next(std::string_view input) {
+RequestParser::Status RequestParser::read(std::string_view input) {
   if (!error_.empty()) return Status::kError;
   bytes_expected_ = 0;
+  forget_batch();
   if (input.empty()) return Status::kNeedMore;
   const bool begun = at_ > 0 || searched_ > 0;
-  if (next_whole_ == whole_.size() && !begun) read_whole(input);
-  if (next_whole_ < whole_.size()) return take_whole(input);
+  // Without authentication, AUTH may be the next request, and allows more.
+  if (!begun && !limits_.unauthenticated) {
+    while (!read_batch(input)) forget_batch();
+    if (!batch_.empty()) return take_from_batch();
+  }
   return input.front() == '*' ? next_multibulk(input) : next_inline(input);
 }
 
-// Whatever is unusual in a request, cut off, or not allowed, is left to next_multibulk.
-void RequestParser::read_whole(std::string_view input) {
-  forget_whole();
-  if (limits_.unauthenticated) return;  // AUTH may be the next one, and allows more
-  std::size_t start = 0;
-  while (whole_.size() < kTogetherMax && read_one_whole(input, start)) start = whole_.back().end;
-}
-
-bool RequestParser::read_one_whole(std::string_view input, std::size_t start) {
-  std::size_t at = start;
-  std::int64_t count = 0;
-  if (at == input.size() || input[at] != '*' || !read_short_header(input, at, count)) return false;
-  const std::size_t first_part = whole_parts_.size();
-  if (count <= 0 ||
-      static_cast<std::size_t>(count) > std::min(limits_.arguments_max, kArgumentsKept - first_part))
-    return false;
-  for (; count > 0; --count) {
-    std::int64_t length = 0;
-    const bool is_bulk = at < input.size() && input[at] == '$' && read_short_header(input, at, length);
-    const std::size_t end = at + static_cast<std::size_t>(length) + 2;
-    if (!is_bulk || static_cast<std::size_t>(length) > limits_.bulk_bytes_max || end > input.size() ||
-        end - start > limits_.request_bytes_max) {
-      whole_parts_.resize(first_part);
+// The batch ends before a request that is unusual, cut off, or not allowed: that is left to next_multibulk.
+bool RequestParser::read_batch(std::string_view input) {
+  const char* const end = input.data() + input.size();
+  const char* start = batch_at_ = input.data();
+  std::size_t used = 0;
+  while (batch_.size() < kBatchMax) {
+    std::size_t count = 0;
+    const char* const first = read_short_header(start, end, count);
+    if (first == nullptr || *start != '*') break;
+    if (count == 0 || count > std::min(limits_.arguments_max, kArgumentsKept - used)) break;
+    if (used + count > batch_args_.size()) {
+      batch_args_.resize(std::bit_ceil(used + count));
       return false;
     }
-    whole_parts_.push_back({at, static_cast<std::size_t>(length)});
-    at = end;
+    const std::span<std::string_view> args(batch_args_.data() + used, count);
+    const char* const next = read_bulks(first, end, limits_.bulk_bytes_max, args);
+    if (next == nullptr || static_cast<std::size_t>(next - start) > limits_.request_bytes_max) break;
+    batch_.emplace_back(args);
+    used += count;
+    start = next;
   }
-  whole_.push_back({at, first_part});
   return true;
-}
-
-RequestParser::Status RequestParser::take_whole(std::string_view input) {
-  const std::size_t start = next_whole_ == 0 ? 0 : whole_[next_whole_ - 1].end;
-  const Whole& request = whole_[next_whole_++];
-  const std::size_t end = next_whole_ == whole_.size() ? whole_parts_.size() : whole_[next_whole_].first_part;
-  args_.resize(end - request.first_part);
-  for (std::size_t i = 0; i < args_.size(); ++i) {
-    const Part& part = whole_parts_[request.first_part + i];
-    args_[i] = {input.data() + (part.offset - start), part.length};
-  }
-  consumed_ = request.end - start;
-  return Status::kRequest;
-}
-
-std::size_t RequestParser::coming(std::string_view input,
-                                  std::span<std::string_view, kTogetherMax> second) const {
-  if (next_whole_ != 1 || whole_.size() == 1) return 0;
-  for (std::size_t i = 0; i < whole_.size(); ++i) {
-    const std::size_t end = i + 1 == whole_.size() ? whole_parts_.size() : whole_[i + 1].first_part;
-    const std::size_t at = whole_[i].first_part + 1;
-    second[i] =
-        at < end ? input.substr(whole_parts_[at].offset, whole_parts_[at].length) : std::string_view();
-  }
-  return whole_.size();
 }
 
 RequestParser::Status RequestParser::next_inline(std::string_view input) {
@@ -120,7 +104,7 @@ RequestParser::Status RequestParser::next_inline(std::string_view input) {
   }
   std::string_view line = input.substr(0, newline);
   if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-  if (!split_arguments(line, unquoted_, args_)) return fail("unbalanced quotes in request");
+  if (!split_arguments(line, unquoted_, own_args_)) return fail("unbalanced quotes in request");
   return complete(newline + 1);
 }
 
@@ -144,9 +128,9 @@ RequestParser::Status RequestParser::next_multibulk(std::string_view input) {
     bulk_.reset();
     --missing_;
   }
-  args_.resize(parts_.size());
+  own_args_.resize(parts_.size());
   for (std::size_t i = 0; i < parts_.size(); ++i) {
-    args_[i] = {input.data() + parts_[i].offset, parts_[i].length};
+    own_args_[i] = {input.data() + parts_[i].offset, parts_[i].length};
   }
   return complete(at_);
 }
@@ -199,9 +183,12 @@ RequestParser::Status RequestParser::read_bulk_length(std::string_view input) {
 }
 
 RequestParser::Header RequestParser::read_header(std::string_view input, std::int64_t& number) {
-  if (read_short_header(input, at_, number)) [[likely]]
-    return Header::kRead;
-  return read_header_slowly(input, number);
+  std::size_t value = 0;
+  const char* const next = read_short_header(input.data() + at_, input.data() + input.size(), value);
+  if (next == nullptr) return read_header_slowly(input, number);
+  number = static_cast<std::int64_t>(value);
+  at_ = static_cast<std::size_t>(next - input.data());
+  return Header::kRead;
 }
 
 RequestParser::Header RequestParser::read_header_slowly(std::string_view input, std::int64_t& number) {
@@ -222,6 +209,7 @@ RequestParser::Header RequestParser::read_header_slowly(std::string_view input, 
 }
 
 RequestParser::Status RequestParser::complete(std::size_t consumed) {
+  args_ = own_args_;
   consumed_ = consumed;
   at_ = searched_ = 0;
   parts_.clear();
@@ -232,14 +220,15 @@ RequestParser::Status RequestParser::complete(std::size_t consumed) {
 RequestParser::Status RequestParser::fail(std::string_view what) {
   error_ = "ERR Protocol error: ";
   error_ += what;
-  args_.clear();
+  args_ = {};
   return Status::kError;
 }
 
 void RequestParser::release_memory() {
-  forget_whole();
-  args_.clear();
-  if (args_.capacity() > kArgumentsKept) args_.shrink_to_fit();
+  forget_batch();
+  args_ = {};
+  own_args_.clear();
+  if (own_args_.capacity() > kArgumentsKept) own_args_.shrink_to_fit();
   unquoted_.clear();
   if (unquoted_.capacity() > kArgumentsKept) unquoted_.shrink_to_fit();
 }

@@ -43,7 +43,7 @@ class RequestParser {
   // Applies to all following requests.
   void set_limits(const RequestLimits& limits) {
     limits_ = limits;
-    forget_whole();
+    forget_batch();
   }
 
   // `input` starts at the first byte of a request. While the answer is kNeedMore, call again with the same
@@ -51,19 +51,28 @@ class RequestParser {
   // bytes from the front, and calls again. kError is final: the text is error(), and the connection must be
   // closed after it was sent. An empty request (a bare newline, "*0") gives kRequest with no args; the caller
   // ignores it.
-  Status next(std::string_view input);
+  Status next(std::string_view input) {
+    const bool is_read = next_in_batch_ < batch_.size() && input.data() == batch_at_;
+    return is_read ? take_from_batch() : read(input);
+  }
   // Makes next() return the same request again. Call it instead of dropping consumed() bytes.
   void repeat() {
-    if (next_whole_ > 0) --next_whole_;
+    if (next_in_batch_ == 0) return;
+    --next_in_batch_;
+    batch_at_ -= consumed_;
   }
 
-  // Requests that have come in full are read several at a time. After the first of those, the second argument
-  // of each, which nearly always is a key (empty: it has none): `second` gets them, and their number is
-  // returned. After all others, and if it is alone: 0.
-  static constexpr std::size_t kTogetherMax = 16;
-  std::size_t coming(std::string_view input, std::span<std::string_view, kTogetherMax> second) const;
+  // Requests that have arrived in full are read in batches of up to kBatchMax, so that the caller can prepare
+  // for them. The rest of a batch is read again if the buffer has moved.
+  using Arguments = std::span<const std::string_view>;
+  static constexpr std::size_t kBatchMax = 16;
+  // Whether the current request was read together with an earlier one.
+  bool continues_batch() const { return next_in_batch_ > 1; }
+  // The current request and those that were read with it; empty if it is an unusual one, which is read by
+  // itself. Precondition: !continues_batch().
+  std::span<const Arguments> batch() const { return batch_; }
 
-  std::span<const std::string_view> args() const { return args_; }
+  Arguments args() const { return args_; }
   std::size_t consumed() const { return consumed_; }
   // Redis's text, without the leading '-': "ERR Protocol error: invalid bulk length".
   const std::string& error() const { return error_; }
@@ -82,19 +91,19 @@ class RequestParser {
     std::size_t length;
   };
 
-  // A complete request.
-  struct Whole {
-    std::size_t end;         // in the input, as it was when they were read
-    std::size_t first_part;  // in whole_parts_; up to the next one's
-  };
-
-  void read_whole(std::string_view input);
-  bool read_one_whole(std::string_view input, std::size_t start);
-  Status take_whole(std::string_view input);
-  void forget_whole() {
-    whole_.clear();
-    whole_parts_.clear();
-    next_whole_ = 0;
+  Status read(std::string_view input);
+  // False if batch_args_ had to grow, so that the batch must be read again.
+  bool read_batch(std::string_view input);
+  Status take_from_batch() {
+    args_ = batch_[next_in_batch_++];
+    const char* const end = args_.back().data() + args_.back().size() + 2;
+    consumed_ = static_cast<std::size_t>(end - batch_at_);
+    batch_at_ = end;
+    return Status::kRequest;
+  }
+  void forget_batch() {
+    batch_.clear();
+    next_in_batch_ = 0;
   }
   Status next_inline(std::string_view input);
   Status next_multibulk(std::string_view input);
@@ -108,23 +117,24 @@ class RequestParser {
   Status fail(std::string_view what);
 
   RequestLimits limits_;
-  std::vector<std::string_view> args_;
+  Arguments args_;  // in own_args_ or batch_args_
   std::size_t consumed_ = 0;
   std::size_t bytes_expected_ = 0;
   std::string error_;
 
   // The state of the current request. Offsets, because the buffer may move between calls.
-  std::size_t at_ = 0;               // the first byte that is not parsed yet
-  std::size_t searched_ = 0;         // there is no line end before this
-  std::size_t missing_ = 0;          // arguments still to come; 0: the count has not been read
-  std::optional<std::size_t> bulk_;  // the length of the argument at at_, if its header has been read
-  std::vector<Part> parts_;          // the arguments so far
-  std::string unquoted_;             // holds the arguments of an inline command
+  std::size_t at_ = 0;                      // the first byte that is not parsed yet
+  std::size_t searched_ = 0;                // there is no line end before this
+  std::size_t missing_ = 0;                 // arguments still to come; 0: the count has not been read
+  std::optional<std::size_t> bulk_;         // the length of the argument at at_, if its header has been read
+  std::vector<Part> parts_;                 // the arguments so far
+  std::vector<std::string_view> own_args_;  // of a request that is read by itself
+  std::string unquoted_;                    // holds the arguments of an inline command
 
-  // Read together, from the first byte of the first. Those before next_whole_ have been returned.
-  std::vector<Whole> whole_;
-  std::vector<Part> whole_parts_;
-  std::size_t next_whole_ = 0;
+  std::vector<Arguments> batch_;              // in batch_args_
+  std::vector<std::string_view> batch_args_;  // only grows
+  std::size_t next_in_batch_ = 0;             // the requests before it have been returned
+  const char* batch_at_ = nullptr;            // where that request was when it was read
 };
 
 }  // namespace ringhold

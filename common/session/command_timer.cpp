@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/process/slowlog.h"
 #include "common/process/stats.h"
 
 namespace ringhold {
@@ -20,18 +19,11 @@ std::int64_t CommandTimer::read_clock() {
   return std::max<std::int64_t>((read_at_ - before).count(), 0);
 }
 
-std::int64_t CommandTimer::end(CommandId id) {
-  ids_[ended_++] = id;
-  const bool is_quick = slowlog_.ignores_less_than(limits::kClockTickMax) && clock_.tick() == tick_;
-  if (is_quick && ended_ < ids_.size()) return 0;
-  if (is_quick) {
-    settle();
-    return 0;
-  }
-  // The others ended within a tick: what took long is this one.
+// The other commands ended within a tick, so it is the last one that took long.
+std::int64_t CommandTimer::end_slowly() {
   const std::int64_t usec = read_clock();
   for (std::size_t i = 0; i + 1 < ended_; ++i) stats_.record_time(ids_[i], 0);
-  stats_.record_time(id, static_cast<std::uint64_t>(usec));
+  stats_.record_time(ids_[ended_ - 1], static_cast<std::uint64_t>(usec));
   ended_ = 0;
   return usec;
 }

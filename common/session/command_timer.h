@@ -13,12 +13,12 @@
 
 #include "common/base/limits.h"
 #include "common/command/command_id.h"
+#include "common/process/slowlog.h"
 #include "common/reactor/clock.h"
 
 namespace ringhold {
 
 class ServerStats;
-class Slowlog;
 
 class CommandTimer {
  public:
@@ -29,7 +29,12 @@ class CommandTimer {
   void begin();
   // A command has ended. Returns its microseconds if it may have been slow, else 0. kCount: it has only been
   // passed on, and is timed by whoever answers it.
-  std::int64_t end(CommandId id);
+  std::int64_t end(CommandId id) {
+    ids_[ended_++] = id;
+    if (!slowlog_.ignores_less_than(limits::kClockTickMax) || clock_.tick() != tick_) return end_slowly();
+    if (ended_ == ids_.size()) settle();
+    return 0;
+  }
   // Counts the time of what has ended. Needed before somebody reads the statistics, and at the end.
   void settle();
   // When the clock was last read: after everything had arrived that was there at begin().
@@ -37,6 +42,7 @@ class CommandTimer {
 
  private:
   std::int64_t read_clock();
+  std::int64_t end_slowly();
 
   const Clock& clock_;
   ServerStats& stats_;

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "common/base/check.h"
@@ -114,8 +113,10 @@ std::size_t RespSession::output_max() const {
 
 bool RespSession::blocked() const {
   return in_line_ || waiting_ || gone_ || closing_ || client_.close_after_reply || holds_ > 0 ||
-         overloaded() || slow_reply_ != nullptr || replies_.size() >= in_flight_max() ||
-         replies_.bytes() > limits::kOutputHighBytes || stream_->unsent() > output_max();
+         overloaded() || slow_reply_ != nullptr ||
+         (!replies_.empty() &&
+          (replies_.size() >= in_flight_max() || replies_.bytes() > limits::kOutputHighBytes)) ||
+         stream_->unsent() > output_max();
 }
 
 std::size_t RespSession::in_flight_max() const {
@@ -133,6 +134,7 @@ void RespSession::process() {
   stream_->output().prepare(output_expected_);
   const std::size_t before = stream_->output().size();
   execute_received();
+  prepare({});
   timer_.settle();
   processing_ = false;
   if (gone_ || closing_) return;
@@ -233,7 +235,7 @@ void RespSession::execute_received() {
       case RequestParser::Status::kRequest:
         break;
     }
-    look_ahead(input);
+    if (!parser_.continues_batch()) prepare(parser_.batch());
     const std::size_t consumed = parser_.consumed();
     if (!parser_.args().empty() && !handle(parser_.args())) {
       parser_.repeat();
@@ -241,28 +243,46 @@ void RespSession::execute_received() {
       return;
     }
     environment_.stats.record_input(consumed);
+    const std::size_t capacity = stream_->input().capacity();
     stream_->input().consume(std::exchange(taken_, false) ? 0 : consumed);
+    if (stream_->input().capacity() != capacity) prepare({});  // earlier requests have been freed
     consumed_ += consumed;
-    write_slow_reply();
+    if (slow_reply_ != nullptr) write_slow_reply();
   }
 }
 
-void RespSession::look_ahead(std::string_view input) {
-  std::array<std::string_view, RequestParser::kTogetherMax> keys;
-  if (const std::size_t count = parser_.coming(input, keys); count > 0) prepare(std::span(keys).first(count));
+bool RespSession::handle(Args args) {
+  const CommandRow* row = find_command_row(args);
+  if (row == nullptr || !needs_only_dispatch(*row)) return handle_with_care(args);
+  if (must_wait(*row)) return false;
+  begin_request();
+  dispatch(*row, args, *row);
+  advance_reply_mode();
+  return true;
 }
 
-bool RespSession::handle(Args args) {
+// Nearly all requests: an authorised client without subscriptions sends a command on keys in its full form.
+bool RespSession::needs_only_dispatch(const CommandRow& row) const {
+  return is_executed_as_it_is(row) && (row.routing == Routing::kKeys || row.routing == Routing::kSplit) &&
+         !row.has(kInternal) && !row.is_short_form() && !row.is_audited() && client_.role != Role::kNone &&
+         client_.role >= row.role && (subscriptions_ == nullptr || !only_listens());
+}
+
+void RespSession::begin_request() {
+  client_.last_active_at = world().clock.turn_time();
+  ++client_.commands;
+  reply_buffer_ = nullptr;
+  confirms_ = false;
+}
+
+bool RespSession::handle_with_care(Args args) {
   CommandLookup found = find_command(args);
   if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
   const bool is_plain = found.row != nullptr && is_executed_as_it_is(*found.row);
   const CommandRow* executed = is_plain || found.row == nullptr ? found.row : row_executed(*found.row);
   if (executed != nullptr && (must_wait(*executed) || must_come_last(*executed))) return false;
   if (!is_plain && executed != nullptr && is_transaction(*executed) && must_exec_wait()) return false;
-  client_.last_active_at = world().clock.turn_time();
-  ++client_.commands;
-  reply_buffer_ = nullptr;
-  confirms_ = false;
+  begin_request();
   if (found.row == nullptr) {
     refuse(found.rejected, found.error);
   } else if (only_listens() && !may_come_to_listener(*found.row)) {
@@ -285,7 +305,8 @@ bool RespSession::handle(Args args) {
 
 // Nearly all commands: no transaction is open, and a script could call it, too.
 bool RespSession::is_executed_as_it_is(const CommandRow& row) const {
-  return transaction_ == nullptr && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock)) == 0;
+  return (transaction_ == nullptr || !transaction_->is_open()) &&
+         (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock)) == 0;
 }
 
 void RespSession::take(const CommandRow& row, Args args) {
@@ -364,40 +385,10 @@ void RespSession::sample_keys(const CommandRow& row, Args args) {
 
 void RespSession::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {
   client_.last_command = &shown;
-  note_monitoring(row);
+  if (monitors_ || is_monitoring(row.id)) note_monitoring(row);
   if (row.routing == Routing::kServer) timer_.settle();  // it may tell about the others
-  if (row.routing == Routing::kConnection && row.group == "transactions") {
-    answer_transaction_command(row);
-  } else if (row.routing == Routing::kConnection && row.group == "pubsub" && !row.is_subcommand()) {
-    answer_about_messages(row, args);
-  } else if (row.id == CommandId::kPing && only_listens()) {
-    ReplyWriter writer = reply();
-    if (args.size() > 2) {
-      writer.error(arity_error(row));
-    } else {
-      writer.array(2);
-      writer.bulk("pong");
-      writer.bulk(args.size() > 1 ? args[1] : std::string_view());
-    }
-  } else if (row.routing == Routing::kConnection &&
-             (row.id != CommandId::kPing || !replies_.empty() || !awaits_script())) {
-    const Role role_before = client_.role;
-    if (row.id == CommandId::kClientInfo) measure_buffers();
-    ReplyWriter writer = reply();
-    ConnectionContext context{row,
-                              args,
-                              writer,
-                              client_,
-                              environment_.authenticator,
-                              environment_.identity,
-                              client_.last_active_at,
-                              key_time()};
-    execute_connection_command(context);
-    if (client_.role != role_before) apply_limits();
-    if (row.id == CommandId::kReset) {
-      end_transaction();
-      end_subscriptions();
-    }
+  if (row.routing == Routing::kConnection && !is_busy_ping(row)) {
+    answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
     watch(row, args);
   } else {
@@ -420,6 +411,55 @@ void RespSession::dispatch(const CommandRow& row, Args args, const CommandRow& s
     environment_.slowlog.record(shown, shown_args, usec, world().clock.wall_ms(), client_);
   }
   settle_reply();
+}
+
+bool RespSession::is_busy_ping(const CommandRow& row) const {
+  return row.id == CommandId::kPing && !only_listens() && replies_.empty() && awaits_script();
+}
+
+void RespSession::answer_about_connection(const CommandRow& row, Args args) {
+  if (row.group == "transactions") return answer_transaction_command(row);
+  if (row.group == "pubsub" && !row.is_subcommand()) return answer_about_messages(row, args);
+  if (row.id == CommandId::kClientInfo) measure_buffers();
+  ReplyWriter writer = reply();
+  if (row.id == CommandId::kPing && only_listens()) {
+    if (args.size() > 2) return writer.error(arity_error(row));
+    writer.array(2);
+    writer.bulk("pong");
+    return writer.bulk(args.size() > 1 ? args[1] : std::string_view());
+  }
+  const Role role_before = client_.role;
+  ConnectionContext context{row,
+                            args,
+                            writer,
+                            client_,
+                            environment_.authenticator,
+                            environment_.identity,
+                            client_.last_active_at,
+                            key_time()};
+  execute_connection_command(context);
+  if (client_.role != role_before) apply_limits();
+  if (row.id == CommandId::kReset) {
+    end_transaction();
+    end_subscriptions();
+  }
+}
+
+// The current reply is complete: drop it if the client did not want it.
+void RespSession::settle_reply() {
+  if (execution_ != nullptr) return;  // it is a part of a reply
+  if (client_.reply_mode != ReplyMode::kOn && !confirms_) reply_buffer_->truncate(reply_start_);
+  environment_.stats.record_output(reply_buffer_->size() - reply_start_);
+  if (reply_buffer_ != &stream_->output()) replies_.settle();
+}
+
+// CLIENT REPLY SKIP silences itself and the one command after it.
+void RespSession::advance_reply_mode() {
+  if (client_.reply_mode == ReplyMode::kSkipNext) {
+    client_.reply_mode = ReplyMode::kSkipThis;
+  } else if (client_.reply_mode == ReplyMode::kSkipThis) {
+    client_.reply_mode = ReplyMode::kOn;
+  }
 }
 
 void RespSession::refuse(const CommandRow* row, std::string_view error) {

@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/check.h"
 #include "common/base/guard.h"
 #include "common/command/command_table.h"
 #include "common/http/http_stream.h"
@@ -119,9 +120,9 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   virtual bool must_wait(const CommandRow& /*row*/) { return false; }
   // Why the command cannot be queued now, by which its transaction is spoiled; empty: it can be.
   virtual std::string_view why_not_queued(const CommandRow& /*row*/, Args /*args*/) { return {}; }
-  // Gets the second arguments, usually keys, of the commands that are executed next, so that they can be
-  // prefetched.
-  virtual void prepare(std::span<const std::string_view> /*keys*/) {}
+  // Gets the requests that are executed next, so that their keys can be read ahead. They are valid until the
+  // next call, which may have none.
+  virtual void prepare(std::span<const Args> /*requests*/) {}
   // The shard of the blocking command with this ticket has nothing for it yet, and lets it wait.
   void note_waiting(Ticket ticket);
   // Has the blocking command with this ticket answered now, with what it has got or with nil. Precondition:
@@ -148,10 +149,15 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   virtual UnixMs key_time() { return world().clock.wall_ms(); }
 
   // Call it within execute(), at most once: the writer for an immediate reply.
-  ReplyWriter reply();
+  ReplyWriter reply() {
+    INVARIANT(reply_buffer_ == nullptr);
+    reply_buffer_ = execution_ == nullptr && replies_.empty() ? &stream_->output() : &held_reply();
+    reply_start_ = reply_buffer_->size();
+    return {*reply_buffer_, client_.version};
+  }
   // Within execute(): whether the reply may be written in pieces. Then call reply_slowly() instead of writing
   // to the result of reply(); the client's next command waits until everything has been sent.
-  bool may_reply_slowly() const;
+  bool may_reply_slowly() const { return replies_.empty() && client_.reply_mode == ReplyMode::kOn; }
   void reply_slowly(std::unique_ptr<ReplySource> source);
   // Within execute(): takes over the memory that contains an argument, if possible.
   LargeBytes take_argument(std::string_view argument);
@@ -197,15 +203,21 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   // The limit of unread replies up to which commands are executed.
   std::size_t output_max() const;
   bool blocked() const;
-  void look_ahead(std::string_view input);
   // False if the command must wait.
   bool handle(Args args);
+  // The same for a request that needs more than dispatch(), or is refused.
+  bool handle_with_care(Args args);
+  bool needs_only_dispatch(const CommandRow& row) const;
+  void begin_request();
   // Executes the command, which is in its full form, or queues it after MULTI.
   void take(const CommandRow& row, Args args);
   void wait_for_entries(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   // `shown`: the row of the command as sent by the client.
   void dispatch(const CommandRow& row, Args args, const CommandRow& shown);
+  void answer_about_connection(const CommandRow& row, Args args);
+  // Whether it is a PING that gets BUSY: see awaits_script().
+  bool is_busy_ping(const CommandRow& row) const;
 
   // --- commands that wait: resp_session_waits.cpp ---
   void begin_wait(Ticket ticket);
@@ -258,6 +270,8 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   bool admit(const CommandRow& row);
   bool is_executed_as_it_is(const CommandRow& row) const;
   void refuse(const CommandRow* row, std::string_view error);
+  // Where a reply goes that cannot be sent yet.
+  ByteBuffer& held_reply();
   void settle_reply();
   void advance_reply_mode();
   void fail_protocol();

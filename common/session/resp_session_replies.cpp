@@ -9,17 +9,8 @@
 
 namespace ringhold {
 
-ReplyWriter RespSession::reply() {
-  INVARIANT(reply_buffer_ == nullptr);
-  reply_buffer_ = execution_ != nullptr ? &execution_->reply
-                  : replies_.empty()    ? &stream_->output()
-                                        : &replies_.push_ready();
-  reply_start_ = reply_buffer_->size();
-  return {*reply_buffer_, client_.version};
-}
-
-bool RespSession::may_reply_slowly() const {
-  return replies_.empty() && client_.reply_mode == ReplyMode::kOn;
+ByteBuffer& RespSession::held_reply() {
+  return execution_ != nullptr ? execution_->reply : replies_.push_ready();
 }
 
 void RespSession::reply_slowly(std::unique_ptr<ReplySource> source) {
@@ -66,23 +57,6 @@ RespSession::Ticket RespSession::defer() {
   if (!to_record_.empty()) executing_.emplace(last_ticket_, std::exchange(to_record_, {}));
   if (std::exchange(may_wait_, false)) begin_wait(last_ticket_);
   return last_ticket_;
-}
-
-// The current reply is complete: drop it if the client did not want it.
-void RespSession::settle_reply() {
-  if (execution_ != nullptr) return;  // it is a part of a reply
-  if (client_.reply_mode != ReplyMode::kOn && !confirms_) reply_buffer_->truncate(reply_start_);
-  environment_.stats.record_output(reply_buffer_->size() - reply_start_);
-  if (reply_buffer_ != &stream_->output()) replies_.settle();
-}
-
-// CLIENT REPLY SKIP silences itself and the one command after it.
-void RespSession::advance_reply_mode() {
-  if (client_.reply_mode == ReplyMode::kSkipNext) {
-    client_.reply_mode = ReplyMode::kSkipThis;
-  } else if (client_.reply_mode == ReplyMode::kSkipThis) {
-    client_.reply_mode = ReplyMode::kOn;
-  }
 }
 
 void RespSession::complete(Ticket ticket, std::string_view reply) {

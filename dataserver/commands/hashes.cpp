@@ -8,6 +8,7 @@
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handlers.h"
 #include "dataserver/commands/hash_replies.h"
+#include "dataserver/store/keys_ahead.h"
 
 namespace ringhold::handlers {
 
@@ -90,7 +91,9 @@ void hmget(CommandContext& context) {
   if (!fields) return;
   BoundedReply bound(context.reply);
   context.reply.array(context.args.size() - 2);
+  MembersAhead ahead(context.store, context.args[1], context.args.subspan(2));
   for (const std::string_view field : context.args.subspan(2)) {
+    ahead.step();
     if (bound.is_over()) return;
     reply_value(context, fields->find(field));
   }

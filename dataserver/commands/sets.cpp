@@ -78,7 +78,11 @@ void smismember(CommandContext& context) {
   if (!set) return;
   const auto members = context.args.subspan(2);
   context.reply.array(members.size());
-  for (const std::string_view member : members) context.reply.integer(set->contains(member) ? 1 : 0);
+  MembersAhead ahead(context.store, context.args[1], members);
+  for (const std::string_view member : members) {
+    ahead.step();
+    context.reply.integer(set->contains(member) ? 1 : 0);
+  }
 }
 
 void smove(CommandContext& context) {

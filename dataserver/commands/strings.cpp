@@ -19,7 +19,7 @@ using strings::Status;
 
 // False if it is too much for one reply, after replying so.
 bool reply_text(CommandContext& context, const Entry& string) {
-  if (reply_slowly(context, string, 0, string.text_size())) return true;
+  if (string.is_large_string() && reply_slowly(context, string, 0, string.text_size())) return true;
   BoundedReply bound(context.reply);
   IntText scratch;
   context.reply.bulk(string.text(scratch));

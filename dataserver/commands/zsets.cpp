@@ -8,6 +8,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handlers.h"
 #include "dataserver/commands/zset_arguments.h"
+#include "dataserver/store/keys_ahead.h"
 
 namespace ringhold::handlers {
 
@@ -92,7 +93,9 @@ void add_members(CommandContext& context, const ZaddArguments& parsed) {
     return reply_incremented(context, zset.add(parsed.pairs[1], (*scores)[0], parsed.options));
   }
   std::int64_t counted = 0;
+  MembersAhead ahead(context.store, context.args[1], parsed.pairs.subspan(1), 2);
   for (std::size_t i = 0; i < scores->size(); ++i) {
+    ahead.step();
     const auto outcome = zset.add(parsed.pairs[2 * i + 1], (*scores)[i], parsed.options).outcome;
     if (outcome == AddOutcome::kAdded) ++counted;
     if (outcome == AddOutcome::kUpdated && parsed.count_changed) ++counted;
@@ -163,7 +166,11 @@ void zmscore(CommandContext& context) {
   const auto view = zset_to_read(context, context.args[1], none);
   if (!view) return;
   context.reply.array(members.size());
-  for (const std::string_view member : members) reply_score(context, view->score(member));
+  MembersAhead ahead(context.store, context.args[1], members);
+  for (const std::string_view member : members) {
+    ahead.step();
+    reply_score(context, view->score(member));
+  }
 }
 
 void zrank(CommandContext& context) {
@@ -174,7 +181,9 @@ void zrem(CommandContext& context) {
   Zset zset(context.store, context.args[1], context.now);
   if (reply_if_wrong_type(context, zset)) return;
   std::int64_t removed = 0;
+  MembersAhead ahead(context.store, context.args[1], context.args.subspan(2));
   for (const std::string_view member : context.args.subspan(2)) {
+    ahead.step();
     if (zset.remove(member)) ++removed;
   }
   context.reply.integer(removed);

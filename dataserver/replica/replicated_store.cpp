@@ -43,10 +43,10 @@ Error without_advice(const Error& error) {
 class BatchKeys {
  public:
   explicit BatchKeys(std::string_view payload) : commands_(payload) {}
-  bool operator()(std::string_view& key) {
+  bool operator()(ComingKey& key) {
     BatchCommand command;
     if (!commands_.next(command)) return false;
-    key = second_argument(command.arguments);
+    key = coming_key(first_arguments(command.arguments), command.database);
     return true;
   }
 

@@ -5,6 +5,7 @@
 #include "common/base/copy_bytes.h"
 #include "common/base/long_double.h"
 #include "common/base/text.h"
+#include "dataserver/store/keys_ahead.h"
 
 namespace ringhold::hashes {
 
@@ -178,7 +179,9 @@ CountResult set(Store& store, std::string_view key, std::span<const std::string_
   if (hash.is_other_type()) return {Status::kWrongType};
   hash.make_room(pairs);
   CountResult result{Status::kOk};
+  MembersAhead ahead(store, key, pairs, 2);
   for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
+    ahead.step();
     if (hash.put(pairs[i], pairs[i + 1])) ++result.count;
   }
   return result;
@@ -197,7 +200,9 @@ CountResult remove(Store& store, std::string_view key, std::span<const std::stri
   HashEditor hash(store, key, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   CountResult result{Status::kOk};
+  MembersAhead ahead(store, key, fields);
   for (const std::string_view field : fields) {
+    ahead.step();
     if (hash.remove(field)) ++result.count;
   }
   return result;

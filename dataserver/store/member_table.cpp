@@ -35,6 +35,19 @@ MemberTable::Place MemberTable::find(std::string_view name, std::uint64_t hash) 
   return bucket == nullptr ? Place{} : place_of(leaf, bucket);
 }
 
+const TagTable::Bucket* MemberTable::start_of(std::uint64_t hash) const {
+  if (directory_ == nullptr) return nullptr;
+  const Leaf* leaf = directory_[slot_of(hash)];
+  return leaf->table.start_of(tag_of(hash, leaf->depth));
+}
+
+const Element* MemberTable::peek(std::uint64_t hash) const {
+  if (directory_ == nullptr) return nullptr;
+  const Leaf* leaf = directory_[slot_of(hash)];
+  const auto* bucket = leaf->table.find(tag_of(hash, leaf->depth), [](const void* /*item*/) { return true; });
+  return bucket == nullptr ? nullptr : element_of(*bucket);
+}
+
 MemberTable::Place MemberTable::first_from_slot(std::size_t slot) const {
   while (directory_ != nullptr && slot < slots()) {
     Leaf* leaf = directory_[slot];

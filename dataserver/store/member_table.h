@@ -50,6 +50,9 @@ class MemberTable {
   // Empty if there is none.
   Place find(std::string_view name) const { return find(name, hash(name)); }
   Place find(std::string_view name, std::uint64_t hash) const;
+  // For reading ahead: the bucket and the element that find() will look at first; null if there is none.
+  const TagTable::Bucket* start_of(std::uint64_t hash) const;
+  const Element* peek(std::uint64_t hash) const;
   // The caller fills the value. Precondition: the name is absent.
   Place insert(CountedHeap& heap, std::string_view name, std::size_t value_size) {
     return insert(heap, name, hash(name), value_size);

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/store/keys_ahead.h"
+
 namespace ringhold::sets {
 
 namespace {
@@ -246,7 +248,11 @@ std::optional<std::size_t> add(Store& store, std::string_view key, std::span<con
   SetEditor set(store, key, now);
   if (set.is_other_type()) return std::nullopt;
   std::size_t added = 0;
-  for (const std::string_view member : members) added += set.add(member) ? 1 : 0;
+  MembersAhead ahead(store, key, members);
+  for (const std::string_view member : members) {
+    ahead.step();
+    added += set.add(member) ? 1 : 0;
+  }
   return added;
 }
 
@@ -255,7 +261,11 @@ std::optional<std::size_t> remove(Store& store, std::string_view key,
   SetEditor set(store, key, now);
   if (set.is_other_type()) return std::nullopt;
   std::size_t removed = 0;
-  for (const std::string_view member : members) removed += set.remove(member) ? 1 : 0;
+  MembersAhead ahead(store, key, members);
+  for (const std::string_view member : members) {
+    ahead.step();
+    removed += set.remove(member) ? 1 : 0;
+  }
   return removed;
 }
 

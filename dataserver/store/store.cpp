@@ -48,33 +48,6 @@ Place Store::remove_due(HashedKey key, Place place, Use use) {
   return miss(use);
 }
 
-namespace {
-
-constexpr std::size_t kCacheLineBytes = 64;
-
-// A load, not a prefetch: that would be dropped where the page's address is not at hand, which is the dear
-// case.
-void load(const void* address) {
-  if (address != nullptr) static_cast<void>(*static_cast<const volatile char*>(address));
-}
-
-}  // namespace
-
-// Loads of one loop do not depend on each other, so they are under way together.
-void Store::read_ahead(std::span<const HashedKey> keys) const {
-  for (const HashedKey& key : keys) load(&slots_[key.slot.value]);
-  for (const HashedKey& key : keys) load(slots_[key.slot.value].table.start_of(key.order));
-  for (const HashedKey& key : keys) {
-    const Entry* entry = slots_[key.slot.value].table.peek(key.order);
-    if (entry == nullptr) continue;
-    load(entry);
-    // A small value ends in the next line, or early in the one after it. They may as well be another entry's,
-    // or nobody's: that is no load.
-    __builtin_prefetch(reinterpret_cast<const char*>(entry) + kCacheLineBytes);
-    __builtin_prefetch(reinterpret_cast<const char*>(entry) + kCacheLineBytes + kCacheLineBytes / 4);
-  }
-}
-
 // --- changes of one key ---
 
 void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {

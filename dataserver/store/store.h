@@ -36,6 +36,7 @@
 #include "dataserver/store/entry_table.h"
 #include "dataserver/store/eviction.h"
 #include "dataserver/store/free_queue.h"
+#include "dataserver/store/hashed_key.h"
 #include "dataserver/store/scan_position.h"
 
 namespace ringhold {
@@ -60,13 +61,6 @@ struct StoreOptions {
   // Stores that take slots from each other have the same; null: the store makes its own, which is in
   // options().
   std::shared_ptr<SmallBlocks> small_blocks;
-};
-
-// A key with what is computed from it once per command. The bytes are the caller's.
-struct HashedKey {
-  std::string_view bytes;
-  Slot slot;
-  HashOrder order;
 };
 
 // Why a key is looked up.
@@ -188,15 +182,20 @@ class Store {
 
   HashedKey hash(std::string_view key) const { return hash(key, database_); }
   HashedKey hash(std::string_view key, Database database) const {
-    const Slot slot = slot_of(key, database);
-    return {key, slot, HashOrder::of(key, seed(slot))};
+    const HashedKey* known = ahead_.find(key, database);
+    return known != nullptr ? *known : hash_anew(key, database);
+  }
+  Slot slot(std::string_view key, Database database) const {
+    const HashedKey* known = ahead_.find(key, database);
+    return known != nullptr ? known->slot : slot_of(key, database);
   }
   Place find(const HashedKey& key, UnixMs now, Use use);
   // Whatever its time says, and without being used; null: there is none.
   const Entry* peek(const HashedKey& key) const;
-  // Brings what find will look at into the processor's caches, for all of `keys` at once: they wait for
-  // memory together instead of one after the other. Changes nothing.
-  void read_ahead(std::span<const HashedKey> keys) const;
+  // Loads what commands on up to kKeysAhead keys will look at into the processor's caches, so that they wait
+  // for memory together. Changes no result. The keys' bytes must stay as they are until the next call, which
+  // may have none. See keys_ahead.h.
+  void read_ahead(std::span<const ComingKey> keys);
 
   // On a replica the log's time decides, and the clock by which it answers reads is ahead of that: a key
   // whose deadline is later than `log_time` may be absent for a read, but stays. At first none stays.
@@ -407,6 +406,10 @@ class Store {
   // Whole databases have tables from when they are first used.
   bool has(Slot slot) const { return slot.value < slots_.size(); }
   void make_whole_databases();
+  HashedKey hash_anew(std::string_view key, Database database) const {
+    const Slot slot = slot_of(key, database);
+    return {key, slot, HashOrder::of(key, seed(slot))};
+  }
   void before_edit(const HashedKey& key);
   void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
@@ -438,6 +441,7 @@ class Store {
   StoreOptions options_;
   Database database_;                      // selected
   std::vector<std::uint64_t> unit_seeds_;  // empty: all are options_.seed
+  HashedKeys ahead_;                       // see read_ahead
   CountedHeap heap_{options_.small_blocks};
   std::vector<SlotKeys> slots_{kSlotCount};
   std::vector<SlotDeadlines> deadlines_{kSlotCount};

@@ -76,6 +76,7 @@ void Store::reseed(std::uint64_t seed) {
   INVARIANT(size_ == 0 && !backup_running());
   options_.seed = seed;
   unit_seeds_.clear();
+  ahead_.clear();
 }
 
 void Store::set_seed(Slot slot, std::uint64_t seed) {
@@ -83,6 +84,7 @@ void Store::set_seed(Slot slot, std::uint64_t seed) {
   if (seed == this->seed(slot)) return;
   if (unit_seeds_.empty()) unit_seeds_.assign(kUnitCount, options_.seed);
   unit_seeds_[unit_of(slot)] = seed;
+  ahead_.clear();
 }
 
 bool Store::is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const {

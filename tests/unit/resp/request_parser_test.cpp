@@ -169,20 +169,31 @@ TEST_CASE("RequestParser: limits count for requests that came together with the 
 TEST_CASE("RequestParser: what comes next is known when several requests have come together") {
   const std::string whole = encode({"GET", "a"}) + encode({"PING"}) + encode({"SET", "b", "1"});
   const std::string bytes = whole + "GET inline\r\n" + encode({"GET", "behind"});
-  std::array<std::string_view, RequestParser::kTogetherMax> keys;
   RequestParser parser;
   std::string_view input = bytes;
-  const auto next = [&] {
-    REQUIRE(parser.next(input) == RequestParser::Status::kRequest);
-    return parser.coming(input, keys);
-  };
-  REQUIRE(next() == 3);
-  CHECK(std::vector(keys.begin(), keys.begin() + 3) == std::vector<std::string_view>{"a", "", "b"});
-  for (int i = 0; i < 4; ++i) {
+  REQUIRE(parser.next(input) == RequestParser::Status::kRequest);
+  REQUIRE(!parser.continues_batch());
+  std::vector<std::string_view> last;
+  for (const RequestParser::Arguments request : parser.batch()) last.push_back(request.back());
+  CHECK(last == std::vector<std::string_view>{"a", "PING", "1"});
+  for (const bool continues : {true, true, false, false}) {
     input.remove_prefix(parser.consumed());
-    CHECK(next() == 0);
+    REQUIRE(parser.next(input) == RequestParser::Status::kRequest);
+    CHECK(parser.continues_batch() == continues);
   }
   CHECK(parser.args()[1] == "behind");
+}
+
+TEST_CASE("RequestParser: the rest of a batch is read again when the buffer has moved") {
+  std::string bytes = encode({"GET", "a"}) + encode({"GET", "b"}) + encode({"GET", "c"});
+  RequestParser parser;
+  REQUIRE(parser.next(bytes) == RequestParser::Status::kRequest);
+  const std::string moved = bytes.substr(parser.consumed());
+  bytes.replace(0, bytes.size(), bytes.size(), 'x');
+  REQUIRE(parser.next(moved) == RequestParser::Status::kRequest);
+  CHECK(parser.args()[1] == "b");
+  CHECK(!parser.continues_batch());
+  CHECK(parser.batch().size() == 2);
 }
 
 TEST_CASE("RequestParser: a request that has to wait is returned again") {
