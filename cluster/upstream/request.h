@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "cluster/upstream/script_attempts.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
 #include "common/base/stamp.h"
@@ -93,6 +94,7 @@ struct UpstreamRequest {
   UpstreamRequest* previous = nullptr;  // of the same channel
   UpstreamRequest* next = nullptr;
   int retries = 0;
+  ScriptAttempts script;  // only if runs_scripts(*row)
 
   bool is_stamped() const { return stamp.session != 0; }
   // Whether its client waits for nothing else.

@@ -204,6 +204,7 @@ UpstreamRequest& Router::allocate() {
   request.stamps = nullptr;
   request.may_have_run = false;
   request.retries = 0;
+  request.script = {};
   request.is_ending = false;
   request.began_at = world_.clock.turn_time();
   request.patient_until = request.began_at + limits::kWaitPatience;

@@ -120,6 +120,8 @@ class Router final : private ShardUpstreamHandler {
                         bool unexecuted, const std::string& reason) override;
   void on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
                           const std::string& reason) override;
+  void on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
+                           std::string_view reason) override;
   void on_request_waits(UpstreamRequest& request, std::string_view arguments) override;
   void on_leader_changed() override;
 

@@ -28,6 +28,7 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
       }
       return;
     case ReplyStatus::kTooLate:
+      request.script = {};  // it has only waited
       if (is_patient(request)) return retry(request, "its shard is slow");
       // It has waited for a script there, and was given more time here. If its client has sent more by now,
       // that may have been executed already, and must not be overtaken.
@@ -37,6 +38,7 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
       fail(request, not_executed(request, "the command reached its shard after its deadline"));
       return;
     case ReplyStatus::kNotOwner:
+      request.script = {};  // likewise, and the terms of another shard say nothing about this one's
       request.version.is_none() ? retry(request, "the slot keeps moving to other shards")
                                 : complete(request, Scatter::kSlotsHaveMoved);
       return;
@@ -49,8 +51,9 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
   }
 }
 
-// For a durable shard, everything is sent again. For a cache, only reads are, and only if the same client had
-// no later write on the same link: the write may have taken effect already, and the read must not see it.
+// For a durable shard, everything is sent again (but see ScriptAttempts). For a cache, only reads are, and
+// only if the same client had no later write on the same link: the write may have taken effect already, and
+// the read must not see it.
 void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
                               bool unexecuted, const std::string& reason) {
   std::set<const ClientChannel*> wrote;
@@ -101,6 +104,17 @@ void Router::on_requests_returned(std::span<UpstreamRequest* const> requests) {
 void Router::on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
                                 const std::string& reason) {
   fail(request, not_executed(request, fmt::format("{} is unreachable ({})", upstream.describe(), reason)));
+}
+
+// Also for a script that only reads: clients would answer CLUSTERDOWN by sending it to the next leader
+// themselves.
+void Router::on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
+                                 std::string_view reason) {
+  ++figures_.uncertain;
+  fail(request,
+       fmt::format("UNCERTAIN the script is not sent to shard '{}' again, since it may stop the next "
+                   "leader too: {}; whether the command took effect is unknown",
+                   upstream.shard(), reason));
 }
 
 // --- commands that wait ---

@@ -160,9 +160,26 @@ bool ShardUpstream::understands(const Lane& lane, const UpstreamRequest& request
   return !request.database.is_whole() || !lane.link->up() || lane.link->peer_level() >= kLevelOfDatabases;
 }
 
+const char* ShardUpstream::why_held_back(const Lane& lane, const UpstreamRequest& request) {
+  if (!runs_scripts(*request.row) || !is_open(lane)) return nullptr;
+  return request.script.why_held_back(lane.link->leadership().term);
+}
+
+// The leader is busy with a script, and does not say with which.
+void ShardUpstream::note_long_scripts(const Lane& lane) const {
+  const MonoTime sent_by = world_.clock.turn_time() - limits::kScriptLongAfter;
+  for (UpstreamRequest* request : lane.in_flight) {
+    if (request == nullptr) continue;
+    if (request->sent_at > sent_by) return;
+    if (runs_scripts(*request->row)) request->script.on_long();
+  }
+}
+
 void ShardUpstream::send(UpstreamRequest& request) {
   Lane& lane = lane_of(request);
   if (!understands(lane, request)) return handler_.on_request_refused(*this, request, kTooOld);
+  if (const char* why = why_held_back(lane, request))
+    return handler_.on_script_held_back(*this, request, why);
   ++pending_;
   request.upstream = this;
   if (lane.parked.empty() && is_open(lane) && !congested(lane)) {
@@ -268,7 +285,10 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
   }
-  if (runs_scripts(*request.row)) tell_scripts(lane, request);
+  if (runs_scripts(*request.row)) {
+    request.script.on_sent(message.term);
+    tell_scripts(lane, request);
+  }
   // Most servers have heard of it on another link by then, and said so in a pong.
   lane.link->show_topology();
   write_message(lane.link->output(), message);
@@ -297,13 +317,15 @@ void ShardUpstream::send_parked(Lane& lane) {
   while (!lane.parked.empty() && is_open(lane) && !congested(lane)) {
     UpstreamRequest& request = take_parked(lane);
     handler_.on_request_unparked(request);
-    if (understands(lane, request)) {
+    const char* why = why_held_back(lane, request);
+    if (why == nullptr && understands(lane, request)) {
       write(lane, request);
       continue;
     }
     --pending_;
     request.upstream = nullptr;
-    handler_.on_request_refused(*this, request, kTooOld);
+    why != nullptr ? handler_.on_script_held_back(*this, request, why)
+                   : handler_.on_request_refused(*this, request, kTooOld);
   }
 }
 
@@ -393,10 +415,13 @@ PeerLink* ShardUpstream::watcher_of(const Address& address) const {
   return found == watchers_.end() ? nullptr : found->get();
 }
 
-// A watcher's replica has answered. If it follows a leader that this process cannot reach, the lanes are
+// If a watcher's replica has answered and follows a leader that this process cannot reach, the lanes are
 // relayed by it; if it is the leader itself, the lanes can connect directly again.
-void ShardUpstream::on_link_pong(PeerLink& link, const PongMessage& /*pong*/) {
-  if (lane_of(link) != nullptr) return;
+void ShardUpstream::on_link_pong(PeerLink& link, const PongMessage& pong) {
+  if (const Lane* lane = lane_of(link)) {
+    if (pong.is_busy) note_long_scripts(*lane);
+    return;
+  }
   if (link.address() == leader_) {
     if (via_) connect_lanes({}, "the leader can be reached directly again");
     return;
@@ -451,7 +476,10 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   for (UpstreamRequest* request : lane.in_flight) {
     if (request != nullptr) lost.push_back(request);
   }
-  for (UpstreamRequest* request : lost) request->upstream = nullptr;
+  for (UpstreamRequest* request : lost) {
+    request->upstream = nullptr;
+    if (!unexecuted && runs_scripts(*request->row)) request->script.on_lost();
+  }
   lane.first_number += lane.in_flight.size();
   lane.in_flight.clear();
   pending_ -= lost.size();

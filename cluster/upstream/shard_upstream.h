@@ -17,6 +17,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cluster/topology/shard_health.h"
@@ -59,6 +60,9 @@ class ShardUpstreamHandler {
   // sent.
   virtual void on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
                                   const std::string& reason) = 0;
+  // `request` is a script that may have stopped a leader, and is not sent to the next: see ScriptAttempts.
+  virtual void on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
+                                   std::string_view reason) = 0;
   // The leader or its term has changed: new requests must not overtake those that were sent before.
   virtual void on_leader_changed() = 0;
 };
@@ -110,7 +114,7 @@ class ShardUpstream final : private PeerLinkHandler {
   // Whether the shard is durable, so that its writes have stamps and can be sent again.
   bool is_durable() const { return term_ > 0; }
 
-  // Sends the request or parks it; may call on_request_refused at once.
+  // Sends the request or parks it; may call on_request_refused or on_script_held_back at once.
   void send(UpstreamRequest& request);
   // Drops the request, and the reply if it still arrives. Its memory can be reused after this.
   void forget(UpstreamRequest& request);
@@ -165,6 +169,9 @@ class ShardUpstream final : private PeerLinkHandler {
   void note_silence(MonoTime since);
   bool congested(const Lane& lane) const;
   static bool understands(const Lane& lane, const UpstreamRequest& request);
+  // Null: it may be written, or that is not known before the lane is open.
+  static const char* why_held_back(const Lane& lane, const UpstreamRequest& request);
+  void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
   static void tell_end(const Lane& lane, const UpstreamRequest& request);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;

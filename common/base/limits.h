@@ -344,6 +344,12 @@ inline constexpr std::uint64_t kOverMemoryPart = 16;
 inline constexpr std::uint64_t kScriptSliceSteps = 100'000;
 // Commands wait this long for a running script, and are then refused: Redis's busy-reply-threshold.
 inline constexpr auto kScriptPatience = std::chrono::seconds(5);
+// A script that a busy leader has had for this long is not sent to the next leader. Ordinary scripts take
+// milliseconds, also behind one that has paused a few times.
+inline constexpr auto kScriptLongAfter = std::chrono::seconds(1);
+// The leaders that may be lost while they have one script. The first loss is most likely a coincidence, which
+// clients must not notice; a second within one deadline is not.
+inline constexpr int kScriptLeadersMax = 2;
 // Lua's memory for all scripts together: a value of the maximum size, and room to work on it.
 inline constexpr std::size_t kScriptMemoryBytesMax = 2 * kGiB;
 // The reply of a script, which could be infinite: tables may contain themselves.

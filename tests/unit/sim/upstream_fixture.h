@@ -63,6 +63,7 @@ class ScriptedPeer final : public StreamHandler {
   std::unique_ptr<Stream> stream;
   std::vector<Command> commands;
   bool answers_pings = true;  // false while a test writes a frame in pieces
+  bool is_busy = false;       // with a script, as its pongs say
   bool closed = false;
 
  private:
@@ -72,7 +73,9 @@ class ScriptedPeer final : public StreamHandler {
       write_message(stream->output(),
                     WelcomeMessage{"a", topology_.cluster, topology_.version, loop_.wall_ms(), leadership_});
     } else if (type == PeerMessage::kPing && answers_pings) {
-      write_message(stream->output(), PongMessage{topology_.version, loop_.wall_ms(), 0, 0, 0});
+      PongMessage pong{topology_.version, loop_.wall_ms(), 0, 0, 0};
+      pong.is_busy = is_busy;
+      write_message(stream->output(), pong);
     } else if (type == PeerMessage::kCommand) {
       CommandMessage message;
       REQUIRE(read_message(frame.body, message));
