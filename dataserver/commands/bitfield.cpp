@@ -4,7 +4,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bit_arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/bit_fields.h"
 #include "dataserver/store/bitmaps.h"
@@ -141,8 +141,6 @@ void change_fields(CommandContext& context, const std::vector<Step>& steps, std:
   for (const Step& step : steps) run_step(context, *place.entry, step);
 }
 
-}  // namespace
-
 void bitfield(CommandContext& context) {
   const auto steps = parse_steps(context);
   if (!steps) return;
@@ -159,5 +157,12 @@ void bitfield_ro(CommandContext& context) {
   }
   read_fields(context, *steps);
 }
+
+}  // namespace
+
+constinit const HandlerTable kBitfieldHandlers = {
+    {CommandId::kBitfield, bitfield},
+    {CommandId::kBitfieldRo, bitfield_ro},
+};
 
 }  // namespace ringhold::handlers

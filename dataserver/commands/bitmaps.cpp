@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bit_arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/keys_ahead.h"
@@ -88,8 +88,6 @@ std::optional<bitmaps::Operation> operation_argument(CommandContext& context, st
   return std::nullopt;
 }
 
-}  // namespace
-
 void setbit(CommandContext& context) {
   constexpr std::string_view kNoBit = "ERR bit is not an integer or out of range";
   const auto offset = bit_offset_argument(context, context.args[2]);
@@ -155,5 +153,12 @@ void bitop(CommandContext& context) {
       bitmaps::set_combined(context.store, context.args[2], *operation, sources, context.now);
   context.reply.integer(static_cast<std::int64_t>(size));
 }
+
+}  // namespace
+
+constinit const HandlerTable kBitmapsHandlers = {
+    {CommandId::kBitcount, bitcount}, {CommandId::kBitop, bitop},   {CommandId::kBitpos, bitpos},
+    {CommandId::kGetbit, getbit},     {CommandId::kSetbit, setbit},
+};
 
 }  // namespace ringhold::handlers

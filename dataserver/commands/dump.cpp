@@ -8,7 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/dump_payload.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
@@ -166,8 +166,6 @@ void mark_unused(Entry& entry, std::int64_t seconds, UnixMs now) {
   entry.touch(now - std::min(seconds, kSecondsMax) * 1000);
 }
 
-}  // namespace
-
 void dump(CommandContext& context) {
   const std::string_view key = context.args[1];
   const Place place = find(context, key, Use::kRead);
@@ -207,5 +205,12 @@ void restore(CommandContext& context) {
   }
   context.reply.ok();
 }
+
+}  // namespace
+
+constinit const HandlerTable kDumpHandlers = {
+    {CommandId::kDump, dump},
+    {CommandId::kRestore, restore},
+};
 
 }  // namespace ringhold::handlers

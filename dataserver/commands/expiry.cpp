@@ -3,7 +3,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
@@ -94,8 +94,6 @@ void tell_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   context.reply.integer(ms / 1000 + (ms % 1000 >= 500 ? 1 : 0));  // rounded, as in Redis
 }
 
-}  // namespace
-
 void expire(CommandContext& context) {
   set_expiry(context, TimeUnit::kSeconds, TimeBase::kNow, "expire");
 }
@@ -129,5 +127,19 @@ void persist(CommandContext& context) {
   context.store.set_deadline(key, place, kNoDeadline);
   context.reply.integer(1);
 }
+
+}  // namespace
+
+constinit const HandlerTable kExpiryHandlers = {
+    {CommandId::kExpire, expire},
+    {CommandId::kExpireat, expireat},
+    {CommandId::kExpiretime, expiretime},
+    {CommandId::kPersist, persist},
+    {CommandId::kPexpire, pexpire},
+    {CommandId::kPexpireat, pexpireat},
+    {CommandId::kPexpiretime, pexpiretime},
+    {CommandId::kPttl, pttl},
+    {CommandId::kTtl, ttl},
+};
 
 }  // namespace ringhold::handlers

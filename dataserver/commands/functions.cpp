@@ -13,7 +13,7 @@
 #include "common/base/text.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/dump_payload.h"
 
 namespace ringhold {
@@ -175,8 +175,6 @@ void reply_running(CommandContext& context) {
   reply.integer(running->duration_ms);
 }
 
-}  // namespace
-
 void function_load(CommandContext& context) {
   if (const auto names = add_libraries(context)) context.reply.bulk(names->front());
 }
@@ -255,6 +253,15 @@ void function_stats(CommandContext& context) {
   reply.bulk("functions_count");
   reply.integer(static_cast<std::int64_t>(functions));
 }
+
+}  // namespace
+
+constinit const HandlerTable kFunctionsHandlers = {
+    {CommandId::kFunctionDelete, function_delete}, {CommandId::kFunctionDump, function_dump},
+    {CommandId::kFunctionFlush, function_flush},   {CommandId::kFunctionList, function_list},
+    {CommandId::kFunctionLoad, function_load},     {CommandId::kFunctionRestore, function_restore},
+    {CommandId::kFunctionStats, function_stats},
+};
 
 }  // namespace handlers
 

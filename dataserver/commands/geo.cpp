@@ -9,7 +9,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/geo_arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 
 namespace ringhold {
@@ -74,8 +74,6 @@ void reply_for_members(CommandContext& context, Reply&& reply, None&& none) {
   }
 }
 
-}  // namespace
-
 // It is ZADD with positions for scores.
 void geoadd(CommandContext& context) {
   const auto args = context.args;
@@ -100,7 +98,7 @@ void geoadd(CommandContext& context) {
     words.insert(words.end(), {scores.back(), args[i + 2]});
   }
   context.args = words;
-  zadd(context);
+  store_handler(CommandId::kZadd)(context);
   context.args = args;
 }
 
@@ -128,6 +126,15 @@ void geopos(CommandContext& context) {
       context, [&](const geo::Position& position) { reply_position(context, position); },
       [&] { context.reply.null_array(); });
 }
+
+}  // namespace
+
+constinit const HandlerTable kGeoHandlers = {
+    {CommandId::kGeoadd, geoadd},
+    {CommandId::kGeodist, geodist},
+    {CommandId::kGeohash, geohash},
+    {CommandId::kGeopos, geopos},
+};
 
 }  // namespace handlers
 

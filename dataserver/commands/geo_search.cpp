@@ -11,7 +11,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/geo_arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 
 namespace ringhold::handlers {
@@ -290,8 +290,6 @@ void search_by_member(CommandContext& context, bool may_store) {
   });
 }
 
-}  // namespace
-
 void georadius(CommandContext& context) {
   search_by_radius(context, /*may_store=*/true);
 }
@@ -316,5 +314,16 @@ void geosearchstore(CommandContext& context) {
   search(context, {.source_at = 2, .options_at = 3, .is_search = true, .may_store = true},
          [](SearchReader& /*reader*/) { return true; });
 }
+
+}  // namespace
+
+constinit const HandlerTable kGeoSearchHandlers = {
+    {CommandId::kGeoradius, georadius},
+    {CommandId::kGeoradiusRo, georadius_ro},
+    {CommandId::kGeoradiusbymember, georadiusbymember},
+    {CommandId::kGeoradiusbymemberRo, georadiusbymember_ro},
+    {CommandId::kGeosearch, geosearch},
+    {CommandId::kGeosearchstore, geosearchstore},
+};
 
 }  // namespace ringhold::handlers

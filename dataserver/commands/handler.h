@@ -1,6 +1,8 @@
 // The interface of command handlers: what they get, and how they are found.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -55,8 +57,13 @@ struct CommandContext {
 
 using Handler = void (*)(CommandContext&);
 
+// By CommandId: the rows of handler_tables.h.
+extern const std::array<Handler, kCommandCount> kStoreHandlers;
+
 // The handler of a command on keys or on the whole keyspace (DBSIZE, KEYS, SCAN, FLUSHALL, RANDOMKEY); null
-// for other commands.
-Handler store_handler(CommandId id);
+// for other commands. Not for initialisers of global variables.
+inline Handler store_handler(CommandId id) {
+  return kStoreHandlers[static_cast<std::size_t>(id)];
+}
 
 }  // namespace ringhold

@@ -3,7 +3,7 @@
 
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/hash_replies.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/random_arguments.h"
@@ -106,8 +106,6 @@ void scan_packed(CommandContext& context, const Fields& fields, const ScanOption
   });
 }
 
-}  // namespace
-
 void hgetall(CommandContext& context) {
   if (const auto fields = fields_or_error(context, context.args[1])) reply_all(context, *fields);
 }
@@ -157,6 +155,13 @@ void hscan(CommandContext& context) {
     scan_packed(context, *fields, *options);
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kHashListingHandlers = {
+    {CommandId::kHgetall, hgetall}, {CommandId::kHkeys, hkeys}, {CommandId::kHrandfield, hrandfield},
+    {CommandId::kHscan, hscan},     {CommandId::kHvals, hvals},
+};
 
 }  // namespace handlers
 }  // namespace ringhold

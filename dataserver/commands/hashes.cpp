@@ -6,7 +6,7 @@
 #include "common/base/long_double.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/hash_replies.h"
 #include "dataserver/store/keys_ahead.h"
 
@@ -43,8 +43,6 @@ void reply_value(CommandContext& context, const std::optional<StringValue>& valu
     context.reply.null();
   }
 }
-
-}  // namespace
 
 void hdel(CommandContext& context) {
   const auto args = context.args;
@@ -125,5 +123,21 @@ void hstrlen(CommandContext& context) {
   const auto value = fields->find(context.args[2]);
   context.reply.integer(value ? static_cast<std::int64_t>(value->text(scratch).size()) : 0);
 }
+
+}  // namespace
+
+constinit const HandlerTable kHashesHandlers = {
+    {CommandId::kHdel, hdel},
+    {CommandId::kHexists, hexists},
+    {CommandId::kHget, hget},
+    {CommandId::kHincrby, hincrby},
+    {CommandId::kHincrbyfloat, hincrbyfloat},
+    {CommandId::kHlen, hlen},
+    {CommandId::kHmget, hmget},
+    {CommandId::kHmset, hmset},
+    {CommandId::kHset, hset},
+    {CommandId::kHsetnx, hsetnx},
+    {CommandId::kHstrlen, hstrlen},
+};
 
 }  // namespace ringhold::handlers

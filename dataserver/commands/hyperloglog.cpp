@@ -7,7 +7,7 @@
 #include <string>
 
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
@@ -69,8 +69,6 @@ bool merge_keys(CommandContext& context, std::size_t first, Registers& registers
   return true;
 }
 
-}  // namespace
-
 void pfadd(CommandContext& context) {
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
@@ -127,5 +125,13 @@ void pfmerge(CommandContext& context) {
   store(context, key, place, bytes);
   context.reply.ok();
 }
+
+}  // namespace
+
+constinit const HandlerTable kHyperloglogHandlers = {
+    {CommandId::kPfadd, pfadd},
+    {CommandId::kPfcount, pfcount},
+    {CommandId::kPfmerge, pfmerge},
+};
 
 }  // namespace ringhold::handlers

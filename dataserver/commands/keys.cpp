@@ -1,7 +1,7 @@
 // Commands on keys of any type.
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/type_names.h"
 #include "dataserver/store/keys_ahead.h"
 
@@ -57,8 +57,6 @@ std::optional<CopyOptions> parse_copy_options(CommandContext& context) {
   return options;
 }
 
-}  // namespace
-
 void copy(CommandContext& context) {
   const auto options = parse_copy_options(context);
   if (!options) return;
@@ -103,5 +101,13 @@ void type(CommandContext& context) {
   const Place place = find(context, context.args[1], Use::kLook);
   context.reply.simple(place ? type_name(place.entry->type()) : "none");
 }
+
+}  // namespace
+
+constinit const HandlerTable kKeysHandlers = {
+    {CommandId::kCopy, copy},     {CommandId::kDel, del},           {CommandId::kExists, exists},
+    {CommandId::kRename, rename}, {CommandId::kRenamenx, renamenx}, {CommandId::kTouch, touch},
+    {CommandId::kType, type},     {CommandId::kUnlink, del},
+};
 
 }  // namespace ringhold::handlers

@@ -5,7 +5,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/scan_options.h"
 #include "dataserver/commands/type_names.h"
 
@@ -17,8 +17,6 @@ void reply_keys(CommandContext& context, const std::vector<std::string_view>& ke
   context.reply.array(keys.size());
   for (const std::string_view key : keys) context.reply.bulk(key);
 }
-
-}  // namespace
 
 void active_expiry(CommandContext& context) {
   const std::optional<std::int64_t> active = parse_int64(context.args[2]);
@@ -93,5 +91,14 @@ void scan(CommandContext& context) {
   reply_scan_head(context, next.cursor(database), found.size());
   for (const std::string_view key : found) context.reply.bulk(key);
 }
+
+}  // namespace
+
+constinit const HandlerTable kKeyspaceHandlers = {
+    {CommandId::kDbsize, dbsize},  {CommandId::kDebugSetActiveExpire, active_expiry},
+    {CommandId::kFlushall, flush}, {CommandId::kFlushdb, flush},
+    {CommandId::kKeys, keys},      {CommandId::kRandomkey, randomkey},
+    {CommandId::kScan, scan},
+};
 
 }  // namespace ringhold::handlers

@@ -7,7 +7,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
@@ -72,8 +72,6 @@ void reply_matches(CommandContext& context, const Lcs& lcs, const LcsOptions& op
   context.reply.integer(lcs.length);
 }
 
-}  // namespace
-
 void lcs(CommandContext& context) {
   const Place a = find(context, context.args[1], Use::kRead);
   const Place b = find(context, context.args[2], Use::kRead);
@@ -101,5 +99,11 @@ void lcs(CommandContext& context) {
     context.reply.bulk(result.text);
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kLcsHandlers = {
+    {CommandId::kLcs, lcs},
+};
 
 }  // namespace ringhold::handlers

@@ -4,7 +4,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
 
 namespace ringhold::handlers {
@@ -98,8 +98,6 @@ void pop_first(CommandContext& context, ListEnd end) {
   context.reply.null_array();
 }
 
-}  // namespace
-
 void blmove(CommandContext& context) {
   const auto from = end_argument(context, context.args[3]);
   if (!from) return;
@@ -140,5 +138,13 @@ void rpoplpush(CommandContext& context) {
 void lmpop(CommandContext& context) {
   if (const auto parsed = parse_pop(context)) pop_any(context, *parsed);
 }
+
+}  // namespace
+
+constinit const HandlerTable kListMovesHandlers = {
+    {CommandId::kBlmove, blmove}, {CommandId::kBlmpop, blmpop},         {CommandId::kBlpop, blpop},
+    {CommandId::kBrpop, brpop},   {CommandId::kBrpoplpush, brpoplpush}, {CommandId::kLmove, lmove},
+    {CommandId::kLmpop, lmpop},   {CommandId::kRpoplpush, rpoplpush},
+};
 
 }  // namespace ringhold::handlers

@@ -5,7 +5,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
 
 namespace ringhold::handlers {
@@ -66,8 +66,6 @@ ItemRange range_in(const List& list, std::int64_t first, std::int64_t last) {
   if (first > last) return {};
   return {static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1)};
 }
-
-}  // namespace
 
 void lpush(CommandContext& context) {
   push(context, ListEnd::kFront, IfMissing::kCreate);
@@ -171,5 +169,15 @@ void lrem(CommandContext& context) {
   const ListEnd from = *count < 0 ? ListEnd::kBack : ListEnd::kFront;
   context.reply.integer(static_cast<std::int64_t>(list.remove(context.args[3], from, count_max)));
 }
+
+}  // namespace
+
+constinit const HandlerTable kListsHandlers = {
+    {CommandId::kLindex, lindex}, {CommandId::kLinsert, linsert}, {CommandId::kLlen, llen},
+    {CommandId::kLpop, lpop},     {CommandId::kLpush, lpush},     {CommandId::kLpushx, lpushx},
+    {CommandId::kLrange, lrange}, {CommandId::kLrem, lrem},       {CommandId::kLset, lset},
+    {CommandId::kLtrim, ltrim},   {CommandId::kRpop, rpop},       {CommandId::kRpush, rpush},
+    {CommandId::kRpushx, rpushx},
+};
 
 }  // namespace ringhold::handlers

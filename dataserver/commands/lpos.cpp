@@ -3,7 +3,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
 
 namespace ringhold::handlers {
@@ -70,8 +70,6 @@ std::vector<std::size_t> matches(const List& list, const Search& search, std::st
   return found;
 }
 
-}  // namespace
-
 void lpos(CommandContext& context) {
   const auto search = parse_search(context);
   if (!search) return;
@@ -87,5 +85,11 @@ void lpos(CommandContext& context) {
     context.reply.integer(static_cast<std::int64_t>(found[0]));
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kLposHandlers = {
+    {CommandId::kLpos, lpos},
+};
 
 }  // namespace ringhold::handlers

@@ -4,7 +4,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/set_members.h"
 
 namespace ringhold::handlers {
@@ -49,8 +49,6 @@ bool samples_ok(CommandContext& context) {
   return true;
 }
 
-}  // namespace
-
 void memory_usage(CommandContext& context) {
   if (!samples_ok(context)) return;
   if (const Entry* entry = entry_or_reply_null(context)) {
@@ -84,5 +82,13 @@ void object_refcount(CommandContext& context) {
                          entry->integer() >= 0 && entry->integer() < kSharedIntegers;
   context.reply.integer(is_shared ? std::numeric_limits<std::int32_t>::max() : 1);
 }
+
+}  // namespace
+
+constinit const HandlerTable kObjectHandlers = {
+    {CommandId::kMemoryUsage, memory_usage},       {CommandId::kObjectEncoding, object_encoding},
+    {CommandId::kObjectFreq, object_freq},         {CommandId::kObjectIdletime, object_idletime},
+    {CommandId::kObjectRefcount, object_refcount},
+};
 
 }  // namespace ringhold::handlers

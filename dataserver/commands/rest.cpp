@@ -6,7 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/hash_replies.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/list_replies.h"
@@ -180,8 +180,6 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   return unchanged ? std::nullopt : std::optional<Subject>(subject);
 }
 
-}  // namespace
-
 void rest_get(CommandContext& context) {
   BoundedReply bound(context.reply);
   const auto subject = reply_head(context, Takes::kRange);
@@ -254,5 +252,14 @@ void rest_delete(CommandContext& context) {
   context.store.erase(key, subject.place);
   context.reply.integer(1);
 }
+
+}  // namespace
+
+constinit const HandlerTable kRestHandlers = {
+    {CommandId::kRestDelete, rest_delete},
+    {CommandId::kRestGet, rest_get},
+    {CommandId::kRestHead, rest_head},
+    {CommandId::kRestPut, rest_put},
+};
 
 }  // namespace ringhold::handlers

@@ -3,7 +3,7 @@
 #include "common/command/command_table.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/command_writes.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 
@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::string_view kNoScripts = "ERR scripts cannot run here";
 constexpr std::string_view kNonsense = "ERR the recorded writes of this script are malformed";
-
-}  // namespace
 
 void eval(CommandContext& context) {
   context.scripts == nullptr ? context.reply.error(kNoScripts) : context.scripts->run(context);
@@ -70,5 +68,24 @@ void script_writes(CommandContext& context) {
   }
   commands.ok() ? context.reply.raw(context.args[2]) : context.reply.error(kNonsense);
 }
+
+}  // namespace
+
+constinit const HandlerTable kScriptingHandlers = {
+    {CommandId::kCallScript, call_script},
+    {CommandId::kCallScriptRo, call_script},
+    {CommandId::kEval, eval},
+    {CommandId::kEvalRo, eval},
+    {CommandId::kEvalsha, eval},
+    {CommandId::kEvalshaRo, eval},
+    {CommandId::kFcall, eval},
+    {CommandId::kFcallRo, eval},
+    {CommandId::kFunctionKill, script_kill},
+    {CommandId::kScriptExists, script_exists},
+    {CommandId::kScriptFlush, script_flush},
+    {CommandId::kScriptKill, script_kill},
+    {CommandId::kScriptLoad, script_load},
+    {CommandId::kScriptWrites, script_writes},
+};
 
 }  // namespace ringhold::handlers

@@ -6,7 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/set_replies.h"
 #include "dataserver/store/sets.h"
@@ -66,8 +66,6 @@ void store_combined(CommandContext& context, SetOperation operation) {
   context.reply.integer(static_cast<std::int64_t>(size));
 }
 
-}  // namespace
-
 void sdiff(CommandContext& context) {
   reply_combined(context, SetOperation::kDifference);
 }
@@ -108,5 +106,17 @@ void sintercard(CommandContext& context) {
   const auto result = combine(context, args.subspan(2, count), SetOperation::kIntersection, limit);
   if (result) context.reply.integer(static_cast<std::int64_t>(result->members.size()));
 }
+
+}  // namespace
+
+constinit const HandlerTable kSetAlgebraHandlers = {
+    {CommandId::kSdiff, sdiff},
+    {CommandId::kSdiffstore, sdiffstore},
+    {CommandId::kSinter, sinter},
+    {CommandId::kSintercard, sintercard},
+    {CommandId::kSinterstore, sinterstore},
+    {CommandId::kSunion, sunion},
+    {CommandId::kSunionstore, sunionstore},
+};
 
 }  // namespace ringhold::handlers

@@ -6,7 +6,7 @@
 
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_options.h"
 #include "dataserver/commands/set_replies.h"
@@ -108,8 +108,6 @@ void scan_packed(CommandContext& context, const SetMembers& set, const ScanOptio
   for (const StringValue& member : found) reply_member(context, member);
 }
 
-}  // namespace
-
 void spop(CommandContext& context) {
   const auto args = context.args;
   if (args.size() > 3) return context.reply.error(errors::kSyntax);
@@ -163,5 +161,13 @@ void sscan(CommandContext& context) {
     scan_packed(context, *set, *options);
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kSetPicksHandlers = {
+    {CommandId::kSpop, spop},
+    {CommandId::kSrandmember, srandmember},
+    {CommandId::kSscan, sscan},
+};
 
 }  // namespace ringhold::handlers

@@ -2,7 +2,7 @@
 #include "dataserver/store/sets.h"
 
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/set_replies.h"
 #include "dataserver/store/keys_ahead.h"
@@ -50,8 +50,6 @@ void reply_count(CommandContext& context, const std::optional<std::size_t>& coun
   context.reply.integer(static_cast<std::int64_t>(*count));
 }
 
-}  // namespace
-
 void sadd(CommandContext& context) {
   const auto args = context.args;
   reply_count(context, sets::add(context.store, args[1], args.subspan(2), context.now));
@@ -96,6 +94,18 @@ void srem(CommandContext& context) {
   const auto args = context.args;
   reply_count(context, sets::remove(context.store, args[1], args.subspan(2), context.now));
 }
+
+}  // namespace
+
+constinit const HandlerTable kSetsHandlers = {
+    {CommandId::kSadd, sadd},
+    {CommandId::kScard, scard},
+    {CommandId::kSismember, sismember},
+    {CommandId::kSmembers, smembers},
+    {CommandId::kSmismember, smismember},
+    {CommandId::kSmove, smove},
+    {CommandId::kSrem, srem},
+};
 
 }  // namespace handlers
 }  // namespace ringhold

@@ -10,7 +10,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
@@ -138,8 +138,6 @@ void run(CommandContext& context, bool may_store) {
   reply_sorted(context, parsed, result.elements);
 }
 
-}  // namespace
-
 void sort(CommandContext& context) {
   run(context, true);
 }
@@ -147,5 +145,12 @@ void sort(CommandContext& context) {
 void sort_ro(CommandContext& context) {
   run(context, false);
 }
+
+}  // namespace
+
+constinit const HandlerTable kSortHandlers = {
+    {CommandId::kSort, sort},
+    {CommandId::kSortRo, sort_ro},
+};
 
 }  // namespace ringhold::handlers

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
 namespace ringhold::handlers {
@@ -65,8 +65,6 @@ StreamGroup* group_argument(CommandContext& context, const Stream& stream) {
   if (group == nullptr) reply_no_such_group(context, context.args[2], context.args[3]);
   return group;
 }
-
-}  // namespace
 
 void xack(CommandContext& context) {
   const auto args = context.args;
@@ -155,5 +153,16 @@ void xgroup_setid(CommandContext& context) {
   stream.tell_waiting();
   context.reply.ok();
 }
+
+}  // namespace
+
+constinit const HandlerTable kStreamGroupsHandlers = {
+    {CommandId::kXack, xack},
+    {CommandId::kXgroupCreate, xgroup_create},
+    {CommandId::kXgroupCreateconsumer, xgroup_createconsumer},
+    {CommandId::kXgroupDelconsumer, xgroup_delconsumer},
+    {CommandId::kXgroupDestroy, xgroup_destroy},
+    {CommandId::kXgroupSetid, xgroup_setid},
+};
 
 }  // namespace ringhold::handlers

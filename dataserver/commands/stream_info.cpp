@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
 namespace ringhold::handlers {
@@ -131,8 +131,6 @@ void reply_end(CommandContext& context, const StreamValue& stream, std::string_v
   reply_entry(context, stream.entries().at(is_first ? 0 : stream.size() - 1));
 }
 
-}  // namespace
-
 void xinfo_consumers(CommandContext& context) {
   const Stream stream(context.store, context.args[2], context.now, Use::kLook);
   const StreamValue* value = stream_argument(context, stream);
@@ -195,5 +193,13 @@ void xinfo_stream(CommandContext& context) {
   reply_end(context, *value, "first-entry", /*is_first=*/true);
   reply_end(context, *value, "last-entry", /*is_first=*/false);
 }
+
+}  // namespace
+
+constinit const HandlerTable kStreamInfoHandlers = {
+    {CommandId::kXinfoConsumers, xinfo_consumers},
+    {CommandId::kXinfoGroups, xinfo_groups},
+    {CommandId::kXinfoStream, xinfo_stream},
+};
 
 }  // namespace ringhold::handlers

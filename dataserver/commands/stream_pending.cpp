@@ -8,7 +8,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
 namespace ringhold::handlers {
@@ -253,8 +253,6 @@ std::optional<AutoclaimOptions> autoclaim_options(CommandContext& context) {
   return options;
 }
 
-}  // namespace
-
 void xautoclaim(CommandContext& context) {
   constexpr std::size_t kLooksPerEntry = 10;
   const auto options = autoclaim_options(context);
@@ -345,5 +343,13 @@ void xpending(CommandContext& context) {
     context.reply.integer(static_cast<std::int64_t>(entry.deliveries));
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kStreamPendingHandlers = {
+    {CommandId::kXautoclaim, xautoclaim},
+    {CommandId::kXclaim, xclaim},
+    {CommandId::kXpending, xpending},
+};
 
 }  // namespace ringhold::handlers

@@ -9,7 +9,7 @@
 #include "common/command/wait_time.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
 namespace ringhold::handlers {
@@ -252,8 +252,6 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
   return true;
 }
 
-}  // namespace
-
 void xread(CommandContext& context) {
   const auto args = context.args;
   const auto arguments = ReadParser(context, /*is_of_group=*/false).parse();
@@ -296,5 +294,14 @@ void xreadgroup(CommandContext& context) {
   }
   parts.empty() ? context.reply.null_array() : reply_group(context, *arguments, parts);
 }
+
+}  // namespace
+
+constinit const HandlerTable kStreamReadsHandlers = {
+    {CommandId::kXread, xread},
+    {CommandId::kXreadWait, xread},
+    {CommandId::kXreadgroup, xreadgroup},
+    {CommandId::kXreadgroupWait, xreadgroup},
+};
 
 }  // namespace ringhold::handlers

@@ -5,7 +5,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
 namespace ringhold::handlers {
@@ -193,8 +193,6 @@ void reply_range(CommandContext& context, std::string_view first, std::string_vi
   });
 }
 
-}  // namespace
-
 void xadd(CommandContext& context) {
   const auto args = context.args;
   AddOptions options;
@@ -309,5 +307,13 @@ void xtrim(CommandContext& context) {
   if (!reply_if_wrong_type(context, stream))
     context.reply.integer(static_cast<std::int64_t>(cut_by(stream, options.trim)));
 }
+
+}  // namespace
+
+constinit const HandlerTable kStreamsHandlers = {
+    {CommandId::kXadd, xadd},     {CommandId::kXdel, xdel},           {CommandId::kXlen, xlen},
+    {CommandId::kXrange, xrange}, {CommandId::kXrevrange, xrevrange}, {CommandId::kXsetid, xsetid},
+    {CommandId::kXtrim, xtrim},
+};
 
 }  // namespace ringhold::handlers

@@ -3,7 +3,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/strings.h"
@@ -24,8 +24,6 @@ void increment_by(CommandContext& context, std::int64_t by) {
   if (result.status != Status::kOk) return reply_error(context, result.status);
   context.reply.integer(result.value);
 }
-
-}  // namespace
 
 void append(CommandContext& context) {
   reply_length(context, strings::append(context.store, context.args[1], context.args[2], context.now));
@@ -88,5 +86,14 @@ void incrbyfloat(CommandContext& context) {
   if (result.status != Status::kOk) return reply_error(context, result.status);
   context.reply.bulk(result.value);
 }
+
+}  // namespace
+
+constinit const HandlerTable kStringPartsHandlers = {
+    {CommandId::kAppend, append},           {CommandId::kDecr, decr},         {CommandId::kDecrby, decrby},
+    {CommandId::kGetrange, getrange},       {CommandId::kIncr, incr},         {CommandId::kIncrby, incrby},
+    {CommandId::kIncrbyfloat, incrbyfloat}, {CommandId::kSetrange, setrange}, {CommandId::kStrlen, strlen},
+    {CommandId::kSubstr, getrange},
+};
 
 }  // namespace ringhold::handlers

@@ -4,7 +4,7 @@
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_options.h"
 #include "dataserver/commands/string_replies.h"
@@ -72,8 +72,6 @@ void set_pairs(CommandContext& context) {
     static_cast<void>(strings::set(context.store, context.args[i], context.args[i + 1], {}, context.now));
   }
 }
-
-}  // namespace
 
 void delifeq(CommandContext& context) {
   const HashedKey key = context.store.hash(context.args[1]);
@@ -228,5 +226,15 @@ void setnx(CommandContext& context) {
   if (status == Status::kTooLong) return reply_error(context, status);
   context.reply.integer(status == Status::kOk ? 1 : 0);
 }
+
+}  // namespace
+
+constinit const HandlerTable kStringsHandlers = {
+    {CommandId::kDelifeq, delifeq}, {CommandId::kGet, get},       {CommandId::kGetdel, getdel},
+    {CommandId::kGetex, getex},     {CommandId::kGetset, getset}, {CommandId::kMget, mget},
+    {CommandId::kMset, mset},       {CommandId::kMsetex, msetex}, {CommandId::kMsetnx, msetnx},
+    {CommandId::kPsetex, psetex},   {CommandId::kSet, set},       {CommandId::kSetex, setex},
+    {CommandId::kSetnx, setnx},
+};
 
 }  // namespace ringhold::handlers

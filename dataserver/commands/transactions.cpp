@@ -5,7 +5,7 @@
 
 #include "common/command/command_table.h"
 #include "common/command/transact_arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/store/changed_keys.h"
 #include "dataserver/store/store.h"
@@ -27,8 +27,6 @@ bool has_changed(const CommandContext& context, Args watched) {
   }
   return false;
 }
-
-}  // namespace
 
 void watch(CommandContext& context) {
   std::string states;
@@ -70,5 +68,13 @@ void transact(CommandContext& context) {
     if (!run_nested(*queued.row, one)) context.reply.error("ERR Command not allowed inside a transaction");
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kTransactionsHandlers = {
+    {CommandId::kTransact, transact},   {CommandId::kTransactFree, transact},
+    {CommandId::kTransactRo, transact}, {CommandId::kTransactScripts, transact},
+    {CommandId::kWatch, watch},
+};
 
 }  // namespace ringhold::handlers

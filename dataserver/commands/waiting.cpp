@@ -4,7 +4,7 @@
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
@@ -17,8 +17,6 @@ bool has_something(CommandContext& context, const CommandRow& row, std::string_v
   const Place place = find(context, key, Use::kLook);
   return place && place.entry->type() == wanted;
 }
-
-}  // namespace
 
 void take_turn(CommandContext& context) {
   const auto args = context.args;
@@ -53,5 +51,11 @@ void take_turn(CommandContext& context) {
   }
   context.reply.null_array();
 }
+
+}  // namespace
+
+constinit const HandlerTable kWaitingHandlers = {
+    {CommandId::kTakeTurn, take_turn},
+};
 
 }  // namespace ringhold::handlers

@@ -6,7 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/zset_arguments.h"
 #include "dataserver/store/keys_ahead.h"
@@ -153,8 +153,6 @@ void run(CommandContext& context, Request request) {
   for (const zsets::Member& member : members) reply(member.name, member.score);
 }
 
-}  // namespace
-
 void zdiff(CommandContext& context) {
   run(context, {.operation = ZsetOperation::kDifference, .command = "zdiff"});
 }
@@ -182,5 +180,17 @@ void zunion(CommandContext& context) {
 void zunionstore(CommandContext& context) {
   run(context, {.operation = ZsetOperation::kUnion, .command = "zunionstore", .stores = true});
 }
+
+}  // namespace
+
+constinit const HandlerTable kZsetAlgebraHandlers = {
+    {CommandId::kZdiff, zdiff},
+    {CommandId::kZdiffstore, zdiffstore},
+    {CommandId::kZinter, zinter},
+    {CommandId::kZintercard, zintercard},
+    {CommandId::kZinterstore, zinterstore},
+    {CommandId::kZunion, zunion},
+    {CommandId::kZunionstore, zunionstore},
+};
 
 }  // namespace ringhold::handlers

@@ -5,7 +5,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 
 namespace ringhold::handlers {
@@ -173,8 +173,6 @@ void remove_range(CommandContext& context, Ranks&& ranks) {
   context.reply.integer(static_cast<std::int64_t>(removed.count));
 }
 
-}  // namespace
-
 void zcount(CommandContext& context) {
   const auto range = score_range_argument(context, context.args[2], context.args[3]);
   if (!range) return;
@@ -251,5 +249,22 @@ void zrevrangebylex(CommandContext& context) {
 void zrevrangebyscore(CommandContext& context) {
   reply_range(context, {.by = RangeBy::kScore, .direction = Direction::kBackward});
 }
+
+}  // namespace
+
+constinit const HandlerTable kZsetRangesHandlers = {
+    {CommandId::kZcount, zcount},
+    {CommandId::kZlexcount, zlexcount},
+    {CommandId::kZrange, zrange},
+    {CommandId::kZrangebylex, zrangebylex},
+    {CommandId::kZrangebyscore, zrangebyscore},
+    {CommandId::kZrangestore, zrangestore},
+    {CommandId::kZremrangebylex, zremrangebylex},
+    {CommandId::kZremrangebyrank, zremrangebyrank},
+    {CommandId::kZremrangebyscore, zremrangebyscore},
+    {CommandId::kZrevrange, zrevrange},
+    {CommandId::kZrevrangebylex, zrevrangebylex},
+    {CommandId::kZrevrangebyscore, zrevrangebyscore},
+};
 
 }  // namespace ringhold::handlers

@@ -7,7 +7,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_options.h"
 #include "dataserver/commands/zset_arguments.h"
@@ -174,8 +174,6 @@ void scan_packed(CommandContext& context, const PackedScores& packed, const Scan
   });
 }
 
-}  // namespace
-
 // They do not wait here: see common/command/rows_waiting.h.
 void bzmpop(CommandContext& context) {
   const auto args = context.args;
@@ -245,5 +243,14 @@ void zscan(CommandContext& context) {
     context.reply.number_text(score_of(*element));
   }
 }
+
+}  // namespace
+
+constinit const HandlerTable kZsetTakesHandlers = {
+    {CommandId::kBzmpop, bzmpop},           {CommandId::kBzpopmax, bzpopmax},
+    {CommandId::kBzpopmin, bzpopmin},       {CommandId::kZmpop, zmpop},
+    {CommandId::kZpopmax, zpopmax},         {CommandId::kZpopmin, zpopmin},
+    {CommandId::kZrandmember, zrandmember}, {CommandId::kZscan, zscan},
+};
 
 }  // namespace ringhold::handlers

@@ -6,7 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/handlers.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 #include "dataserver/store/keys_ahead.h"
 
@@ -142,8 +142,6 @@ void add_by_arguments(CommandContext& context, AddOptions options) {
   add_members(context, parsed);
 }
 
-}  // namespace
-
 void zadd(CommandContext& context) {
   add_by_arguments(context, {});
 }
@@ -197,5 +195,13 @@ void zscore(CommandContext& context) {
   const auto view = zset_to_read(context, context.args[1], [&] { context.reply.null(); });
   if (view) reply_score(context, view->score(context.args[2]));
 }
+
+}  // namespace
+
+constinit const HandlerTable kZsetsHandlers = {
+    {CommandId::kZadd, zadd},         {CommandId::kZcard, zcard},   {CommandId::kZincrby, zincrby},
+    {CommandId::kZmscore, zmscore},   {CommandId::kZrank, zrank},   {CommandId::kZrem, zrem},
+    {CommandId::kZrevrank, zrevrank}, {CommandId::kZscore, zscore},
+};
 
 }  // namespace ringhold::handlers

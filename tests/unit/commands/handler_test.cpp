@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_parser.h"
+#include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -47,6 +48,16 @@ TEST_CASE("handlers: exactly the commands that the table routes to shards have o
   for (const CommandRow& row : command_rows()) {
     CAPTURE(row.name);
     CHECK(static_cast<bool>(store_handler(row.id)) == is_store_command(row));
+  }
+}
+
+TEST_CASE("handlers: no command stands in two rows of the tables") {
+  std::set<CommandId> seen;
+  for (const handlers::HandlerTable* table : handlers::kHandlerTables) {
+    for (const handlers::HandlerRow& row : *table) {
+      CAPTURE(command_row(row.id).name);
+      CHECK(seen.insert(row.id).second);
+    }
   }
 }
 

@@ -1,0 +1,69 @@
+// Which handler executes which command. Each source of handlers ends with a table of its own, which is named
+// after it; store_handler (handler.h) looks into all of them at once.
+#pragma once
+
+#include <array>
+#include <initializer_list>
+
+#include "common/command/command_id.h"
+#include "dataserver/commands/handler.h"
+
+namespace ringhold::handlers {
+
+struct HandlerRow {
+  CommandId id;
+  Handler handler;
+};
+using HandlerTable = std::initializer_list<HandlerRow>;
+
+// They are constinit so that they are complete before any code runs, whatever the order of linking.
+extern constinit const HandlerTable kBitfieldHandlers;
+extern constinit const HandlerTable kBitmapsHandlers;
+extern constinit const HandlerTable kDumpHandlers;
+extern constinit const HandlerTable kExpiryHandlers;
+extern constinit const HandlerTable kFunctionsHandlers;
+extern constinit const HandlerTable kGeoHandlers;
+extern constinit const HandlerTable kGeoSearchHandlers;
+extern constinit const HandlerTable kHashListingHandlers;
+extern constinit const HandlerTable kHashesHandlers;
+extern constinit const HandlerTable kHyperloglogHandlers;
+extern constinit const HandlerTable kKeysHandlers;
+extern constinit const HandlerTable kKeyspaceHandlers;
+extern constinit const HandlerTable kLcsHandlers;
+extern constinit const HandlerTable kListMovesHandlers;
+extern constinit const HandlerTable kListsHandlers;
+extern constinit const HandlerTable kLposHandlers;
+extern constinit const HandlerTable kObjectHandlers;
+extern constinit const HandlerTable kRestHandlers;
+extern constinit const HandlerTable kScriptingHandlers;
+extern constinit const HandlerTable kSetAlgebraHandlers;
+extern constinit const HandlerTable kSetPicksHandlers;
+extern constinit const HandlerTable kSetsHandlers;
+extern constinit const HandlerTable kSortHandlers;
+extern constinit const HandlerTable kStreamGroupsHandlers;
+extern constinit const HandlerTable kStreamInfoHandlers;
+extern constinit const HandlerTable kStreamPendingHandlers;
+extern constinit const HandlerTable kStreamReadsHandlers;
+extern constinit const HandlerTable kStreamsHandlers;
+extern constinit const HandlerTable kStringPartsHandlers;
+extern constinit const HandlerTable kStringsHandlers;
+extern constinit const HandlerTable kTransactionsHandlers;
+extern constinit const HandlerTable kWaitingHandlers;
+extern constinit const HandlerTable kZsetAlgebraHandlers;
+extern constinit const HandlerTable kZsetRangesHandlers;
+extern constinit const HandlerTable kZsetTakesHandlers;
+extern constinit const HandlerTable kZsetsHandlers;
+
+inline constexpr std::array kHandlerTables = {
+    &kBitfieldHandlers,    &kBitmapsHandlers,       &kDumpHandlers,         &kExpiryHandlers,
+    &kFunctionsHandlers,   &kGeoHandlers,           &kGeoSearchHandlers,    &kHashListingHandlers,
+    &kHashesHandlers,      &kHyperloglogHandlers,   &kKeysHandlers,         &kKeyspaceHandlers,
+    &kLcsHandlers,         &kListMovesHandlers,     &kListsHandlers,        &kLposHandlers,
+    &kObjectHandlers,      &kRestHandlers,          &kScriptingHandlers,    &kSetAlgebraHandlers,
+    &kSetPicksHandlers,    &kSetsHandlers,          &kSortHandlers,         &kStreamGroupsHandlers,
+    &kStreamInfoHandlers,  &kStreamPendingHandlers, &kStreamReadsHandlers,  &kStreamsHandlers,
+    &kStringPartsHandlers, &kStringsHandlers,       &kTransactionsHandlers, &kWaitingHandlers,
+    &kZsetAlgebraHandlers, &kZsetRangesHandlers,    &kZsetTakesHandlers,    &kZsetsHandlers,
+};
+
+}  // namespace ringhold::handlers
