@@ -114,7 +114,11 @@ void BackupJob::begin_walk() {
   drop_pending();
   const bool has_more_databases = store_.figures({}).keys != store_.size();
   std::uint32_t version = has_more_databases ? kBackupVersionDatabases : options_.version;
-  if (store_.has_streams()) version = kBackupVersion;
+  static_assert(std::count_if(kValueTypeRows.begin(), kValueTypeRows.end(),
+                              [](const ValueTypeRow& row) { return row.backup_version != 0; }) == 1,
+                "the store has to say whether it has had values of the new type, as it does for streams");
+  static_assert(kValueTypeRows.back().backup_version <= kBackupVersion);
+  if (store_.has_streams()) version = type_row(ValueType::kStream).backup_version;
   writer_.emplace(pending_, version);
   keys_ = set_aside_keys_ = 0;
   next_value_ = 1;
@@ -191,7 +195,7 @@ void BackupJob::drop_pending() {
 void BackupJob::write_in_parts(const Entry& entry, const BackupKey& about) {
   PartWriter parts(next_value_++, about, entry.key());
   // A field stays with its value, a member with its score.
-  const std::size_t together = has_pairs(entry.type()) ? 2 : 1;
+  const std::size_t together = type_row(entry.type()).has_pairs ? 2 : 1;
   std::size_t items = 0;
   visit_items(entry, [&](std::string_view item) {
     if (items++ % together == 0 && parts.full()) parts.write(*writer_, pending_, /*is_last=*/false);

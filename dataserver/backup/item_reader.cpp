@@ -31,25 +31,31 @@ ItemReader::ItemReader(const Entry& entry, std::size_t& held) : type_(entry.type
 }
 
 bool ItemReader::read(std::size_t bytes_max, const VisitItem& visit) {
-  if (auto* string = std::get_if<StringReader>(&reader_)) return string->read(bytes_max, visit);
-  if (auto* list = std::get_if<ListReader>(&reader_)) {
-    return list->read(bytes_max, [&visit](const StringValue& item) {
-      IntText scratch;
-      visit(item.text(scratch));
-    });
+  switch (type_) {
+    case ValueType::kString:
+      return std::get<StringReader>(reader_).read(bytes_max, visit);
+    case ValueType::kList:
+      return std::get<ListReader>(reader_).read(bytes_max, [&visit](const StringValue& item) {
+        IntText scratch;
+        visit(item.text(scratch));
+      });
+    case ValueType::kStream:
+      return std::get<StreamReader>(reader_).read(bytes_max, visit);
+    case ValueType::kSet:
+    case ValueType::kZset:
+    case ValueType::kHash:
+      break;
   }
-  if (auto* stream = std::get_if<StreamReader>(&reader_)) return stream->read(bytes_max, visit);
-  auto* members = std::get_if<MemberReader>(&reader_);
-  INVARIANT(members != nullptr);
-  return members->read(bytes_max, [this, &visit](std::string_view name, std::string_view value) {
-    visit(name);
-    if (type_ == ValueType::kHash) visit(value);
-    if (type_ != ValueType::kZset) return;
-    double score = 0;
-    INVARIANT(value.size() == sizeof(score));
-    std::memcpy(&score, value.data(), sizeof(score));
-    visit(score_item(score).view());
-  });
+  return std::get<MemberReader>(reader_).read(bytes_max,
+                                              [this, &visit](std::string_view name, std::string_view value) {
+                                                visit(name);
+                                                if (type_ == ValueType::kHash) visit(value);
+                                                if (type_ != ValueType::kZset) return;
+                                                double score = 0;
+                                                INVARIANT(value.size() == sizeof(score));
+                                                std::memcpy(&score, value.data(), sizeof(score));
+                                                visit(score_item(score).view());
+                                              });
 }
 
 }  // namespace ringhold

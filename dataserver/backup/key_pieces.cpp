@@ -31,7 +31,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   }
   // A string of some megabytes, or a packed value under generous limits. A field stays with its value, a
   // member with its score.
-  const std::size_t together = has_pairs(entry.type()) ? 2 : 1;
+  const std::size_t together = type_row(entry.type()).has_pairs ? 2 : 1;
   std::size_t items = 0;
   visit_items(entry, [&](std::string_view item) {
     if (items++ % together == 0 && part_.bytes() >= limits::kMovePieceBytes) {

@@ -13,9 +13,6 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::array<const char*, kValueTypes> kTypeNames = {"strings",     "lists",  "sets",
-                                                             "sorted sets", "hashes", "streams"};
-
 std::size_t index_of(ValueType type) {
   return static_cast<std::size_t>(type);
 }
@@ -279,9 +276,9 @@ std::string describe_backup(const std::string& path, const BackupSummary& summar
   if (header.cluster != Id128{}) text += fmt::format("  cluster     {}\n", header.cluster.hex());
   text += fmt::format("  size        {} bytes in {} chunks\n", summary.bytes, summary.chunks);
   text += fmt::format("  keys        {}, {} of them with an expiry\n", summary.keys, summary.deadlines);
-  for (std::size_t type = 0; type < kTypeNames.size(); ++type) {
+  for (std::size_t type = 0; type < kValueTypes; ++type) {
     if (summary.keys_of[type] == 0) continue;
-    text += fmt::format("  {:<11} {}", kTypeNames[type], summary.keys_of[type]);
+    text += fmt::format("  {:<11} {}", kValueTypeRows[type].plural, summary.keys_of[type]);
     if (type != index_of(ValueType::kString)) text += fmt::format(" with {} items", summary.items_of[type]);
     text += '\n';
   }

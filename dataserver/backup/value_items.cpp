@@ -134,8 +134,17 @@ Result<void> add_hash(Store& store, std::string_view key, const std::vector<std:
 }  // namespace
 
 std::size_t count_members(ValueType type, const std::vector<std::string>& items) {
-  if (type == ValueType::kStream) return count_entries(items);
-  return has_pairs(type) ? items.size() / 2 : items.size();
+  switch (type) {
+    case ValueType::kStream:
+      return count_entries(items);
+    case ValueType::kString:
+    case ValueType::kList:
+    case ValueType::kSet:
+    case ValueType::kZset:
+    case ValueType::kHash:
+      break;
+  }
+  return type_row(type).has_pairs ? items.size() / 2 : items.size();
 }
 
 void visit_items(const Entry& entry, const VisitItem& visit) {

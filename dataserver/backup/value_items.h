@@ -22,11 +22,6 @@ struct ScoreItem {
 };
 ScoreItem score_item(double score);
 
-// Items come in pairs: a field with its value, a member with its score.
-inline bool has_pairs(ValueType type) {
-  return type == ValueType::kHash || type == ValueType::kZset;
-}
-
 // The number of fields, members or entries, as clients count them.
 std::size_t count_members(ValueType type, const std::vector<std::string>& items);
 

@@ -1,4 +1,6 @@
 // DUMP and RESTORE: a value on its way to or from another server.
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -58,9 +60,11 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
                             writer.score(score);
                           });
     }
-    default:
+    case ValueType::kString:
       writer.begin(entry.type(), 1);
-      writer.text(entry.text(scratch));
+      return writer.text(entry.text(scratch));
+    case ValueType::kStream:
+      return;  // cannot be dumped
   }
 }
 
@@ -87,8 +91,11 @@ class Builder {
       case ValueType::kZset:
         zset_->add(item.name, item.score);
         return;
-      default:
+      case ValueType::kString:
         strings::append(store_, key_, item.name, now_);
+        return;
+      case ValueType::kStream:
+        return;  // cannot be restored
     }
   }
 
@@ -171,7 +178,8 @@ void dump(CommandContext& context) {
   const Place place = find(context, key, Use::kRead);
   if (!place) return context.reply.null();
   const Entry& entry = *place.entry;
-  if (entry.type() == ValueType::kStream) return context.reply.error("ERR streams cannot be dumped");
+  if (const ValueTypeRow& row = type_row(entry.type()); !row.can_be_dumped)
+    return context.reply.error(fmt::format("ERR {} cannot be dumped", row.plural));
   if (context.store.entry_bytes(entry) > limits::kBulkBytesMax)
     return context.reply.error("ERR the value is too large to be dumped");
   dumps::Writer writer;
@@ -190,7 +198,8 @@ void restore(CommandContext& context) {
   const dumps::Reader payload(context.args[3], context.store.options().value_bytes_max);
   if (!payload.is_intact()) return context.reply.error("ERR DUMP payload version or checksum are wrong");
   const auto type = payload.type();
-  if (type == ValueType::kStream) return context.reply.error("ERR streams cannot be restored");
+  if (type && !type_row(*type).can_be_dumped)
+    return context.reply.error(fmt::format("ERR {} cannot be restored", type_row(*type).plural));
   // Nothing is changed for a payload that turns out to be wrong in the middle.
   if (!type || !payload.read([](const dumps::Item& /*item*/) {})) return context.reply.error(kBadData);
 

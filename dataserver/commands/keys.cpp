@@ -2,8 +2,8 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/commands/type_names.h"
 #include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/value_type.h"
 
 namespace ringhold::handlers {
 
@@ -99,7 +99,7 @@ void renamenx(CommandContext& context) {
 
 void type(CommandContext& context) {
   const Place place = find(context, context.args[1], Use::kLook);
-  context.reply.simple(place ? type_name(place.entry->type()) : "none");
+  context.reply.simple(place ? type_row(place.entry->type()).name : "none");
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/scan_options.h"
-#include "dataserver/commands/type_names.h"
+#include "dataserver/store/value_type.h"
 
 namespace ringhold::handlers {
 
@@ -82,7 +82,7 @@ void scan(CommandContext& context) {
   std::vector<std::string_view> found;
   const auto visit = [&](const Entry& entry) {
     if (entry.is_due(context.now) || !options->matches(entry.key())) return;
-    if (options->type && !equals_ignore_case(*options->type, type_name(entry.type()))) return;
+    if (options->type && !equals_ignore_case(*options->type, type_row(entry.type()).name)) return;
     found.push_back(entry.key());
   };
   const Database database = context.store.database();

@@ -14,15 +14,22 @@ namespace {
 // Redis's names, by Redis's rules: clients and tests know that a short string is "embstr".
 std::string_view encoding_name(const Entry& entry) {
   constexpr std::size_t kEmbeddedBytesMax = 44;
-  if (entry.type() == ValueType::kList) return "quicklist";
-  if (entry.type() == ValueType::kStream) return "stream";
-  if (entry.type() == ValueType::kSet) {
-    return SetMembers::form_of(entry) == SetMembers::Form::kIntegers ? "intset" : "hashtable";
+  switch (entry.type()) {
+    case ValueType::kString:
+      if (entry.payload() == Payload::kInt) return "int";
+      return entry.was_grown() || entry.text_size() > kEmbeddedBytesMax ? "raw" : "embstr";
+    case ValueType::kList:
+      return "quicklist";
+    case ValueType::kSet:
+      return SetMembers::form_of(entry) == SetMembers::Form::kIntegers ? "intset" : "hashtable";
+    case ValueType::kZset:
+      return entry.is_packed() ? "listpack" : "skiplist";
+    case ValueType::kHash:
+      return entry.is_packed() ? "listpack" : "hashtable";
+    case ValueType::kStream:
+      return "stream";
   }
-  if (entry.type() == ValueType::kHash) return entry.is_packed() ? "listpack" : "hashtable";
-  if (entry.type() == ValueType::kZset) return entry.is_packed() ? "listpack" : "skiplist";
-  if (entry.payload() == Payload::kInt) return "int";
-  return entry.was_grown() || entry.text_size() > kEmbeddedBytesMax ? "raw" : "embstr";
+  return {};
 }
 
 // The entry at args[2]; null after replying that there is none.

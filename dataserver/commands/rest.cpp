@@ -150,6 +150,21 @@ bool has_condition(const RestOptions& options) {
   return options.match || options.nomatch;
 }
 
+// The types that rest_get and rest_head can answer with.
+bool has_http_body(ValueType type) {
+  switch (type) {
+    case ValueType::kString:
+    case ValueType::kList:
+    case ValueType::kHash:
+      return true;
+    case ValueType::kSet:
+    case ValueType::kZset:
+    case ValueType::kStream:
+      break;
+  }
+  return false;
+}
+
 // What REST GET and REST HEAD have in common: everything but the value. Empty: the reply is complete.
 std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   const auto options = parse(context, 2, takes);
@@ -161,7 +176,7 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   }
   // Before the conditions: they do not count where there would be an error without them (RFC 9110, 13.2.1).
   const ValueType type = place.entry->type();
-  if (type != ValueType::kString && type != ValueType::kList && type != ValueType::kHash) {
+  if (!has_http_body(type)) {
     context.reply.error(errors::kWrongType);
     return std::nullopt;
   }
@@ -173,7 +188,7 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   const bool unchanged = options->nomatch && matches(subject, *options->nomatch);
   subject.part = part_of(subject, *options);
   context.reply.array(unchanged ? 3 : !subject.part ? 4 : subject.part->size == 0 ? 5 : 6);
-  context.reply.bulk(type == ValueType::kString ? "string" : type == ValueType::kList ? "list" : "hash");
+  context.reply.bulk(type_row(type).name);
   subject.tag.empty() ? context.reply.null() : context.reply.bulk(subject.tag);
   const UnixMs deadline = place.entry->deadline();
   context.reply.integer(deadline == kNoDeadline ? -1 : deadline - context.now);

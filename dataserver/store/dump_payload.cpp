@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 
@@ -356,7 +357,7 @@ bool visit_items(Items items, ValueType type, const Visit& visit) {
   Text value;
   while (items.next(name)) {
     Item item{name.view()};
-    if (type == ValueType::kHash || type == ValueType::kZset) {
+    if (type_row(type).has_pairs) {
       if (!items.next(value)) return false;
       if (type == ValueType::kHash) item.value = value.view();
       if (type == ValueType::kZset && !parse_score(value.view(), item.score)) return false;
@@ -503,9 +504,11 @@ void Writer::begin(ValueType type, std::size_t items) {
     case ValueType::kZset:
       out_ += static_cast<char>(Form::kZset);
       break;
-    default:
+    case ValueType::kString:
       out_ += static_cast<char>(Form::kString);
       return;
+    case ValueType::kStream:
+      INVARIANT(type_row(type).can_be_dumped);
   }
   length(items);
 }

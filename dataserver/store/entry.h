@@ -28,11 +28,10 @@
 #include "common/base/ids.h"
 #include "dataserver/store/counted_heap.h"
 #include "dataserver/store/tag_table.h"
+#include "dataserver/store/value_type.h"
 
 namespace ringhold {
 
-enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream };
-inline constexpr std::size_t kValueTypes = 6;
 enum class Payload : std::uint8_t { kInt, kInline, kHeap, kTable };
 
 class Collection;
@@ -219,6 +218,7 @@ class Entry {
   static constexpr std::size_t kInlineBytesMax = 0xFFFF;
   static constexpr unsigned kTypeShift = 0;
   static constexpr unsigned kPayloadShift = 3;
+  static_assert(kValueTypes <= 1U << (kPayloadShift - kTypeShift), "the header has no bits for more types");
   static constexpr unsigned kMarkFlag = 1U << 5U;
   static constexpr unsigned kDeadlineFlag = 1U << 6U;
   static constexpr unsigned kGrownFlag = 1U << 7U;

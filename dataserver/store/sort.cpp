@@ -86,9 +86,14 @@ std::size_t size_of(Store& store, std::string_view key, const Place& place, Unix
       return lists::List(store, key, now, Use::kWrite).size();
     case ValueType::kZset:
       return ZsetView(*place.entry).size();
-    default:
+    case ValueType::kSet:
       return SetMembers(*place.entry, store.options().seed).size();
+    case ValueType::kString:
+    case ValueType::kHash:
+    case ValueType::kStream:
+      break;
   }
+  return 0;
 }
 
 // --- ordering them ---
@@ -154,17 +159,13 @@ std::vector<std::string> cut(std::vector<std::string> elements, const Window& wi
   return {std::make_move_iterator(first), std::make_move_iterator(end)};
 }
 
-bool can_be_sorted(ValueType type) {
-  return type == ValueType::kList || type == ValueType::kSet || type == ValueType::kZset;
-}
-
 }  // namespace
 
 SortResult sort(Store& store, std::string_view key, const SortOptions& given, UnixMs now) {
   const Place place = store.find(store.hash(key), now, Use::kRead);
   if (!place) return {Status::kOk, {}};
   const ValueType type = place.entry->type();
-  if (!can_be_sorted(type)) return {Status::kWrongType, {}};
+  if (!type_row(type).can_be_sorted) return {Status::kWrongType, {}};
   SortOptions options = given;
   if (options.keep_order && type == ValueType::kSet && options.same_order) {
     options.keep_order = false;

@@ -83,7 +83,7 @@ void Store::insert(const HashedKey& key, Place& place) {
 // Removes the entry from its table; the caller has it then.
 Entry* Store::take_out(const HashedKey& key, Place place) {
   before_removal(key, *place.entry);
-  if (place.entry->type() == ValueType::kStream) tell_of(key);
+  if (type_row(place.entry->type()).wakes_on_removal) tell_of(key);
   slots_[key.slot.value].table.erase(heap_, place.bucket);
   --size_;
   change_deadline(key.slot, place.entry->deadline(), kNoDeadline);

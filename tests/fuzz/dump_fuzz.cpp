@@ -51,7 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const dumps::Reader reader(payload, kItemBytesMax);
   (void)reader.is_intact();
   const auto type = reader.type();
-  if (!type || *type == ValueType::kStream) return 0;  // streams are refused
+  if (!type || !type_row(*type).can_be_dumped) return 0;
   const auto items = read_items(payload);
   if (!items || items->empty()) return 0;
   const std::string again = write_items(*type, *items);

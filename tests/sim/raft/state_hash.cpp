@@ -21,14 +21,14 @@ std::uint64_t hash(std::string_view bytes, std::uint64_t seed) {
 // added up.
 std::uint64_t hash_of_entry(const Entry& entry) {
   const ValueType type = entry.type();
-  const bool pairs = type == ValueType::kHash || type == ValueType::kZset;
+  const bool pairs = type_row(type).has_pairs && type_row(type).is_unordered;
   std::uint64_t items = 0;
   std::uint64_t count = 0;
   std::uint64_t first = 0;
   visit_items(entry, [&](std::string_view item) {
     if (pairs) {
       first = count++ % 2 == 0 ? hash(item, 1) : (items += hash(item, first));
-    } else if (type == ValueType::kSet) {
+    } else if (type_row(type).is_unordered) {
       items += hash(item, 1);
     } else {
       items = hash(item, items + 1);

@@ -137,7 +137,7 @@ StoreContents contents_of(const Store& store, UnixMs now) {
     if (entry.is_due(now)) return;
     std::vector<std::string> items;
     visit_items(entry, [&items](std::string_view item) { items.emplace_back(item); });
-    const bool pairs = entry.type() == ValueType::kHash || entry.type() == ValueType::kZset;
+    const bool pairs = type_row(entry.type()).has_pairs;
     if (pairs) {
       std::vector<std::string> joined;
       for (std::size_t i = 0; i < items.size(); i += 2) joined.push_back(items[i] + "=" + items[i + 1]);

@@ -1,0 +1,77 @@
+// The types of values, and a row of properties for each.
+//
+// Code that differs from type to type stands in switches without a default, so that the compiler names each
+// of them when a type is added. What is only a name, a number, or yes or no, stands here.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace ringhold {
+
+// The numbers stand in backups.
+enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream };
+
+struct ValueTypeRow {
+  std::string_view name;    // Redis's, as TYPE and SCAN use it
+  std::string_view plural;  // in messages
+  // The oldest format that backups with such values are written in; 0: any.
+  std::uint32_t backup_version = 0;
+  bool has_pairs = false;  // of items: a field with its value, a member with its score
+  // The order of its items depends on the layout in memory, and so differs between replicas.
+  bool is_unordered = false;
+  bool can_be_sorted = false;  // by SORT
+  bool can_be_dumped = false;  // by DUMP, and read by RESTORE
+  // Clients may wait on a key that exists, and have to learn that it is gone.
+  bool wakes_on_removal = false;
+};
+
+// The table. It is a switch so that a type without a row does not compile; use type_row().
+constexpr ValueTypeRow make_type_row(ValueType type) {
+  switch (type) {
+    case ValueType::kString:
+      return {.name = "string", .plural = "strings", .can_be_dumped = true};
+    case ValueType::kList:
+      return {.name = "list", .plural = "lists", .can_be_sorted = true, .can_be_dumped = true};
+    case ValueType::kSet:
+      return {.name = "set",
+              .plural = "sets",
+              .is_unordered = true,
+              .can_be_sorted = true,
+              .can_be_dumped = true};
+    case ValueType::kZset:
+      return {.name = "zset",
+              .plural = "sorted sets",
+              .has_pairs = true,
+              .is_unordered = true,
+              .can_be_sorted = true,
+              .can_be_dumped = true};
+    case ValueType::kHash:
+      return {
+          .name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true, .can_be_dumped = true};
+    case ValueType::kStream:
+      return {.name = "stream", .plural = "streams", .backup_version = 5, .wakes_on_removal = true};
+  }
+  return {};
+}
+
+inline constexpr std::size_t kValueTypes = [] {
+  std::size_t count = 0;
+  while (!make_type_row(static_cast<ValueType>(count)).name.empty()) ++count;
+  return count;
+}();
+
+// By ValueType.
+inline constexpr auto kValueTypeRows = [] {
+  std::array<ValueTypeRow, kValueTypes> rows;
+  for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = make_type_row(static_cast<ValueType>(i));
+  return rows;
+}();
+
+constexpr const ValueTypeRow& type_row(ValueType type) {
+  return kValueTypeRows[static_cast<std::size_t>(type)];
+}
+
+}  // namespace ringhold
