@@ -17,7 +17,8 @@ HASTY_FULL_CASES = 8
 RAFT_SEEDS_PER_CASE = 500
 RAFT_QUICK_CASES = 5
 RAFT_FULL_CASES = 50
-# A known bug must show itself at its recorded seed or one of so many behind it; at full length, within so many from 1 on.
+# A known bug must show itself at its recorded seed or one of so many behind it; at full length, within so many from 1 on, which
+# the recorded seed usually proves without a search.
 CANARY_SEEDS_BEHIND = 20
 CANARY_SEEDS = 2000
 REPLAYED_SEEDS = (1, 7, 42)
@@ -124,18 +125,24 @@ def run_canaries(plan, report, broken):
     listed = run([broken, "--break", "list"], timeout=30, cwd=plan.root)
     names = [line.split()[0] for line in listed.output.splitlines() if line.strip()]
     recorded = recorded_canaries(plan)
-    searches = {}  # name -> command
     if not listed.ok or not names or sorted(names) != sorted(recorded):
         report.failed("sim.canary.list", listed.seconds, f"canaries.txt has {sorted(recorded)}\n{listed.describe()}")
-    for bug in names:
-        name = f"sim.canary.{bug}"
-        if not report.wants(name) or bug not in recorded:
-            continue
-        seed, scenario = recorded[bug]
-        seeds = f"1..{CANARY_SEEDS}" if plan.full else f"{seed}..{seed + CANARY_SEEDS_BEHIND}"
-        searches[name] = [broken, "--scenario", scenario, "--break", bug, "--seeds", seeds]
-    for name, outcome in zip(searches, run_side_by_side(list(searches.values()), timeout=900, cwd=plan.root)):
-        if outcome.status == 1 and not outcome.timed_out:
-            report.passed(name, outcome.seconds)
+
+    def search(bugs, seeds_of):
+        commands = [[broken, "--scenario", recorded[bug][1], "--break", bug, "--seeds", seeds_of(recorded[bug][0])] for bug in bugs]
+        return dict(zip(bugs, run_side_by_side(commands, timeout=900, cwd=plan.root)))
+
+    def is_found(outcome):
+        return outcome.status == 1 and not outcome.timed_out
+
+    wanted = [bug for bug in names if bug in recorded and report.wants(f"sim.canary.{bug}")]
+    if plan.full:
+        outcomes = search([bug for bug in wanted if recorded[bug][0] <= CANARY_SEEDS], lambda seed: f"{seed}..{seed}")
+        outcomes |= search([bug for bug in wanted if bug not in outcomes or not is_found(outcomes[bug])], lambda _: f"1..{CANARY_SEEDS}")
+    else:
+        outcomes = search(wanted, lambda seed: f"{seed}..{seed + CANARY_SEEDS_BEHIND}")
+    for bug, outcome in outcomes.items():
+        if is_found(outcome):
+            report.passed(f"sim.canary.{bug}", outcome.seconds)
         else:
-            report.failed(name, outcome.seconds, f"the simulator did not find this bug: it {outcome.describe()}")
+            report.failed(f"sim.canary.{bug}", outcome.seconds, f"the simulator did not find this bug: it {outcome.describe()}")

@@ -1,10 +1,8 @@
 """clang-tidy over the sources that the build compiles (the fuzz targets are not among them).
 
-At full length each source is read by itself. What nothing was found in is remembered in the build tree, by what the compiler
-sees of it, and is not looked at again before that changes: a source costs 10 to 20 seconds.
-
-Otherwise only the sources that changed last are read, those of one target together, which costs a tenth: most of the time goes into
-headers. The static analyzer looks at no function then, because it leaves out what a file includes.
+Sources of one target are read together: most of a single source's time goes into headers. At full length all are read, also by the
+static analyzer; a batch without findings is remembered in the build tree, by what the compiler sees of it. Otherwise only the
+sources that changed last are read, without the analyzer, which takes three times as long as all other checks.
 """
 
 import hashlib
@@ -21,75 +19,66 @@ from process import run
 # Of the sources that the last hundred commits changed, the latest: two minutes.
 COMMITS = 100
 SOURCES_MAX = 40
-SOURCES_AT_ONCE = 8
+SOURCES_AT_ONCE = 12
+HEADER_FILTER = r"--header-filter=(client|cluster|common|dataserver|proxy|tests)/.*\.(h|cpp)$"
 
 
 def check_all(plan, report, program, sources):
-    """One case per source, as many at a time as there are processors."""
-    commands = {path: entry for path, (_, entry) in compile_commands(plan.build).items()}
-    cases = {f"style.clang_tidy.{source.relative_to(plan.root)}": source for source in sources if str(source) in commands}
-    wanted = {name: source for name, source in cases.items() if report.wants(name)}
-    folder = plan.build / "tidy"
+    check_batches(plan, report, program, "all", [str(source) for source in sources], checks="")
+
+
+def check_changed(plan, report, program, sources):
+    known = {str(source) for source in sources} & compile_commands(plan.build).keys()
+    changed = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in known]
+    check_batches(plan, report, program, "changed", changed[:SOURCES_MAX], checks=",-clang-analyzer-*")
+
+
+def check_batches(plan, report, program, kind, paths, checks):
+    """One case per batch, as many at a time as there are processors."""
+    folder = plan.build / "tidy" / kind
     clean = folder / "clean"
     clean.mkdir(parents=True, exist_ok=True)
-    (folder / "compile_commands.json").write_text(json.dumps(list(commands.values())))
+    batches = write_batches(folder, paths, compile_commands(plan.build))
+    wanted = {case: entry for name, entry in batches.items() if report.wants(case := f"style.clang_tidy.{kind}.{name}")}
+    options = ["--quiet", f"-p={folder}", f"--checks=-bugprone-suspicious-include{checks}", HEADER_FILTER]
     settings = (plan.root / ".clang-tidy").read_bytes() + run([program, "--version"], timeout=10).output.encode()
 
-    def tidy(source):
+    def tidy(entry):
         started = time.monotonic()
-        remembered = clean / digest(settings, commands[str(source)])
+        remembered = clean / digest(settings, entry)
         if remembered.exists():
             return None, time.monotonic() - started
-        outcome = run([program, "--quiet", "-p", folder, source], timeout=600, cwd=plan.root)
+        outcome = run([program, *options, entry["file"]], timeout=1800, cwd=plan.root)
         if outcome.ok:
             remembered.touch()
         return outcome, outcome.seconds
 
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        for name, (outcome, seconds) in zip(wanted, pool.map(tidy, wanted.values())):
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        for case, (outcome, seconds) in zip(wanted, pool.map(tidy, wanted.values())):
             if outcome is None or outcome.ok:
-                report.passed(name, seconds)
+                report.passed(case, seconds)
             else:
-                report.failed(name, seconds, outcome.output)
+                report.failed(case, seconds, outcome.output)
 
 
-def check_changed(plan, report, program, sources):
-    """One case for up to eight sources of one target."""
-    name = "style.clang_tidy.changed"
-    commands = compile_commands(plan.build)
-    known = {str(source) for source in sources} & commands.keys()
-    changed = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in known]
+def write_batches(folder, paths, commands):
+    """Sources that include others, and a compilation database for them. Returns its entries by the batches' names."""
     by_target = {}  # target -> [(source, command)]
-    for path in changed[:SOURCES_MAX]:
+    for path in filter(commands.__contains__, paths):
         target, entry = commands[path]
         by_target.setdefault(target, []).append((path, entry))
-    folder = plan.build / "tidy" / "changed"
-    folder.mkdir(parents=True, exist_ok=True)
-    batches = {}  # case -> the source that includes the others
-    entries = []
+    batches = {}
     for target, found in sorted(by_target.items()):
         for first in range(0, len(found), SOURCES_AT_ONCE):
             together = found[first : first + SOURCES_AT_ONCE]
-            batch = folder / f"{target}-{first // SOURCES_AT_ONCE + 1}.cpp"
+            name = f"{target}-{first // SOURCES_AT_ONCE + 1}"
+            # The analyzer leaves out what a file includes, unless the file has this word in its name (AnalysisManager::isInCodeFile).
+            batch = folder / f"UnifiedSource-{name}.cpp"
             batch.write_text("".join(f'#include "{path}"\n' for path, _ in together))
             path, entry = together[0]
-            entries.append({**entry, "file": str(batch), "command": entry["command"].replace(path, str(batch))})
-            batches[f"{name}.{batch.stem}"] = batch
-    (folder / "compile_commands.json").write_text(json.dumps(entries))
-    options = [
-        "--quiet",
-        f"-p={folder}",
-        "--checks=-clang-analyzer-*,-bugprone-suspicious-include",
-        r"--header-filter=(client|cluster|common|dataserver|proxy|tests)/.*\.(h|cpp)$",
-    ]
-    wanted = {case: batch for case, batch in batches.items() if report.wants(case)}
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        outcomes = pool.map(lambda batch: run([program, *options, batch], timeout=600, cwd=plan.root), wanted.values())
-        for case, outcome in zip(wanted, outcomes):
-            if outcome.ok:
-                report.passed(case, outcome.seconds)
-            else:
-                report.failed(case, outcome.seconds, outcome.output)
+            batches[name] = {**entry, "file": str(batch), "command": entry["command"].replace(path, str(batch))}
+    (folder / "compile_commands.json").write_text(json.dumps(list(batches.values())))
+    return batches
 
 
 def last_changed(root):
