@@ -2,7 +2,7 @@
 
 import contextlib
 
-from comparison import SEED, compare_fixed_scripts, compare_golden_scripts, compare_sequences, store_commands
+from comparison import SEED, compare_fixed_scripts, compare_golden_scripts, compare_sequences, compare_several_clients, store_commands
 from harness.case import FULL, SANITIZED, Skip, case, note
 from sequences import TYPES
 from servers import NoRedis, session
@@ -28,6 +28,13 @@ def golden(mode):
 def fixed(mode):
     with connected(mode) as pair:
         compare_fixed_scripts(pair, mode)
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants=MODES, full_only=True)
+def several_clients(mode):
+    with connected(mode) as pair:
+        compare_several_clients(pair, mode)
         note(f"{pair.seen.commands} commands")
 
 

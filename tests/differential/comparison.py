@@ -41,6 +41,20 @@ def compare_fixed_scripts(session, mode):
             check(session, [[b"@resp", resp], *lines], mode, file_name(name), name)
 
 
+def compare_several_clients(session, mode):
+    """Each in RESP2, then in RESP3. They are not shrunk: without one of its lines, such a script waits for what never comes."""
+    differences = []
+    for title, lines in fixed_cases(ROOT / "tests" / "differential" / "several_clients"):
+        for resp in (b"2", b"3"):
+            script = [[b"@resp", resp], *lines]
+            if (found := session.run(script)) is not None:
+                path = saved(f"{mode}-{file_name(title)}.txt", script)
+                differences.append(f"{title}, line {found.at + 1}: {found}\nreplay: {REPLAY} --modes {mode} --replay {path}")
+                break
+    if differences:
+        raise Differs("\n".join(differences))
+
+
 def file_name(title):
     return re.sub(r"[^\w.-]+", "-", title)
 

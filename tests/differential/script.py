@@ -6,6 +6,13 @@ In here a line is the list of its arguments; a directive is a line whose first a
   @wait NAME …   a command that waits in vain, for less than a second
   @expire        gives both time to remove what has expired
   @scan NAME …   a whole iteration with SCAN, HSCAN, SSCAN or ZSCAN, the cursor left out: what it has found is compared
+
+Other clients, each with a name of the script's choice (see other_clients.py):
+  @as WHO NAME …        a command and one reply
+  @block WHO NAME …     a command that waits; the script goes on when it does. Read those who were woken before that
+  @read WHO [COUNT]     the next replies or messages
+  @unblock WHO [ERROR]  CLIENT UNBLOCK, and the reply to the command that has waited
+  @close WHO            ends the connection; the script goes on when the client waits no more
 """
 
 import re

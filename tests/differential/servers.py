@@ -16,7 +16,8 @@ from side import Side
 REDIS_VERSION = "7.0."
 # Debian's redis-server is redis-check-rdb by another name, and the latter comes with redis-cli.
 _REDIS_NAMES = ("redis-server", "redis-check-rdb")
-# To data servers that jump ahead in time every command of the proxy looks late.
+# To data servers that jump ahead in time every command of a proxy looks late, and so does what they send themselves: SUBSCRIBE,
+# a script's messages.
 _PATIENCE = ("--deadline", "10000h")
 
 
@@ -50,7 +51,7 @@ def redis_side(program, folder, clock):
         [program, *options], env=clock.environment(), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL
     )
 
-    def connect():
+    def connect(_who=None):
         connection = socket.socket(socket.AF_UNIX)
         connection.connect(str(path))
         return connection
@@ -71,20 +72,20 @@ def redis_side(program, folder, clock):
 
 @contextlib.contextmanager
 def direct(clock):
-    server = cluster.dataserver("alone", shard=False, env=clock.environment())
+    server = cluster.dataserver("alone", *_PATIENCE, shard=False, env=clock.environment())
     server.start()
-    yield Side("ringhold", lambda: server.connect().socket, [server])
+    yield Side("ringhold", lambda who="client": server.connect(who).socket, [server])
     server.stop()
 
 
 @contextlib.contextmanager
 def proxied(clock):
-    whole = cluster.Cluster(2, *_PATIENCE)
+    whole = cluster.Cluster(2, *_PATIENCE, dataserver_flags=_PATIENCE)
     nodes = [*whole.servers.values(), whole.proxy]
     for node in nodes:
         node.env.update(clock.environment())
     with whole:
-        yield Side("ringhold", lambda: whole.proxy.connect().socket, nodes)
+        yield Side("ringhold", lambda who="client": whole.proxy.connect(who).socket, nodes)
 
 
 MODES = {"direct": direct, "proxy": proxied}

@@ -4,6 +4,8 @@ import time
 from dataclasses import dataclass, field
 
 from harness.wait import eventually
+from other_clients import DIRECTIVES as OF_OTHER_CLIENTS
+from other_clients import OtherClients
 from replies import is_error, printable, split
 from same_reply import Exchange, same_reply
 from scan import whole_iteration
@@ -84,6 +86,8 @@ class _Run:
         self.batch = []  # (index of the line, command)
         self.batch_bytes = 0
         self.is_open = False  # a transaction, in the batch
+        self.others = [OtherClients(side) for side in self.sides]
+        self.resp = b"2"
         self.moved_by = self.clock.to_next_start()
 
     def find_difference(self):
@@ -97,6 +101,7 @@ class _Run:
                 else:
                     self.add(at, line)
             self.flush()
+            self.compare(at, [b"(what other clients have not read)"], *(others.rest() for others in self.others))
         except _End as end:
             return end.difference
         except Lost as lost:
@@ -104,6 +109,9 @@ class _Run:
                 side.close()  # with the replies that nobody has read
             ours, theirs = (lost.reason if side is lost.side else "" for side in self.sides)
             return Difference(at, self.script[at], ours, theirs)
+        finally:
+            for others in self.others:
+                others.close()
         return None
 
     def reset(self):
@@ -122,6 +130,7 @@ class _Run:
         if name == b"@advance":
             self.clock.advance(int(line[1]))
         elif name == b"@resp":
+            self.resp = line[1]
             for side in self.sides:
                 side.ask(b"HELLO", line[1])
         elif name == b"@expire":
@@ -135,6 +144,9 @@ class _Run:
                 self.seen.answered.add(command_name(line[1:]))
         elif name == b"@wait":
             self.wait(at, line[1:])
+        elif name in OF_OTHER_CLIENTS:
+            self.seen.commands += 1
+            self.compare(at, line, *(others.obey(line, self.resp) for others in self.others))
         else:
             raise ValueError(f"there is no directive {format_line(line)}")
 
@@ -145,10 +157,12 @@ class _Run:
             side.send([args])
         time.sleep(WAIT_SECONDS)
         self.clock.advance(WAITED_MS)
-        ours, theirs = (side.receive() for side in self.sides)
-        if ours != theirs:
-            raise _End(Difference(at, args, printable(ours), printable(theirs)))
+        self.compare(at, args, *(side.receive() for side in self.sides))
         self.seen.answered.add(command_name(args))
+
+    def compare(self, at, line, ours, theirs):
+        if ours != theirs:
+            raise _End(Difference(at, line, printable(ours), printable(theirs)))
 
     def add(self, at, line):
         before, after = around(line)

@@ -20,7 +20,8 @@ class Lost(Exception):
 
 class Side:
     def __init__(self, name, connect, servers=()):
-        """`connect()` gives a connected socket; `servers`: the processes behind it, which may have to be started again."""
+        """`connect()` gives a connected socket, `connect("admin")` one with that role; `servers`: the processes behind it, which may
+        have to be started again."""
         self.name = name
         self.connect = connect
         self.servers = servers
