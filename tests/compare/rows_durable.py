@@ -40,7 +40,7 @@ def leader_group():
         load = Load(command, depth, LEADER_VALUE_BYTES)
         what = f"{command.upper()}, depth {depth}, values of {LEADER_VALUE_BYTES} bytes: a cache, and the leader of three replicas"
         rows.append(Row(f"leader.{command}.d{depth}", what, functools.partial(measure_load, load=load), functools.partial(warm_up, load=load)))
-    return Group(tuple(LEADING), functools.partial(open_filled, kinds=LEADING, size=LEADER_VALUE_BYTES), rows)
+    return Group(tuple(LEADING), functools.partial(open_filled, kinds=LEADING, size=LEADER_VALUE_BYTES, load=load), rows)
 
 
 @contextlib.contextmanager
