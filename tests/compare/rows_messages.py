@@ -7,8 +7,12 @@ import time
 
 import measure
 import wire
-from rows import Group, Row
+from harness.wait import eventually
+from processes import Failed
+from rows import OURS, Group, Row
 from rows_applications import VALUE, opened, send
+from rows_durable import fsync_ms
+from systems import DIRECT, RingholdCluster, RingholdProxiedShard
 
 SUBSCRIBERS = 100
 WAITING = 10_000
@@ -23,7 +27,22 @@ def groups():
         Row("messages.publish", f"PUBLISH to {SUBSCRIBERS} subscribers", cpu_of_publish),
         Row("messages.waiting", f"{WAITING} clients in BLPOP, of a core", share_of_waiting),
     ]
-    return [Group(("ringhold", "valkey", "redis"), opened, rows)]
+    at_proxy = [
+        Row("messages.publish_proxied", f"PUBLISH to {SUBSCRIBERS} subscribers of one proxy; the others: direct", cpu_of_publish),
+        Row("messages.waiting_proxied", f"{WAITING} clients in BLPOP at a proxy, of a core; the others: direct", share_of_waiting),
+    ]
+    wake = Row("messages.wake", "a push to a waiting client through a proxy, three replicas on one host", time_to_wake)
+    systems = (OURS, "valkey", "redis")
+    return [Group(systems, opened, rows), Group(systems, open_proxied, at_proxy), Group((OURS,), open_replicated, [wake])]
+
+
+def open_proxied(bench, name):
+    """nutcracker knows neither SUBSCRIBE nor BLPOP, so the others have no proxy."""
+    return (RingholdCluster if name == OURS else DIRECT[name])(bench)
+
+
+def open_replicated(bench, _name):
+    return RingholdProxiedShard(bench)
 
 
 def cpu_of_batches(bench, system, batch):
@@ -62,10 +81,15 @@ def cpu_of_publish(bench, system):
         reader = threading.Thread(target=read_all, args=(listeners, size * messages), daemon=True)
         reader.start()
         with system.connect() as connection:
-            before = measure.cpu_ns(system.pids)
+            before, front_before = measure.cpu_ns(system.pids), measure.cpu_ns(system.front_pids)
             send(connection, lambda _number: wire.encode("PUBLISH", "news", VALUE), len(f":{SUBSCRIBERS}\r\n"), messages)
             reader.join(120)
-            return {"cpu_us": (measure.cpu_ns(system.pids) - before) / messages / 1000}
+            if reader.is_alive():
+                raise Failed("not all messages have arrived")
+            sample = {"cpu_us": (measure.cpu_ns(system.pids) - before) / messages / 1000}
+            if system.front_pids:
+                sample["front_cpu_us"] = (measure.cpu_ns(system.front_pids) - front_before) / messages / 1000
+            return sample
     finally:
         for listener in listeners:
             listener.close()
@@ -85,6 +109,8 @@ def share_of_waiting(bench, system):
     try:
         for client in clients:
             client.sendall(wire.encode("BLPOP", "queue", 0))
+        with system.connect() as connection:
+            wait_blocked(connection, len(clients))
         time.sleep(1)
         before = measure.cpu_ns(system.pids)
         time.sleep(WATCHED_SECONDS)
@@ -92,3 +118,34 @@ def share_of_waiting(bench, system):
     finally:
         for client in clients:
             client.close()
+
+
+def wait_blocked(connection, count):
+    def blocked():
+        return b"blocked_clients:%d\r\n" % count in wire.ask(connection, wire.encode("INFO", "clients"))
+
+    eventually(blocked, f"{count} clients wait", 60, interval=0.001)
+
+
+def time_to_wake(bench, system):
+    """From before the push is sent until the other client has the element, one push at a time."""
+    pushes = 50 if bench.quick else 2_000
+    with system.connect() as pusher, system.connect() as waiter:
+        times = [wake_once(pusher, waiter) for _ in range(pushes + pushes // 10)]
+    times = sorted(times[-pushes:])
+    return {"p50_ms": times[pushes // 2] * 1000, "p99_ms": times[pushes * 99 // 100] * 1000, "fsync_p50_ms": fsync_ms(system.folder)}
+
+
+def wake_once(pusher, waiter):
+    push = wire.encode("RPUSH", "queue", VALUE)
+    waiter.sendall(wire.encode("BLPOP", "queue", 0))
+    wait_blocked(pusher, 1)
+    wire.ask(pusher, wire.encode("LLEN", "queue"))  # behind it the leader, too, knows who waits
+    started = time.perf_counter()
+    pusher.sendall(push)
+    popped = waiter.recv(65536)
+    seconds = time.perf_counter() - started
+    pushed = pusher.recv(65536)
+    if (pushed, popped) != (b":1\r\n", wire.encode("queue", VALUE)):
+        raise Failed(f"RPUSH says {pushed!r}, BLPOP {popped!r}")
+    return seconds

@@ -139,6 +139,9 @@ class RingholdCluster(Ringhold):
             entries.append({"name": name, "weight": 1, "replicas": [f"127.0.0.1:{port}"]})
         servers = self.folder / "servers.json"
         servers.write_text(json.dumps({"servers": entries}))
+        self.start_proxy(servers)
+
+    def start_proxy(self, servers):
         command = (self.program("ringhold-proxy"), "--addr", f"127.0.0.1:{self.port}", *self.bench.certs.server_flags())
         command += ("--servers", servers, "--threads", 1, "--log-level", "warn")
         self.front_pids = [self.launch("proxy", command, self.port)]
@@ -149,7 +152,7 @@ class RingholdCluster(Ringhold):
             with self.connect() as connection:
                 return wire.ask(connection, wire.encode("DBSIZE"))[:1] == b":"
 
-        eventually(serves, "both shards answer through the proxy", 30)
+        eventually(serves, "all shards answer through the proxy", 30)
 
 
 class RingholdClusterBefore(Before, RingholdCluster):
@@ -259,24 +262,40 @@ class RingholdShard(Ringhold):
     """Three replicas with their logs on this machine's disk; clients ask the one that leads."""
 
     def start(self):
+        founder = (workspace.PROXY, "--addr", f"127.0.0.1:{workspace.free_port()}", *self.bench.certs.server_flags())
+        proxy = Process("proxy", (*founder, "--servers", self.start_replicas(), "--log-level", "warn"), self.bench.server_core, self.folder)
+        try:
+            self.port = self.wait_leader()
+        finally:
+            proxy.end()
+
+    def start_replicas(self):
+        """Returns their servers.json."""
         self.ports = [workspace.free_port() for _ in range(3)]
         for index, port in enumerate(self.ports):
             own = ("--name", "a", "--data-dir", self.folder / f"data{index}", "--log-level", "warn")
             self.launch(f"a{index}", self.dataserver(port, *own), port)
         servers = self.folder / "servers.json"
         servers.write_text(json.dumps({"servers": [{"name": "a", "replicas": [f"127.0.0.1:{port}" for port in self.ports]}]}))
-        founder = (workspace.PROXY, "--addr", f"127.0.0.1:{workspace.free_port()}", *self.bench.certs.server_flags())
-        proxy = Process("proxy", (*founder, "--servers", servers, "--log-level", "warn"), self.bench.server_core, self.folder)
-        try:
-            self.port = eventually(self.leader, "three replicas, one of which leads", 30)
-        finally:
-            proxy.end()
+        return servers
+
+    def wait_leader(self):
+        """Its port."""
+        return eventually(self.leader, "three replicas, one of which leads", 30)
 
     def leader(self):
-        for self.port in self.ports:
-            with self.connect() as connection:
+        for port in self.ports:
+            with wire.connect(port, self.bench.context()) as connection:
                 if b"role:master" in (said := wire.ask(connection, wire.encode("INFO", "replication"))):
-                    return b"connected_slaves:2" in said and self.port
+                    return b"connected_slaves:2" in said and port
+
+
+class RingholdProxiedShard(RingholdShard, RingholdCluster):
+    """The same behind a proxy with one worker thread."""
+
+    def start(self):
+        self.start_proxy(self.start_replicas())
+        self.wait_leader()
 
 
 class RingholdLeader(RingholdShard):
