@@ -10,7 +10,7 @@ import sys
 from dataclasses import dataclass
 
 from harness import npm, workspace
-from harness.case import SANITIZED, case
+from harness.case import FULL, SANITIZED, case
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
 from harness.wait import eventually
@@ -116,10 +116,16 @@ APPLICATIONS = {
         "readers": [True, True, False],
     }),
 }  # fmt: skip
+# Only at full length, for which alone tests/run installs their packages.
+MORE_APPLICATIONS = {
+    "celery_events": Application("celery_events.py", {"alive": True, "each_event_once": 40, "right": True, "ended_with": 0}),
+    "action_cable": Application("action_cable.rb", {"heard_from_the_other": [40, 40, 40, 40], "speakers": [[0, 1], [0, 1], [2, 3], [2, 3]]}),
+    "redlock_php": Application("redlock.php", {"alone": 80, "balance": 400, "locked": 0}),
+}
 
 
 # The packages may have to be fetched first.
-@case(timeout=240, variants=APPLICATIONS)
+@case(timeout=240, variants=APPLICATIONS | (MORE_APPLICATIONS if FULL else {}))
 def while_a_leader_is_killed_and_a_shard_replaced(application):
     environment = application.environment()
     with cluster_with_second_door(with_passwords) as (cluster, door):
