@@ -368,3 +368,24 @@ def subscriptions_come_and_go_in_failovers(change_leader):
         stopping.set()
         for thread in threads:
             thread.join(10)
+
+
+@case(timeout=60, variants=PLACES)
+def a_slow_subscriber_is_disconnected_and_others_go_on(make):
+    """At 32 MiB that wait for it, beside what the kernel holds."""
+    mebibyte = b"x" * (1 << 20)
+    with make() as place, door(place).connect(receive_buffer=4096) as slow, door(place).connect() as quick, door(place).connect() as speaker:
+        for listener in (slow, quick):
+            assert listener.command("SUBSCRIBE", "news") == [b"subscribe", b"news", 1]
+
+        def publish(number):
+            text = b"%d" % number + mebibyte
+            listeners = speaker.command("PUBLISH", "news", text)
+            assert quick.reply() == [b"message", b"news", text], f"message {number} is another one"
+            return listeners
+
+        dropped_at = next((number for number in range(64) if publish(number) == 1), None)
+        assert dropped_at is not None and dropped_at >= 32, dropped_at
+        door(place).wait_log("it does not read its messages, and 3[23] MiB are waiting")
+        assert slow.closed_within(10)
+        assert publish(64) == 1
