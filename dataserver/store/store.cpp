@@ -31,6 +31,7 @@ void Store::make_whole_databases() {
 }
 
 const Entry* Store::peek(const HashedKey& key) const {
+  if (!has(key.slot)) return nullptr;
   const auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
   return bucket == nullptr ? nullptr : EntryTable::entry_of(*bucket);
 }

@@ -468,6 +468,8 @@ class Store {
 
 // What every command does is inlined into it, but for hashing and probing.
 inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
+  if (!has(key.slot)) [[unlikely]]
+    return miss(use);
   EntryTable::Bucket* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
   if (bucket == nullptr) return miss(use);
   Entry* entry = EntryTable::entry_of(*bucket);

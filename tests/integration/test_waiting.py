@@ -317,3 +317,13 @@ def pushed_in_the_moment_of_leaving(make):
                 assert pusher.command("RPUSH", key, "element", "next") == 2
             for key in keys:
                 eventually(lambda key=key: pusher.command("LRANGE", key, 0, -1) == [b"element", b"next"], f"{key} has all that was pushed")
+
+
+@case(timeout=60)
+def waiting_is_the_first_use_of_a_whole_database():
+    """Their tables are made when one is first used. Memory that is all zeros looks like an empty table, so here there is little of that."""
+    dirty_heap = {"MALLOC_PERTURB_": "165", "MALLOC_MMAP_MAX_": "0"}
+    for database in (1, 2, 7, 15):
+        with standalone(env=dirty_heap) as server, server.connect() as client:
+            assert client.command("SELECT", database) == "OK"
+            assert client.command("BLPOP", *(f"queue:{number}" for number in range(300)), 0.01) is None

@@ -43,6 +43,14 @@ TEST_CASE("databases: a key exists in each of them by itself") {
   CHECK(store.recount_bytes() == store.used_bytes());
 }
 
+TEST_CASE("databases: a key is absent from one that was never selected") {
+  Store store({});
+  const HashedKey key = store.hash("queue", {15});
+  CHECK(store.peek(key) == nullptr);
+  CHECK(!store.find(key, 0, Use::kLook));
+  CHECK(!store.has_whole_databases());
+}
+
 TEST_CASE("databases: a flush of one leaves the others") {
   Store store({});
   for (const Database database : {Database{0}, Database{1}, Database{2}}) {
