@@ -19,6 +19,7 @@
 #include "common/cli/command_line.h"
 #include "common/cli/server_flags.h"
 #include "common/loop/graceful_stop.h"
+#include "common/loop/process.h"
 #include "common/loop/service_manager.h"
 #include "common/net/reactor.h"
 #include "common/process/allocator.h"
@@ -31,14 +32,14 @@
 namespace ringhold {
 namespace {
 
-// More workers than this seldom help: the data servers have one thread each.
-constexpr unsigned kThreadsDefaultMax = 4;
+// Each worker has its own connections to every data server; more would carry too few commands per write.
+constexpr unsigned kThreadsDefaultMax = 16;
 
 struct Flags : ServerFlags {
   std::optional<Address> one_redis;
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
-  std::uint32_t threads = std::clamp(std::thread::hardware_concurrency(), 1U, kThreadsDefaultMax);
+  std::uint32_t threads = std::min(usable_cores(), kThreadsDefaultMax);
 };
 
 ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticator> authenticator,
@@ -142,7 +143,7 @@ int run(int argc, char** argv) {
                "HOST:PORT of a second address that behaves like a single Redis server");
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
-  line.number("threads", flags.threads, {1, 64}, "Worker threads (default: one per core, at most 4)");
+  line.number("threads", flags.threads, {1, 64}, "Worker threads (default: one per core, at most 16)");
   if (const auto code = line.parse(argc, argv)) return *code;
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
   const auto served = serve(flags);

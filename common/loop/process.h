@@ -16,6 +16,11 @@ void prepare_process();
 // The limit of open descriptors.
 int descriptor_limit();
 
+// The cores that this process may run on: at least one.
+inline unsigned usable_cores() {
+  return uv_available_parallelism();
+}
+
 // SignalWatch: calls functions on the loop when signals arrive.
 class SignalWatch {
  public:

@@ -33,6 +33,7 @@ class Place:
             "RINGHOLD_CLUSTER_DIR": str(self.folder),
             "RINGHOLD_BIN": str(workspace.BIN),
             "RINGHOLD_CERTS": str(self.certs),
+            "OMP_NUM_THREADS": "2",  # what nproc says, which decides the number of shards
         }
 
     def __enter__(self):
@@ -328,3 +329,11 @@ def bad_usage():
         for name in ("up", "down", "start"):
             assert "usage:" in place.script(name, "--help").stdout
         assert not place.running()
+
+
+@case()
+def a_larger_machine_gets_more_shards():
+    with Place() as place:
+        place.env["OMP_NUM_THREADS"] = "16"
+        place.up("--cache")
+        assert [shard["name"] for shard in status(place)["shards"]] == ["a", "b", "c", "d"]
