@@ -7,9 +7,7 @@ include noticing that servers.json was saved, and working out what moves.
 import concurrent.futures
 import contextlib
 import json
-import os
 import time
-from pathlib import Path
 
 import measure
 import wire
@@ -104,6 +102,7 @@ class Caches(Ringhold):
     """Shards a, b and c behind a proxy, and d, which is not listed yet."""
 
     replicas = 1
+    poll_seconds = 0.01
 
     def start(self):
         self.entries = []
@@ -117,6 +116,8 @@ class Caches(Ringhold):
         self.save(3)
         command = (self.program("ringhold-proxy"), "--addr", f"127.0.0.1:{self.port}", *self.bench.certs.server_flags())
         self.launch("proxy", (*command, "--servers", self.file, "--threads", 1, "--log-level", "warn"), self.port)
+        # One connection for all questions: a handshake for each would take most of the proxy's time.
+        self.watcher = self.connect()
         eventually(lambda: self.slots() == [5461, 5461, 5462], "three shards serve", LIMIT_SECONDS, 0.05)
         eventually(lambda: self.count() == 0, "all of them answer", LIMIT_SECONDS, 0.05)
 
@@ -130,13 +131,12 @@ class Caches(Ringhold):
 
     def slots(self):
         """By the topology, in which slots belong to whoever serves them."""
-        with self.connect() as connection:
-            connection.sendall(wire.encode("CLUSTER", "STATUS"))
-            reply = b""
-            while not reply.endswith(b"}\r\n"):
-                reply += connection.recv(65536)
-                if reply[:1] == b"-":
-                    return []
+        self.watcher.sendall(wire.encode("CLUSTER", "STATUS"))
+        reply = b""
+        while not reply.endswith(b"}\r\n"):
+            reply += self.watcher.recv(65536)
+            if reply[:1] == b"-":
+                return []
         return sorted(shard["slots"] for shard in json.loads(reply[reply.index(b"{") :])["shards"])
 
     def count(self):
@@ -151,11 +151,11 @@ class Caches(Ringhold):
 
     def grow(self):
         self.save(4)
-        eventually(lambda: self.slots() == [4096] * 4, "four shards share the slots", LIMIT_SECONDS, 0.01)
+        eventually(lambda: self.slots() == [4096] * 4, "four shards share the slots", LIMIT_SECONDS, self.poll_seconds)
 
     def shrink(self):
         self.save(3)
-        eventually(lambda: self.slots() == [5461, 5461, 5462], "three shards share the slots", LIMIT_SECONDS, 0.01)
+        eventually(lambda: self.slots() == [5461, 5461, 5462], "three shards share the slots", LIMIT_SECONDS, self.poll_seconds)
 
 
 class Durable(Caches):
@@ -170,14 +170,14 @@ class Replicated(Durable):
 class Loaded(Replicated):
     """With a second proxy; all processes share both cores with their clients."""
 
+    poll_seconds = 0.2
+
     def start(self):
         super().start()
         self.second = workspace.free_port()
         command = (self.program("ringhold-proxy"), "--addr", f"127.0.0.1:{self.second}", *self.bench.certs.server_flags())
         self.launch("second", (*command, "--servers", self.file, "--threads", 1, "--log-level", "warn"), self.second)
-        for process in self.processes:
-            for thread in Path(f"/proc/{process.pid}/task").iterdir():
-                os.sched_setaffinity(int(thread.name), {self.bench.server_core, self.bench.load_core})
+        self.use_both_cores()
 
     def load(self, requests, rate):
         """What four load generators have seen: at each proxy one that reads and, for every fifth request, one that writes."""

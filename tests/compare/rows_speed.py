@@ -16,7 +16,7 @@ import measure
 import wire
 from processes import Failed, run_load
 from rows import BEFORE, Group, Row
-from systems import DIRECT, PROXIED, Floor
+from systems import DIRECT, PROXIED, Floor, RingholdCluster, RingholdOnTwoCores
 
 DEPTHS = (1, 16, 64)
 SIZES = (16, 64, 512, 4096)
@@ -53,6 +53,8 @@ def groups():
     made.append(group("memcached", 64, ("ringhold", "valkey", "memcached"), DIRECT, ours=True))
     made += [group("proxied", size, tuple(PROXIED), PROXIED) for size in SIZES]
     made.append(group("many", 64, ("ringhold", BEFORE, "valkey", "redis"), DIRECT))
+    cores = {kind.name: kind for kind in (RingholdCluster, RingholdOnTwoCores)}
+    made.append(group("cores", 64, tuple(cores), cores))
     return made
 
 

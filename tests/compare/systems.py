@@ -6,6 +6,7 @@ loopback addresses only.
 
 import contextlib
 import json
+import os
 from pathlib import Path
 
 import measure
@@ -66,6 +67,12 @@ class System:
 
     def connect(self):
         return wire.connect(self.port, self.bench.context())
+
+    def use_both_cores(self):
+        """From now on its processes share the load generator's core, too."""
+        for process in self.processes:
+            for thread in Path(f"/proc/{process.pid}/task").iterdir():
+                os.sched_setaffinity(int(thread.name), {self.bench.server_core, self.bench.load_core})
 
     def describe(self):
         known = [self.bench.library.program(name) for name in self.programs]
@@ -131,6 +138,8 @@ class RingholdBefore(Before, Ringhold):
 class RingholdCluster(Ringhold):
     """A proxy with one worker thread, and two data servers."""
 
+    threads = 1
+
     def start(self):
         ports = [workspace.free_port() for _ in range(2)]
         entries = []
@@ -143,7 +152,7 @@ class RingholdCluster(Ringhold):
 
     def start_proxy(self, servers):
         command = (self.program("ringhold-proxy"), "--addr", f"127.0.0.1:{self.port}", *self.bench.certs.server_flags())
-        command += ("--servers", servers, "--threads", 1, "--log-level", "warn")
+        command += ("--servers", servers, "--threads", self.threads, "--log-level", "warn")
         self.front_pids = [self.launch("proxy", command, self.port)]
         self.wait_serving()
 
@@ -153,6 +162,15 @@ class RingholdCluster(Ringhold):
                 return wire.ask(connection, wire.encode("DBSIZE"))[:1] == b":"
 
         eventually(serves, "all shards answer through the proxy", 30)
+
+
+class RingholdOnTwoCores(RingholdCluster):
+    name = "ringhold-two-cores"
+    threads = 2
+
+    def start(self):
+        super().start()
+        self.use_both_cores()
 
 
 class RingholdClusterBefore(Before, RingholdCluster):
