@@ -90,15 +90,14 @@ void Node::log_move(std::string payload, bool is_behind, const Replica::Proposal
 }
 
 UnixMs Node::log_time_at(MonoTime now) {
-  const UnixMs in_turn =
-      std::chrono::duration_cast<std::chrono::milliseconds>(now - world.clock.turn_time()).count();
-  const UnixMs own = world.clock.wall_ms() + in_turn;
   if (!is_durable()) {
     // A cache has no log whose time would have to go on: it is the wall clock, until that is set back.
     const UnixMs wall = world.clock.wall_ms();
     return told_time_ = wall >= told_time_ ? wall : log_clock_.read(told_time_, {wall, wall}, now);
   }
-  if (replica == nullptr) return own;
+  const UnixMs in_turn =
+      std::chrono::duration_cast<std::chrono::milliseconds>(now - world.clock.turn_time()).count();
+  if (replica == nullptr) return world.clock.wall_ms() + in_turn;
   const raft_io::WallTime wall = replica->wall_time();
   const UnixMs time =
       log_clock_.read(replica->log_time(), {wall.earliest + in_turn, wall.latest + in_turn}, now);

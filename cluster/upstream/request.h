@@ -96,6 +96,13 @@ struct UpstreamRequest {
   int retries = 0;
   ScriptAttempts script;  // only if runs_scripts(*row)
 
+  // With thousands of requests under way, none stays in the processor's cache until it is needed again.
+  void prefetch() const {
+    constexpr std::size_t kCacheLineBytes = 64;
+    for (std::size_t at = 0; at < sizeof(*this); at += kCacheLineBytes)
+      __builtin_prefetch(reinterpret_cast<const char*>(this) + at);
+  }
+
   bool is_stamped() const { return stamp.session != 0; }
   // Whether its client waits for nothing else.
   bool is_alone() const { return previous == nullptr && next == nullptr; }

@@ -192,6 +192,7 @@ UpstreamRequest& Router::allocate() {
   }
   UpstreamRequest& request = *free_.back();
   free_.pop_back();
+  if (!free_.empty()) free_.back()->prefetch();
   ++figures_.requests;
   request.id = next_id_++;
   request.state = UpstreamRequest::State::kRouting;

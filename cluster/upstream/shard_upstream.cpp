@@ -518,6 +518,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
     lane.in_flight.pop_front();
     ++lane.first_number;
   }
+  if (!lane.in_flight.empty()) lane.in_flight.front()->prefetch();
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->link_number, request);
     return handler_.on_request_waits(*request, message.reply);

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "common/base/check.h"
@@ -217,9 +218,12 @@ bool RespSession::knows_protocol() {
 
 void RespSession::execute_received() {
   timer_.begin();
+  std::optional<MonoTime> checked_at;
   while (!blocked()) {
     if (finishing_ && consumed_ >= last_position_) return;
-    if (environment_.turns.over(timer_.read_at())) return stand_in_line();
+    // The clock is read once for several commands.
+    const bool is_later = std::exchange(checked_at, timer_.read_at()) != timer_.read_at();
+    if (is_later && environment_.turns.over(timer_.read_at())) return stand_in_line();
     const std::string_view input = stream_->input().view();
     if (input.empty()) {
       parser_.release_memory();

@@ -3,6 +3,7 @@
 // Hot frames are coded with this; rare structured values (a topology) use cereal behind a checksum.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -43,11 +44,13 @@ class WireReader {
  public:
   explicit WireReader(std::string_view in) : in_(in) {}
 
-  std::uint8_t u8();
-  std::uint32_t u32();
-  std::uint64_t u64();
-  std::uint64_t varint();
-  std::string_view bytes();
+  std::uint8_t u8() { return fixed<std::uint8_t>(); }
+  std::uint32_t u32() { return fixed<std::uint32_t>(); }
+  std::uint64_t u64() { return fixed<std::uint64_t>(); }
+  std::uint64_t varint() {
+    return !in_.empty() && static_cast<unsigned char>(in_.front()) < 0x80U ? u8() : long_varint();
+  }
+  std::string_view bytes() { return take(varint()); }
   Id128 id();
 
   bool ok() const { return ok_; }
@@ -58,9 +61,31 @@ class WireReader {
   std::string_view rest() const { return in_; }
 
  private:
-  std::string_view take(std::uint64_t n);
+  std::string_view take(std::uint64_t n) {
+    if (n > in_.size()) [[unlikely]] {
+      fail();
+      return {};
+    }
+    const std::string_view taken(in_.data(), static_cast<std::size_t>(n));
+    in_.remove_prefix(taken.size());
+    return taken;
+  }
+  template <typename T>
+  T fixed() {
+    const std::string_view bytes = take(sizeof(T));
+    if (bytes.empty()) return 0;
+    std::uint64_t value = 0;
+    for (std::size_t i = 0; i < sizeof(T); ++i)
+      value |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
+    return static_cast<T>(value);
+  }
+  std::uint64_t long_varint();
+  void fail() {
+    ok_ = false;
+    in_ = {};
+  }
 
-  std::string_view in_;
+  std::string_view in_;  // empty after a failure
   bool ok_ = true;
 };
 

@@ -13,11 +13,6 @@ constexpr std::size_t kCacheLineBytes = 64;
 // From there on the processor notices by itself that a value is read in order.
 constexpr std::size_t kValueBytesAhead = 4 * kCacheLineBytes;
 
-// A load, not a prefetch: that may be dropped if the page's address is not cached, which is the dear case.
-void load(const void* address) {
-  if (address != nullptr) static_cast<void>(*static_cast<const volatile char*>(address));
-}
-
 // Null unless it is a large hash, set or sorted set.
 const MemberTable* member_table(const Entry& entry) {
   if (entry.payload() != Payload::kTable) return nullptr;
@@ -27,15 +22,15 @@ const MemberTable* member_table(const Entry& entry) {
 }
 
 // Up to kKeysAhead members of any tables.
-class MemberLoads {
+class MemberPrefetches {
  public:
   void add(const MemberTable& table, std::string_view name) {
     members_[count_++] = {&table, table.hash(name)};
   }
   void run() const {
     const auto members = std::span(members_).first(count_);
-    for (const auto& [table, hash] : members) load(table->start_of(hash));
-    for (const auto& [table, hash] : members) load(table->peek(hash));
+    for (const auto& [table, hash] : members) __builtin_prefetch(table->start_of(hash));
+    for (const auto& [table, hash] : members) __builtin_prefetch(table->peek(hash));
   }
 
  private:
@@ -47,7 +42,7 @@ class MemberLoads {
   std::size_t count_ = 0;
 };
 
-void read_value_ahead(const Entry& entry, const ComingKey& coming, MemberLoads& members) {
+void read_value_ahead(const Entry& entry, const ComingKey& coming, MemberPrefetches& members) {
   if (entry.payload() == Payload::kInline || entry.payload() == Payload::kHeap) {
     const std::string_view bytes = entry.packed();
     for (std::size_t at = 0; at < std::min(bytes.size(), kValueBytesAhead); at += kCacheLineBytes)
@@ -62,7 +57,7 @@ void read_value_ahead(const Entry& entry, const ComingKey& coming, MemberLoads& 
 
 }  // namespace
 
-// The loads of one loop do not depend on each other, so they are under way together.
+// Each loop needs what the one before has requested, and its own requests are under way together.
 void Store::read_ahead(std::span<const ComingKey> keys) {
   ahead_.clear();
   if (keys.size() < 2) return;
@@ -71,23 +66,22 @@ void Store::read_ahead(std::span<const ComingKey> keys) {
     if (coming.key.empty()) continue;
     const HashedKey key = hash_anew(coming.key, coming.database);
     if (!has(key.slot)) continue;
-    load(&slots_[key.slot.value]);
+    __builtin_prefetch(&slots_[key.slot.value]);
     sources[ahead_.all().size()] = &coming;
     ahead_.add(key, coming.database);
   }
   const std::span<const HashedKey> hashed = ahead_.all();
-  for (const HashedKey& key : hashed) load(slots_[key.slot.value].table.start_of(key.order));
+  for (const HashedKey& key : hashed) __builtin_prefetch(slots_[key.slot.value].table.start_of(key.order));
   std::array<const Entry*, kKeysAhead> entries;
   for (std::size_t i = 0; i < hashed.size(); ++i) {
     entries[i] = slots_[hashed[i].slot.value].table.peek(hashed[i].order);
     if (entries[i] == nullptr) continue;
-    load(entries[i]);
-    // A small value ends in the next line, or early in the one after it. They may as well be another entry's,
-    // or nobody's: that is no load.
+    __builtin_prefetch(entries[i]);
+    // A small value ends in the next line, or early in the one after it.
     __builtin_prefetch(reinterpret_cast<const char*>(entries[i]) + kCacheLineBytes);
     __builtin_prefetch(reinterpret_cast<const char*>(entries[i]) + kCacheLineBytes + kCacheLineBytes / 4);
   }
-  MemberLoads members;
+  MemberPrefetches members;
   for (std::size_t i = 0; i < hashed.size(); ++i) {
     // The entry's type is looked at last: that waits for it.
     if (entries[i] != nullptr && !sources[i]->rest[0].empty() && entries[i]->type() != ValueType::kString)
@@ -102,7 +96,7 @@ void MembersAhead::read() {
   const Entry* entry = store_.peek(store_.hash(key_));
   const MemberTable* table = entry == nullptr ? nullptr : member_table(*entry);
   if (table == nullptr) return;
-  MemberLoads members;
+  MemberPrefetches members;
   for (std::size_t i = 0; i < names.size(); i += step_) members.add(*table, names[i]);
   members.run();
 }
