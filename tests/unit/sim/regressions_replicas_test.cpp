@@ -253,5 +253,23 @@ TEST_CASE("regression: a follower sends FLUSHALL on with its stamp, so that it t
   CHECK(w.ask(client, {"GET", "key"}) == "$5\r\nvalue\r\n");
 }
 
+// The tables of whole databases are made when the first one is selected. These commands look at keys before.
+TEST_CASE("regression: the first command in a whole database may be one that looks at its keys early") {
+  ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  RespClient& client = w.connect();
+  REQUIRE(w.ask(client, {"SELECT", "1"}) == "+OK\r\n");
+  SUBCASE("it waits for an element") {
+    CHECK(w.ask(client, {"BLPOP", "queue", "0.05"}) == "*-1\r\n");
+  }
+  SUBCASE("it waits at the end of a stream") {
+    CHECK(w.ask(client, {"XREAD", "BLOCK", "50", "STREAMS", "log", "$"}) == "*-1\r\n");
+  }
+  SUBCASE("its time is estimated") {
+    CHECK(w.ask(client, {"SUNIONSTORE", "all", "some", "others"}) == ":0\r\n");
+  }
+  CHECK(w.sim.violations().empty());
+}
+
 }  // namespace
 }  // namespace ringhold::sim
