@@ -1,4 +1,4 @@
-"""scripts/package: what the Debian packages hold, unpacked to a folder and started from there."""
+"""scripts/package: what the Debian packages hold, unpacked to a folder and started from there, and installed on a fresh system."""
 
 import functools
 import gzip
@@ -6,10 +6,12 @@ import os
 import re
 import shutil
 import subprocess
+import time
 
 from harness import workspace
 from harness.case import Skip, case
 from harness.cluster import standalone
+from harness.debian import FreshSystem
 from harness.processes import Server, run
 from harness.wait import eventually
 
@@ -267,13 +269,132 @@ def commands_of_the_documentation():
     """docs/install.md changes settings with sed: the lines that it means must be there."""
     folder = workspace.new_folder("etc")
     shutil.copytree(ROOT / "packaging" / "etc", folder, dirs_exist_ok=True)
-    told = re.findall(r"^ *(sed .*)$", (ROOT / "docs" / "install.md").read_text(), re.MULTILINE)
-    assert len(told) == 2, told
-    addresses, another = sorted(told, key=lambda line: "-i" not in line)
+    addresses, another, elsewhere = re.findall(r"^ *(sed .*)$", (ROOT / "docs" / "install.md").read_text(), re.MULTILINE)
     must("sh", "-c", another.replace("/etc/ringhold", str(folder)), cwd=folder)
     settings = (folder / "dataserver-b.toml").read_text()
     for line in ('addr = "127.0.0.1:9445"', 'name = "b"', 'data-dir = "/var/lib/ringhold/b/data"'):
         assert f"\n{line}\n" in settings, settings
+    must("sh", "-c", elsewhere.replace("/etc/ringhold", str(folder)))
+    assert '\ndata-dir = "/srv/ringhold/b/data"\n' in (folder / "dataserver-b.toml").read_text()
     must("sh", "-c", addresses.replace("/etc/ringhold", str(folder)), cwd=folder)
     for name in ("proxy.toml", "dataserver-a.toml", "client.toml"):
         assert '\naddr = "10.0.0.1:944' in (folder / name).read_text(), name
+
+
+# --- Installed by apt, and run by systemd ---
+
+SERVICES = "ringhold-proxy ringhold-dataserver@a ringhold-dataserver@b"
+KEYS = 100
+
+
+@case(timeout=900, full_only=True)
+def from_install_to_purge_on_a_fresh_system():
+    """The commands of docs/install.md, as they stand there."""
+    packages = made()
+    system = FreshSystem()
+    first, later = system.root / "srv" / "first", system.root / "srv" / "later"
+    first.mkdir()
+    for package in ("ringhold-server", "ringhold-tools"):
+        shutil.copy(packages[package], first)
+    # As if from a later commit.
+    must(ROOT / "scripts" / "package", "--build", BUILD, "--out", later, "--fast", env={"SOURCE_DATE_EPOCH": str(int(time.time()) + 1)})
+    system.download_dependencies(*first.iterdir())
+    system.root.joinpath("etc/apt/apt.conf.d/90yes").write_text('APT::Get::Assume-Yes "true";\n')
+    with system.booted():
+        an_unused_installation_leaves_nothing(system)
+        certificates_may_be_older_than_the_user_of_the_servers(system)
+        one_machine(system)
+        another_shard_with_its_data_elsewhere(system)
+        system.shell(f"systemctl restart {SERVICES}")
+        all_keys_are_there(system)
+    with system.booted():
+        all_keys_are_there(system)
+        an_upgrade_keeps_the_settings(system)
+        remove_keeps_the_settings(system)
+        purge_keeps_keys_and_certificates(system)
+
+
+def documented(heading):
+    """The first block of shell commands below this heading of docs/install.md."""
+    return re.search(rf"^#+ {heading}\n.*?^```sh\n(.*?)^```", (ROOT / "docs" / "install.md").read_text(), re.MULTILINE | re.DOTALL).group(1)
+
+
+def our_files(system):
+    """Without the keys, the packages themselves, and the pages that man has cached."""
+    others = "-path '/srv/*' -o -path '/var/lib/ringhold/*/*' -o -path /var/cache/man"
+    return set(system.shell(rf"find / -xdev \( {others} \) -prune -o -path '*ringhold*' -print").split())
+
+
+def all_keys_are_there(system):
+    eventually(lambda: system.shell("ringhold DBSIZE") == str(KEYS + 1), "all shards have their keys", 30, 0.2)
+    assert system.shell("ringhold GET greeting") == "hello"
+
+
+def an_unused_installation_leaves_nothing(system):
+    assert "ringhold-make-certs" in system.shell("apt install /srv/first/ringhold-*.deb")
+    said = system.shell("apt purge ringhold-server") + system.shell("apt purge ringhold-tools")
+    assert "kept" not in said and not our_files(system), (said, our_files(system))
+
+
+def certificates_may_be_older_than_the_user_of_the_servers(system):
+    system.shell("deluser --quiet ringhold; apt install /srv/first/ringhold-tools_*.deb; ringhold-make-certs")
+    system.shell("apt install /srv/first/ringhold-server_*.deb; runuser -u ringhold -- test -r /etc/ringhold/certs/server.key")
+    system.shell("apt purge ringhold-server ringhold-tools; rm -r /etc/ringhold; deluser --quiet ringhold; delgroup --quiet ringhold-client")
+
+
+def one_machine(system):
+    system.shell("cd /srv/first\n" + documented("One machine"))
+    assert system.shell("ringhold SET greeting hello") == "OK" and system.shell("ringhold GET greeting") == "hello"
+    system.shell(f"seq {KEYS} | sed 's/.*/SET key:& &/' | ringhold")
+    for unit in ("ringhold-proxy", "ringhold-dataserver@a"):
+        status = system.shell(f"cat /proc/$(systemctl show --value --property=MainPID {unit})/status")
+        assert "NoNewPrivs:\t1" in status and "Seccomp:\t2" in status and "Uid:\t0" not in status, status
+        assert "ready addr=" in system.shell(f"journalctl --sync; journalctl --unit {unit}")
+    for name in PROGRAMS:
+        page = system.attempt(f"man --warnings {name}")
+        assert "--help" in page.stdout and not page.stderr, page
+    system.shell("useradd joe")
+    assert "adduser joe ringhold-client" in system.attempt("runuser -u joe ringhold GET greeting").stderr
+    assert "as root" in system.attempt("runuser -u joe ringhold-make-certs").stderr
+    assert system.shell("adduser --quiet joe ringhold-client; runuser -u joe ringhold GET greeting") == "hello"
+
+
+def another_shard_with_its_data_elsewhere(system):
+    system.shell(documented("More data servers on a machine"))
+    system.shell(documented("Data on another disk"))
+    assert system.shell("ls /srv/ringhold/b/data/raft") and '"b"' in system.shell("cat /etc/ringhold/servers.json")
+    all_keys_are_there(system)
+
+
+def an_upgrade_keeps_the_settings(system):
+    system.shell("""echo 'max-memory = "1gb"' >>/etc/ringhold/dataserver-a.toml""")
+    settings = "cd /etc/ringhold; stat -c '%n %U:%G %a' . *.* certs/*; md5sum *.* certs/*.*"
+    processes = f"systemctl show --value --property=MainPID {SERVICES}"
+    later_version = system.shell("dpkg-deb --field /srv/later/ringhold-server_*.deb Version")
+    before, old = system.shell(settings), set(system.shell(processes).split())
+    system.shell("apt install /srv/later/ringhold-*.deb")
+    assert system.shell("dpkg-query --show --showformat='${Version}' ringhold-server") == later_version
+    new = set(system.shell(processes).split())
+    assert len(new) == 3 and not new & {"0", *old}, (old, new)
+    assert system.shell(settings) == before
+    all_keys_are_there(system)
+
+
+def remove_keeps_the_settings(system):
+    system.shell("apt remove ringhold-server ringhold-tools")
+    assert "ringhold" not in system.attempt("cat /proc/[0-9]*/comm").stdout
+    assert not [path for path in our_files(system) if path.startswith("/usr/")]
+    system.shell(f"apt install /srv/later/ringhold-*.deb; grep '^max-memory' /etc/ringhold/dataserver-a.toml; systemctl start {SERVICES}")
+    all_keys_are_there(system)
+
+
+def purge_keeps_keys_and_certificates(system):
+    certificates = system.shell("ls /etc/ringhold/certs/*.*").split()
+    said = system.shell("apt purge ringhold-server ringhold-tools")
+    assert "kept /var/lib/ringhold" in said and "kept /etc/ringhold/certs" in said, said
+    drop_in = "/etc/systemd/system/ringhold-dataserver@b.service.d"
+    added = {"/etc/ringhold", "/etc/ringhold/dataserver-b.toml", drop_in, f"{drop_in}/override.conf"}
+    data = {"/var/lib/ringhold", "/var/lib/ringhold/a", "/var/lib/ringhold/b"}
+    assert our_files(system) == {"/etc/ringhold/certs", *certificates, *added, *data}, our_files(system)
+    system.shell(f"apt install /srv/later/ringhold-*.deb; systemctl start {SERVICES}")
+    all_keys_are_there(system)

@@ -13,13 +13,12 @@ from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip
+from harness.debian import bootstrap
 from harness.processes import run
 
 PROGRAMS = ("dockerd", "docker", "docker-compose", "debootstrap")
 BASE = "debian:bookworm-slim"
 SUITE = "bookworm"
-# What this machine has to tell apt so that it reaches its packages, the image's apt must be told, too.
-APT_SETTINGS = ("Acquire::Check-", "Acquire::http", "Acquire::https", "Acquire::Retries")
 
 
 def require_engine():
@@ -97,23 +96,13 @@ class Engine:
     def make_base_image(self):
         """The distribution's image, which cannot be had where there are only packages."""
         root = self.folder / "base"
-        result = run(["debootstrap", "--variant=minbase", SUITE, root, *mirror()], 600)
-        assert result.returncode == 0, f"debootstrap: {result.stdout[-2000:]}{result.stderr}"
-        settings = run(["apt-config", "dump"]).stdout.splitlines()
-        lines = [line for line in settings if line.startswith(APT_SETTINGS)]
-        (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
+        bootstrap(SUITE, root)
         shutil.rmtree(root / "var/cache/apt/archives", ignore_errors=True)
         archive = self.folder / "base.tar"
         subprocess.run(["tar", "-C", root, "-cf", archive, "."], check=True, timeout=120)
         self.docker("import", "-c", 'CMD ["bash"]', archive, BASE, timeout=120)
         archive.unlink()
         shutil.rmtree(root)
-
-
-def mirror():
-    """Where this machine has its packages from, if it is of the image's release."""
-    targets = run(["apt-get", "indextargets", "--format", "$(REPO_URI)", f"Codename: {SUITE}"])
-    return targets.stdout.split()[:1] if targets.returncode == 0 else []
 
 
 def clean_checkout(owner):

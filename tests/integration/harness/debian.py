@@ -1,0 +1,118 @@
+"""A fresh Debian in a folder, made by debootstrap, and its systemd booted in a container that has only a loopback network."""
+
+import contextlib
+import os
+import platform
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from harness import workspace
+from harness.case import Skip
+from harness.processes import run
+from harness.wait import eventually
+
+# What this machine has to tell apt so that it reaches its packages, the new system's apt must be told, too.
+APT_SETTINGS = ("Acquire::Check-", "Acquire::http", "Acquire::https", "Acquire::Retries")
+CLEAN_ENVIRONMENT = ("env", "-i", "PATH=/usr/sbin:/usr/bin", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive")
+
+
+def mirror(suite):
+    """Where this machine has its packages from, if it is of that release."""
+    targets = run(["apt-get", "indextargets", "--format", "$(REPO_URI)", f"Codename: {suite}"])
+    return targets.stdout.split()[:1] if targets.returncode == 0 else []
+
+
+def bootstrap(suite, root, packages=()):
+    """The smallest system of that release, with these packages added."""
+    include = [f"--include={','.join(packages)}"] if packages else []
+    result = run(["debootstrap", "--variant=minbase", *include, suite, root, *mirror(suite)], 600)
+    assert result.returncode == 0, f"debootstrap: {result.stdout[-2000:]}{result.stderr}"
+    settings = run(["apt-config", "dump"]).stdout.splitlines()
+    lines = [line for line in settings if line.startswith(APT_SETTINGS)]
+    (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
+
+
+@contextlib.contextmanager
+def own_control_groups(name):
+    """New groups below this process's, in the hierarchies that systemd manages, so that two containers never share one."""
+    top = Path("/sys/fs/cgroup")
+    mounts = {"name=systemd": top / "systemd", "": top / "unified" if (top / "unified").exists() else top}
+    memberships = [line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines()]
+    groups = [mounts[kind] / path[1:] / name for kind, path in memberships if kind in mounts]
+    try:
+        for group in groups:
+            try:
+                group.mkdir()
+            except OSError as error:
+                raise Skip(f"needs a control group of its own: {error}") from None
+        yield groups
+    finally:
+        for group in groups:
+            for folder, _, _ in os.walk(group, topdown=False):
+                with contextlib.suppress(OSError):
+                    os.rmdir(folder)
+
+
+class FreshSystem:
+    """A new installation of this machine's release of Debian, with systemd and man. Its / is the folder `root`."""
+
+    def __init__(self):
+        release = platform.freedesktop_os_release()
+        if os.geteuid() != 0 or release["ID"] != "debian":
+            raise Skip("needs root on Debian")
+        missing = [name for name in ("debootstrap", "systemd-nspawn") if not shutil.which(name)]
+        if missing:
+            raise Skip(f"{' '.join(missing)} not installed (tests/run all installs them, as root)")
+        self.root = workspace.new_folder("debian") / "root"
+        self.init = None
+        bootstrap(release["VERSION_CODENAME"], self.root, ("systemd", "man-db"))
+
+    def download_dependencies(self, *files):
+        """Into apt's cache, because the booted system has no network. `files` are packages below `root`."""
+        inside = [f"/{file.relative_to(self.root)}" for file in files]
+        for words in (["update"], ["install", "--yes", "--download-only", *inside]):
+            result = run(["chroot", self.root, *CLEAN_ENVIRONMENT, "apt-get", *words], 300)
+            assert result.returncode == 0, f"apt-get {words[0]}: {result.stdout[-2000:]}{result.stderr}"
+
+    @contextlib.contextmanager
+    def booted(self):
+        """Shut down in order at the end. Its mounts are in its own namespace, and go with it."""
+        console = self.root.with_name("console.log")
+        command = ["systemd-nspawn", "--boot", "--directory", self.root, "--machine", self.root.parent.name.replace("_", "0")]
+        command += ["--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only"]
+        with own_control_groups(f"ringhold-test-{os.getpid()}") as groups, open(console, "wb") as log:
+            join = 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"'
+            process = subprocess.Popen(["sh", "-ec", join, "sh", *groups, "--", *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            try:
+                eventually(lambda: process.poll() is not None or self._is_up(process), "systemd has booted", 120, 0.1)
+                if process.poll() is not None:
+                    raise Skip(f"systemd-nspawn does not boot here: {console.read_text(errors='replace')[-300:]}")
+                yield
+            finally:
+                process.send_signal(signal.SIGTERM)
+                try:
+                    process.wait(120)
+                except subprocess.TimeoutExpired:
+                    process.kill()
+                    process.wait(10)
+
+    def _is_up(self, process):
+        self.init = Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text().split()[0]
+        # Until systemd-nspawn has changed its child's root, a command would run on the host.
+        if not os.path.samefile(f"/proc/{self.init}/root", self.root):
+            return False
+        return self.attempt("systemctl is-system-running").stdout.strip() in ("running", "degraded")
+
+    def attempt(self, script):
+        """Runs lines of bash as root in the booted system, up to the first that fails."""
+        return run(["nsenter", "--all", "--target", self.init, *CLEAN_ENVIRONMENT, "bash", "-e", "-o", "pipefail", "-c", script], 180)
+
+    def shell(self, script):
+        """Like `attempt`, but all lines must succeed. Returns their output."""
+        result = self.attempt(script)
+        if result.returncode != 0:
+            journal = self.attempt("journalctl --no-pager --lines=30").stdout
+            raise AssertionError(f"{script}: {result.stdout[-2000:]}{result.stderr[-2000:]}\n--- end of the journal:\n{journal}")
+        return result.stdout.strip()
