@@ -54,7 +54,7 @@ class Rows {
   }
   void place(std::string_view shown, int width) {
     if (column_ + width > columns_) {  // a wide character at the edge
-      rows_.back().append(static_cast<std::size_t>(columns_ - column_), ' ');
+      rows_.back().append(static_cast<std::size_t>(std::max(room(), 0)), ' ');
       next_row();
     }
     rows_.back() += shown;
