@@ -8,6 +8,7 @@
 
 #include "cluster/admin/cluster_commands.h"
 #include "cluster/admin/member_commands.h"
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/command/wait_time.h"
@@ -183,7 +184,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   // whole database, wherever that is.
   const bool alone = node_.topology.current() == nullptr;
   const bool is_spread = !alone && !database.is_whole();
-  const bool redirects = client().knows_cluster && is_spread;
+  const bool redirects = client().knows_cluster && (is_spread || broken(Bug::kMovedForADatabase));
   if (awaits_topology()) return answer_no_topology();
   // Waiting commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {

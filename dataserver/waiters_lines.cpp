@@ -182,6 +182,7 @@ void Waiters::call_behind(const CommandRow& row, std::span<const std::string_vie
 
 // The line remains, because one of its waiters was called.
 void Waiters::call_first(std::map<LineName, Line>::iterator line) {
+  if (broken(Bug::kNewestServedFirst)) return call(waiters_.find(line->second.waiting.rbegin()->second));
   call(waiters_.find(line->second.waiting.begin()->second));
 }
 

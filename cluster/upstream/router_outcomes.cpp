@@ -66,6 +66,9 @@ void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamR
     const bool is_sent = request.row->id == CommandId::kSendMessage && !broken(Bug::kMessageTwice);
     may_retry[i] = unexecuted || (reads && !wrote.contains(request.channel)) ||
                    (upstream.is_durable() && !is_sent && (reads || request.is_stamped()));
+    if (request.state == UpstreamRequest::State::kWaiting &&
+        broken(request.row->has(kPubSub) ? Bug::kEarsNotRenewed : Bug::kWaiterLostAtFailover))
+      may_retry[i] = false;
     if (!reads) wrote.insert(request.channel);
   }
   // First what is to be sent again, so that commands which replies to the others bring in are held behind it.

@@ -279,8 +279,8 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   if (message.term == 0 && request.stamps == nullptr && !request.row->is_read_only() && !request.may_wait())
     message.session = request.stamp.session;
   message.arguments = request.arguments.view();
-  message.database = request.database;
-  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting) {
+  message.database = broken(Bug::kDatabaseLostOnRetry) && request.retries > 0 ? Database() : request.database;
+  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
     const auto waited = world_.clock.turn_time() - request.began_at;
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());

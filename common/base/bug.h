@@ -74,6 +74,23 @@ enum class Bug {
   kSnapshotWithoutKeysToCome,  // a snapshot lacks the keys that have arrived for slots to come
   kScanOverTwoTopologies,      // the parts of a command on all keys do not mean each slot once
   kPickedByTargetsSeed,        // the order of keys and members changes when their slot moves
+  // Databases, transactions, messages, waiting clients, streams
+  kDatabaseLostOnRetry,        // a command that is sent again goes to database 0
+  kDatabaseLostInLog,          // the log does not say a command's database
+  kFlushdbFlushesAll,          // FLUSHDB clears all databases
+  kSnapshotOfTwoMoments,       // a snapshot shows whole databases as they are later
+  kMovedForADatabase,          // a client of a whole database is sent -MOVED
+  kQueueSentOneByOne,          // EXEC sends a transaction's commands one by one
+  kWatchCheckedBeforeLog,      // EXEC overlooks the write just before it in the log
+  kMessageBeforeConfirmation,  // a message comes before SUBSCRIBE is confirmed
+  kEarsNotRenewed,             // a subscription ends with the link to its shard
+  kPushInsideReply,            // a message is written into the middle of a large reply
+  kWaiterLostAtFailover,       // a waiting command fails with the link to its shard
+  kReadyForTheWrongType,       // a value of another type ends a wait
+  kNewestServedFirst,          // the client that has waited least is served first
+  kWaitBeginsAnew,             // a waiting client loses its place at a failover
+  kIdleByOwnClock,             // XAUTOCLAIM goes by a replica's clock, not the log's time
+  kIdGoesBack,                 // XADD * follows a clock that is behind the last ID
 };
 
 struct BugRow {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bitset>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 #include "common/command/lookup_error.h"
@@ -56,6 +57,7 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
 std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_spread) {
   if (needs_no_key(row)) return Place::kAnywhere;
   if (suits_session(row, args)) return Place::kSession;
+  if (broken(Bug::kQueueSentOneByOne) && has_keys(row) && !is_script(row)) return Place::kSession;
   const bool is_for_all = row.routing == Routing::kScatter && !row.has(kPubSub) && !is_spread &&
                           (row.is_read_only() || row.id == CommandId::kFlushdb);
   if (has_keys(row) || is_for_all || is_about_scripts(row)) return Place::kShard;

@@ -3,6 +3,7 @@
 #include <limits>
 #include <vector>
 
+#include "common/base/bug.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
@@ -40,7 +41,7 @@ void flush(CommandContext& context) {
   if (!known) return context.reply.error(errors::kSyntax);
   Store& store = context.store;
   const Database hidden = store.database() == kOneRedis ? Database() : kOneRedis;
-  if (equals_ignore_case(context.args[0], "flushdb")) {
+  if (equals_ignore_case(context.args[0], "flushdb") && !broken(Bug::kFlushdbFlushesAll)) {
     store.flush(store.database());
   } else if (store.figures(hidden).keys == 0) {
     store.flush();

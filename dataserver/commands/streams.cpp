@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "common/base/bug.h"
 #include "common/base/text.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
@@ -156,6 +157,7 @@ std::optional<StreamId> next_id(const WantedId& wanted, const StreamId& last, Un
     if (id && id->ms != *wanted.ms) return std::nullopt;
   } else {
     const auto ms = static_cast<std::uint64_t>(now);
+    if (broken(Bug::kIdGoesBack) && ms < last.ms) return StreamId{ms, 0};
     id = ms > last.ms ? StreamId{ms, 0} : last.next();
   }
   return id && *id > last ? id : std::nullopt;

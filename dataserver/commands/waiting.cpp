@@ -1,6 +1,7 @@
 // The turn of a command that has waited: TAKE_TURN key BLPOP key ... timeout
 #include <vector>
 
+#include "common/base/bug.h"
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
@@ -15,7 +16,7 @@ namespace {
 bool has_something(CommandContext& context, const CommandRow& row, std::string_view key) {
   const ValueType wanted = row.group == "list" ? ValueType::kList : ValueType::kZset;
   const Place place = find(context, key, Use::kLook);
-  return place && place.entry->type() == wanted;
+  return place && (place.entry->type() == wanted || broken(Bug::kReadyForTheWrongType));
 }
 
 void take_turn(CommandContext& context) {

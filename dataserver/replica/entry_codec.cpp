@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 
@@ -39,7 +40,7 @@ void BatchWriter::add(const BatchCommand& command) {
   head_.clear();
   WireWriter writer(head_);
   const bool stamped = command.stamp.session != 0;
-  const bool in_database = command.database.is_whole();
+  const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U)));
   if (stamped) {

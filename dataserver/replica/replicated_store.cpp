@@ -182,7 +182,8 @@ void ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   }
   // Reads are in the log only for their order: only the replica that proposed them needs the result.
   if (taker == nullptr && found.row->is_read_only()) return;
-  const UnixMs now = log_time_;
+  const bool is_by_clock = broken(Bug::kIdleByOwnClock) && found.row->id == CommandId::kXautoclaim;
+  const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
   if (!found.row->is_read_only()) changed_keys_.begin_command(now);
   const auto time = expected_time(*found.row, args_, store_, command.database);
   if (time >= limits::kLongCommand) taker_.on_long_command(time);

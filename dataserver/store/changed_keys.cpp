@@ -54,6 +54,8 @@ bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, Uni
   const bool has_gone = state.ends_with("1") && !exists(hashed, now);
   if (has_gone && !broken(Bug::kWatchOverlooksExpiry)) return false;
   const auto changed = changed_.find(id_of(hashed));
+  if (broken(Bug::kWatchCheckedBeforeLog) && changed != changed_.end() && changed->second + 1 == command_)
+    return true;
   return changed == changed_.end() || changed->second <= *command;
 }
 

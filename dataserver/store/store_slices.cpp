@@ -201,6 +201,7 @@ void Store::begin_backup(BackupObserver& observer) {
 
 void Store::set_aside(const HashedKey& key, Entry& entry) {
   if (!walk_.is_before(key) || entry.marked() || broken(Bug::kChangeNotSetAside)) return;
+  if (broken(Bug::kSnapshotOfTwoMoments) && database_of(key.slot).is_whole()) return;
   observer_->set_aside(entry, database_of(key.slot));
   entry.set_marked(true);
 }

@@ -13,6 +13,9 @@ REPLICAS_FULL_CASES = 15
 HASTY_SEEDS_PER_CASE = 40
 HASTY_QUICK_CASES = 1
 HASTY_FULL_CASES = 8
+# Clients of several databases, in line and subscribed: a seed takes 0.4 s.
+APPLICATIONS_SEEDS_PER_CASE = 25
+APPLICATIONS_FULL_CASES = 12
 # The replicas of a shard by themselves: a seed takes a tenth of the time.
 RAFT_SEEDS_PER_CASE = 500
 RAFT_QUICK_CASES = 5
@@ -53,6 +56,7 @@ def run_ranges(plan, report, program):
     run_scenario(plan, report, program, "founding", hasty_cases, HASTY_SEEDS_PER_CASE)
     run_scenario(plan, report, program, "clocks", hasty_cases, HASTY_SEEDS_PER_CASE)
     run_scenario(plan, report, program, "upgrades", hasty_cases, HASTY_SEEDS_PER_CASE)
+    run_scenario(plan, report, program, "applications", APPLICATIONS_FULL_CASES if plan.full else 1, APPLICATIONS_SEEDS_PER_CASE)
     run_scenario(plan, report, program, "raft", RAFT_FULL_CASES if plan.full else RAFT_QUICK_CASES, RAFT_SEEDS_PER_CASE)
 
 

@@ -13,12 +13,12 @@ ringhold_library(rh_sim_check
   LINKS rh_base PkgConfig::xxhash)
 
 ringhold_library(rh_sim_load
-  SOURCES load/bank.cpp load/client_connection.cpp load/command_mix.cpp load/http_dialect.cpp load/logbook.cpp load/newsroom.cpp load/reply_check.cpp load/scan_watch.cpp load/sim_client.cpp load/steady_client.cpp load/talker.cpp load/workshop.cpp
+  SOURCES load/bank.cpp load/client_connection.cpp load/command_mix.cpp load/http_dialect.cpp load/logbook.cpp load/newsroom.cpp load/radio.cpp load/reply_check.cpp load/scan_watch.cpp load/sim_client.cpp load/steady_client.cpp load/talker.cpp load/tenants.cpp load/ticket_line.cpp load/workshop.cpp
   LINKS rh_sim_world rh_sim_check rh_resp)
 
 ringhold_library(rh_sim_scenario
   SOURCES
-    scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp
+    scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp
     scenario/ownership_log.cpp scenario/plan.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp
   LINKS rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
 

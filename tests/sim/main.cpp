@@ -76,6 +76,7 @@ RunResult run_scenarios(const Options& options, std::uint64_t seed) {
   if (is_wanted("resize") || is_wanted("slots")) all.add(run_resize_seed(run));
   if (is_wanted("founding")) all.add(run_founding_seed(run));
   if (is_wanted("upgrades")) all.add(run_upgrades_seed(run));
+  if (is_wanted("applications")) all.add(run_applications_seed(run));
   if (is_wanted("raft")) all.add(run_raft_seed(run));
   if (options.scenario == "large") all = run_large_seed(run, options.shards);  // it measures
   return all;
@@ -132,10 +133,11 @@ int run(int argc, char** argv) {
          "replicas come and go at bad moments), resize (the same, while shards come and go, and their slots "
          "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
          "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
-         "at a time), store (one store and its backups), raft (the replicas of a shard by themselves), "
+         "at a time), applications (the same, with clients of several databases, which edits move), store "
+         "(one store and its backups), raft (the replicas of a shard by themselves), "
          "all, or large (what edits cost a cluster of many shards)")
       ->check(CLI::IsMember({"all", "cluster", "replicas", "direct", "edits", "resize", "slots", "clocks",
-                             "founding", "upgrades", "store", "raft", "large"}));
+                             "founding", "upgrades", "applications", "store", "raft", "large"}));
   app.add_option("--shards", options.shards, "Of --scenario large: how many")
       ->check(CLI::Range(std::size_t{2}, limits::kShardsMax - 11));
   app.add_flag("--trace", options.trace, "Print every event, and what the programs log");

@@ -24,12 +24,6 @@ constexpr int kBookReaders = 2;
 // Until then its server has taken up who waits there.
 constexpr auto kTakenUpAfter = seconds(1);
 
-StreamId id_in(const ReplyValue& value) {
-  const std::string_view text = value.text;
-  const std::size_t dash = text.find('-');
-  return {parse_uint64(text.substr(0, dash)).value_or(0), parse_uint64(text.substr(dash + 1)).value_or(0)};
-}
-
 // Of the one stream that a reply is about; none: it is nothing.
 std::vector<StreamId> ids_in(const ReplyValue& reply) {
   std::vector<StreamId> ids;
@@ -40,6 +34,12 @@ std::vector<StreamId> ids_in(const ReplyValue& reply) {
 }
 
 }  // namespace
+
+StreamId id_in(const ReplyValue& value) {
+  const std::string_view text = value.text;
+  const std::size_t dash = text.find('-');
+  return {parse_uint64(text.substr(0, dash)).value_or(0), parse_uint64(text.substr(dash + 1)).value_or(0)};
+}
 
 class Logbook::Writer final : public Talker {
  public:

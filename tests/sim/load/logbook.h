@@ -15,11 +15,15 @@
 #include <vector>
 
 #include "common/reactor/address.h"
+#include "common/resp/reply_parser.h"
 #include "dataserver/store/stream_id.h"
 #include "tests/sim/world/random.h"
 #include "tests/sim/world/sim_world.h"
 
 namespace ringhold::sim {
+
+// The ID of an entry, as a reply has it.
+StreamId id_in(const ReplyValue& value);
 
 struct LogbookOptions {
   Address front;

@@ -20,13 +20,16 @@ void Talker::on_input() {
   while (parser_.next(stream_->input().view()) == ReplyParser::Status::kReply) {
     ReplyValue reply = *decode_reply(stream_->input().view().substr(0, parser_.consumed()));
     stream_->input().consume(parser_.consumed());
-    if (then_ == nullptr) {
+    const bool is_message =
+        reply.kind == ReplyValue::Kind::kPush && reply.elements.at(0).text.ends_with("message");
+    if (then_ == nullptr || is_message) {
       on_push(reply);
     } else {
       replies_.push_back(std::move(reply));
     }
   }
-  if (then_ == nullptr || replies_.size() < expected_) return;
+  if (!parser_.error().empty()) return on_nonsense(parser_.error());
+  if (then_ == nullptr || !is_answered()) return;
   const Replies replies = std::exchange(replies_, {});
   std::exchange(then_, nullptr)(replies);
 }

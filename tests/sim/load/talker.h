@@ -33,11 +33,15 @@ class Talker : private StreamHandler {
   virtual void on_open() { rest(); }
   // The connection is lost; what was asked may still be executed.
   virtual void on_lost() {}
-  // A reply that nobody has asked for.
+  // A reply that nobody has asked for, or a message of RESP3.
   virtual void on_push(const ReplyValue& /*message*/) {}
+  // What came is no RESP.
+  virtual void on_nonsense(const std::string& /*why*/) {}
 
   // In one write. `then` hears all replies, unless the connection is lost before.
   void ask(const std::vector<Command>& commands, std::function<void(const Replies&)> then);
+  // Whether all replies have come, though `then` may not have heard them yet.
+  bool is_answered() const { return then_ == nullptr || replies_.size() >= expected_; }
   void rest(std::int64_t us_min = 200, std::int64_t us_max = 20000);
   // After an error the connection may be in the middle of something.
   void give_up();

@@ -41,12 +41,16 @@ std::uint64_t hash_of_entry(const Entry& entry) {
 
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time) {
   std::uint64_t sum = hash({}, static_cast<std::uint64_t>(log_time));
-  for (std::uint32_t slot = 0; slot < kSlotCount; ++slot) {
+  const std::uint32_t slots = store.has_whole_databases() ? kAllSlots : kSlotCount;
+  for (std::uint32_t slot = 0; slot < slots; ++slot) {
     const std::uint32_t size = store.slot_size(Slot{static_cast<std::uint16_t>(slot)});
     if (size == 0) continue;
-    store.scan({slot, 0}, size, [&](const Entry& entry) {
-      if (!entry.is_due(log_time)) sum += hash_of_entry(entry);
-    });
+    // An odd factor: the same key in another database is something else.
+    const std::uint64_t factor = 2U * database_of(Slot{static_cast<std::uint16_t>(slot)}).number + 1U;
+    const auto add = [&](const Entry& entry) {
+      if (!entry.is_due(log_time)) sum += factor * hash_of_entry(entry);
+    };
+    store.scan({slot, 0}, size, add, slot + 1);
   }
   return sum;
 }

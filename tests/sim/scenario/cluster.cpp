@@ -24,6 +24,18 @@ const raft::Core* core_of(const SimServer& server) {
   return server.program ? server.program->replica().core : nullptr;
 }
 
+// Empty if each database that is `wanted` at a shard is there.
+std::string misplaced_database(const Topology& topology, const std::vector<ShardSpec>& wanted) {
+  for (const ShardSpec& spec : wanted) {
+    for (const std::uint8_t number : spec.databases) {
+      const Slot home{static_cast<std::uint16_t>(first_slot(Database{number}))};
+      if (!topology.has_owner(home) || topology.owner(home).name != spec.name)
+        return fmt::format("database {} is not on shard {}", number, spec.name);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_listed(const std::vector<ShardSpec>& wanted, const SimServer& server) {
@@ -242,7 +254,7 @@ std::string SimCluster::disagreement(const std::vector<ShardSpec>& wanted) const
       return fmt::format("{} slots have yet to move", topology->slots_to_move());
     if (!describe_difference(topology->specs(), wanted).empty())
       return fmt::format("{} goes by a topology that is not what servers.json says", who);
-    return {};
+    return misplaced_database(*topology, wanted);
   };
   for (const SimProxy& proxy : proxies_) {
     if (!proxy.program) return proxy.name + " is not running";

@@ -136,7 +136,23 @@ bool FileEditor::change_replicas() {
   return adds || removes;
 }
 
+// Each of those that clients use is asked for at some shard, or at none.
+void FileEditor::place_databases() {
+  constexpr std::uint8_t kDatabasesInUse = 5;
+  std::vector<ShardSpec>& list = wanted_.servers;
+  for (ShardSpec& spec : list) spec.databases.clear();
+  for (std::uint8_t number = 1; number <= kDatabasesInUse; ++number) {
+    if (!rng_.one_in(4)) list[rng_.below(list.size())].databases.push_back(number);
+  }
+  for (const ShardSpec& spec : list)
+    note(fmt::format("{} is to have the databases [{}]", spec.name, fmt::join(spec.databases, ", ")));
+}
+
 bool FileEditor::change_wanted() {
+  if (plan_.has_applications) {
+    place_databases();
+    return true;
+  }
   if (plan_.replicas > 0 && !plan_.moves_slots) return change_replicas();
   std::vector<ShardSpec>& list = wanted_.servers;
   const std::uint64_t roll = rng_.below(10);

@@ -41,6 +41,7 @@ class FileEditor {
   bool change_wanted();
   bool is_known_without(const std::string& but) const;
   bool change_replicas();
+  void place_databases();
   bool has_keys_without(const ShardSpec& spec, const Address& leaves) const;
   // Hasty ones.
   void edit_hastily();

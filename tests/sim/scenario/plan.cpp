@@ -248,6 +248,27 @@ Plan make_upgrades_plan(std::uint64_t seed) {
   return plan;
 }
 
+Plan make_applications_plan(std::uint64_t seed) {
+  Plan plan = make_replica_plan(seed);
+  SimRng rng(seed, "applications");
+  plan.has_applications = plan.moves_slots = true;
+  plan.servers = 2;
+  plan.replicas = 3;
+  plan.replica_spares = 0;
+  plan.snapshot_log_bytes = static_cast<std::uint64_t>(rng.between(5'000, 50'000));
+  plan.edit_interval_ms = rng.between(200, 1000);
+  plan.duration_ms = rng.between(1000, 2500);
+  plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(100, 2000)};
+  // Other scenarios are for random commands.
+  plan.clients = 1;
+  plan.direct_percent = 0;
+  plan.client.think_us_max = 40000;
+  plan.client.rude_percent = plan.client.sleepy_percent = plan.client.keys.big_percent = 0;
+  plan.faults = {.cut = 2, .stall = 2, .pause = 3, .crash = 6, .interval_ms = rng.between(100, 400)};
+  if (rng.one_in(2)) plan.faults = {.pause = 2, .crash = 6, .interval_ms = 200, .one_at_a_time = true};
+  return plan;
+}
+
 std::string describe(const Plan& plan) {
   const std::string replicas =
       plan.replicas == 0 ? ""

@@ -62,6 +62,8 @@ struct Plan {
   bool moves_slots = false;     // they add, remove and weigh shards that keep logs, from the first write on
   bool founds_by_hand = false;  // some shards, before there is a cluster or beside it
   bool upgrades = false;        // a data server that starts again is of the next release
+  // Clients of several databases, of lines and of long subscriptions; edits place the databases.
+  bool has_applications = false;
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
@@ -84,6 +86,8 @@ Plan make_clocks_plan(std::uint64_t seed);
 Plan make_resize_plan(std::uint64_t seed);
 // Shards whose servers are upgraded one at a time, by what ends them.
 Plan make_upgrades_plan(std::uint64_t seed);
+// Shards between which databases move, and clients that rely on what one Redis promises.
+Plan make_applications_plan(std::uint64_t seed);
 std::string describe(const Plan& plan);
 
 }  // namespace ringhold::sim

@@ -16,6 +16,7 @@
 #include "tests/sim/load/scan_watch.h"
 #include "tests/sim/load/sim_client.h"
 #include "tests/sim/load/workshop.h"
+#include "tests/sim/scenario/applications.h"
 #include "tests/sim/scenario/chaos.h"
 #include "tests/sim/scenario/cluster.h"
 #include "tests/sim/scenario/file_editor.h"
@@ -109,6 +110,7 @@ class Run {
   }
 
   void work() {
+    if (plan_.has_applications) applications_.emplace(world_, cluster_, plan_).start();
     for (std::uint32_t i = 0; i < plan_.clients; ++i)
       add_client(fmt::format("c{}", i), fronts_of(i), plan_.client);
     std::vector<SimProcess*> processes;
@@ -129,6 +131,7 @@ class Run {
     on_clients([](SimClient& client) { client.stop(); });
     if (scans_ != nullptr) world_.run_on(*scanner_->loops().front(), [this] { scans_->stop(); });
     if (bank_ != nullptr) world_.run_on(*banker_->loops().front(), [this] { bank_->stop(); });
+    if (applications_) applications_->pause();
     if (workshop_ != nullptr) {
       world_.run_on(*workers_->loops().front(), [this] {
         workshop_->end_orders();
@@ -219,6 +222,7 @@ class Run {
     wait_for_replicas();
     look_at_bank();
     look_at_workshop();
+    if (applications_ && going()) applications_->finish();
     world_.run_for(seconds(1));
     const auto half_open = world_.fabric().half_open();
     if (!half_open.empty())
@@ -244,7 +248,8 @@ class Run {
     const auto& proxies = cluster_.proxies();
     const bool is_forgotten = std::any_of(proxies.begin(), proxies.end(),
                                           [](const SimProxy& proxy) { return proxy.process->life() > 0; });
-    if (plan_.hasty_edits && is_forgotten && !cluster_.disagreement(editor_.wanted()).empty()) editor_.end();
+    const bool edits_overlap = plan_.hasty_edits || plan_.has_applications;
+    if (edits_overlap && is_forgotten && !cluster_.disagreement(editor_.wanted()).empty()) editor_.end();
   }
 
   // New requests succeed, and leave nothing behind: what is alive in each process is the same after each
@@ -430,6 +435,7 @@ class Run {
   std::unique_ptr<Workshop> workshop_;
   std::unique_ptr<Newsroom> newsroom_;
   std::unique_ptr<Logbook> logbook_;
+  std::optional<Applications> applications_;
   std::size_t undecided_ = 0;
 };
 
@@ -483,6 +489,10 @@ RunResult run_founding_seed(const RunOptions& options) {
 
 RunResult run_upgrades_seed(const RunOptions& options) {
   return Run(options, make_upgrades_plan(options.seed)).run();
+}
+
+RunResult run_applications_seed(const RunOptions& options) {
+  return Run(options, make_applications_plan(options.seed)).run();
 }
 
 RunResult run_store_seed(const RunOptions& options) {

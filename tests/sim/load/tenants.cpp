@@ -1,0 +1,168 @@
+#include "tests/sim/load/tenants.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+#include "tests/sim/load/logbook.h"
+#include "tests/sim/load/talker.h"
+
+namespace ringhold::sim {
+
+namespace {
+
+struct Lease {
+  int database = 0;
+  bool flushes = false;
+  bool is_direct = false;
+};
+
+// Database 0 also has the keys of all other clients, and 3 is the bank's.
+constexpr std::array kLeases = {
+    Lease{.database = 0}, Lease{.database = 1, .flushes = true}, Lease{.database = 2},
+    Lease{.database = 4, .flushes = true, .is_direct = true}, Lease{.database = 5, .is_direct = true}};
+constexpr std::size_t kRooms = 4;
+constexpr const char* kDiary = "diary";
+// So many keys that a snapshot pauses among them, and those behind them change meanwhile.
+constexpr int kFurnishedDatabase = 2;
+constexpr std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
+
+// A hash with one field: the number of its database, which counts visits.
+std::string room_name(std::size_t room) {
+  return fmt::format("room:{}", room);
+}
+
+}  // namespace
+
+class Tenants::Tenant final : public Talker {
+ public:
+  Tenant(Tenants& house, Lease lease, Address front, std::uint64_t seed)
+      : Talker(house.loop_, std::move(front), seed),
+        house_(house),
+        lease_(lease),
+        database_(fmt::format("{}", lease.database)),
+        wants_furniture_(lease.database == kFurnishedDatabase && rng().one_in(3)) {}
+
+  void resume() {
+    if (std::exchange(is_idle_, false)) rest();
+  }
+
+ private:
+  struct Visits {
+    std::int64_t sure = 0;  // acknowledged since the last FLUSHDB
+    std::int64_t open = 0;  // never acknowledged: they may be executed at any time
+  };
+
+  void on_open() override {
+    is_idle_ = false;
+    std::vector<Command> commands = {{"SELECT", database_}};
+    if (lease_.is_direct) commands.insert(commands.begin(), Command{"CLUSTER", "SLOTS"});
+    ask(commands, [this](const Replies& replies) { replies.back().is_error() ? give_up() : rest(); });
+  }
+  void on_lost() override { is_idle_ = false; }
+
+  void go_on() override {
+    is_idle_ = house_.is_paused_;
+    if (is_idle_) return;
+    if (std::exchange(wants_furniture_, false)) return furnish();
+    const std::uint64_t roll = rng().below(100);
+    if (roll < 2 && lease_.flushes) return flush();
+    if (roll < 25 && !lease_.flushes) return write_diary();
+    roll < 70 ? visit(rng().below(kRooms)) : look(rng().below(kRooms));
+  }
+
+  // `then` hears a reply that is no error.
+  void send(const Command& command, std::function<void(const ReplyValue&)> then) {
+    ask({command}, [this, then = std::move(then)](const Replies& replies) {
+      const ReplyValue& reply = replies.front();
+      if (reply.is_error() && reply.text.starts_with("MOVED")) complain("was told " + reply.text);
+      if (reply.is_error()) return give_up();
+      then(reply);
+      rest(200, 10000);
+    });
+  }
+
+  void furnish() {
+    Command mset = {"MSET"};
+    for (std::size_t i = 0; i < kFurniture; ++i) mset.insert(mset.end(), {fmt::format("{}", i), database_});
+    send(mset, [](const ReplyValue& /*reply*/) {});
+  }
+
+  void visit(std::size_t room) {
+    ++rooms_[room].open;
+    send({"HINCRBY", room_name(room), database_, "1"}, [this, room](const ReplyValue& reply) {
+      --rooms_[room].open;
+      ++rooms_[room].sure;
+      check_visits(room, reply.integer);
+    });
+  }
+
+  void look(std::size_t room) {
+    send({"HGETALL", room_name(room)}, [this, room](const ReplyValue& reply) {
+      const std::vector<ReplyValue>& pairs = reply.elements;
+      for (std::size_t i = 0; i < pairs.size(); i += 2) {
+        if (pairs[i].text != database_)
+          return complain(
+              fmt::format("finds in {} what was written in database {}", room_name(room), pairs[i].text));
+      }
+      check_visits(room, pairs.empty() ? 0 : parse_int64(pairs.back().text).value_or(0));
+    });
+  }
+
+  void check_visits(std::size_t room, std::int64_t found) {
+    const std::int64_t least = open_flushes_ > 0 ? 0 : rooms_[room].sure;
+    const std::int64_t most = rooms_[room].sure + rooms_[room].open;
+    if (found < least || found > most)
+      complain(fmt::format("finds {} visits in {}, after {} to {}", found, room_name(room), least, most));
+  }
+
+  void flush() {
+    ++open_flushes_;
+    send({"FLUSHDB"}, [this](const ReplyValue& /*reply*/) {
+      --open_flushes_;
+      for (Visits& visits : rooms_) visits.sure = 0;
+    });
+  }
+
+  // The clock of the next shard that has it may be behind.
+  void write_diary() {
+    send({"XADD", kDiary, "MAXLEN", "3", "*", "by", database_}, [this](const ReplyValue& reply) {
+      const StreamId id = id_in(reply);
+      if (id <= last_id_) complain(fmt::format("got the ID {} after {}", id.text(), last_id_.text()));
+      last_id_ = id;
+    });
+  }
+
+  void complain(const std::string& what) {
+    house_.options_.complain(fmt::format("the client of database {} {}", database_, what));
+  }
+
+  Tenants& house_;
+  Lease lease_;
+  std::string database_;
+  bool wants_furniture_;
+  std::array<Visits, kRooms> rooms_{};
+  int open_flushes_ = 0;  // never acknowledged
+  StreamId last_id_;
+  bool is_idle_ = false;  // connected, and waits for resume()
+};
+
+Tenants::Tenants(SimLoop& loop, TenantsOptions options) : loop_(loop), options_(std::move(options)) {}
+
+Tenants::~Tenants() = default;
+
+void Tenants::start() {
+  is_paused_ = false;
+  for (const auto& tenant : tenants_) tenant->resume();
+  if (!tenants_.empty()) return;
+  SimRng rng(loop_.sim().seed(), "tenants");
+  for (const Lease& lease : kLeases) {
+    const Address& front = rng.pick(lease.is_direct ? options_.servers : options_.proxies);
+    tenants_.push_back(std::make_unique<Tenant>(*this, lease, front, rng.next()));
+  }
+}
+
+}  // namespace ringhold::sim
