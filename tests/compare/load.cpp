@@ -3,8 +3,9 @@
 // are measured alike.
 //
 // Connections send DEPTH requests in one write and wait for all the replies before the next ones; with a
-// RATE, also until their turn has come. Latencies then count from that moment, late or not. All keys exist
-// and all values are the same, so each reply is known, and is compared with what arrives.
+// RATE, also until their turn has come. Latencies then count from that moment, late or not. It ends early
+// when a STOP_FILE appears. All keys exist and all values are the same, so each reply is known, and is
+// compared with what arrives.
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -40,7 +41,8 @@ struct Plan {
   size_t batches;  // in all
   size_t keys;
   size_t value_bytes;
-  double rate;  // batches per second, of all connections; 0: as fast as they are answered
+  double rate;            // batches per second, of all connections; 0: as fast as they are answered
+  const char* stop_file;  // may be null
 };
 
 [[noreturn]] void fail(const std::string& what) {
@@ -104,7 +106,7 @@ class Load {
     }
     epoll_event events[256];
     auto answered = started;
-    while (latencies_.size() < plan_.batches) {
+    while (latencies_.size() < plan_.batches && !is_stopped()) {
       const timespec rest = time_until_next();
       const int count = epoll_pwait2(epoll_, events, 256, &rest, nullptr);
       if (count > 0) {
@@ -125,6 +127,14 @@ class Load {
   }
 
  private:
+  bool is_stopped() {
+    if (plan_.stop_file == nullptr || latencies_.empty() || Clock::now() < next_look_) {
+      return false;
+    }
+    next_look_ = Clock::now() + std::chrono::milliseconds(50);
+    return access(plan_.stop_file, F_OK) == 0;
+  }
+
   // Between two batches of one connection.
   Clock::duration interval() const {
     const double seconds = plan_.rate > 0 ? static_cast<double>(plan_.connections) / plan_.rate : 0;
@@ -227,8 +237,8 @@ class Load {
                                  static_cast<size_t>(share * static_cast<double>(latencies_.size())))];
     };
     std::printf("{\"rps\": %.1f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"longest_ms\": %.3f}\n",
-                static_cast<double>(plan_.batches * plan_.depth) / seconds, percentile(0.5), percentile(0.99),
-                latencies_.back());
+                static_cast<double>(latencies_.size() * plan_.depth) / seconds, percentile(0.5),
+                percentile(0.99), latencies_.back());
   }
 
   Plan plan_;
@@ -236,8 +246,9 @@ class Load {
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<double> latencies_;
   size_t batches_sent_ = 0;
+  Clock::time_point next_look_;  // for the stop file
   std::string request_;
-  std::minstd_rand random_{1};
+  std::minstd_rand random_{static_cast<unsigned>(plan_.port)};
   char buffer_[kReadBytes];
 };
 
@@ -264,11 +275,11 @@ SSL_CTX* make_context(const char* cert, const char* key, const char* ca) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 12 && argc != 13) {
+  if (argc < 12 || argc > 14) {
     std::fprintf(
         stderr,
         "usage: load resp|memcached set|get|mix PORT CONNECTIONS DEPTH REQUESTS KEYS VALUE_BYTES CERT "
-        "KEY CA [RATE]\n");
+        "KEY CA [RATE [STOP_FILE]]\n");
     return 2;
   }
   const auto number = [argv](int index) { return std::strtoul(argv[index], nullptr, 10); };
@@ -281,6 +292,7 @@ int main(int argc, char** argv) {
                   .batches = std::max(1UL, number(6) / depth),
                   .keys = std::max(1UL, number(7)),
                   .value_bytes = number(8),
-                  .rate = argc == 13 ? std::strtod(argv[12], nullptr) / static_cast<double>(depth) : 0};
+                  .rate = argc > 12 ? std::strtod(argv[12], nullptr) / static_cast<double>(depth) : 0,
+                  .stop_file = argc > 13 ? argv[13] : nullptr};
   Load(plan, make_context(argv[9], argv[10], argv[11])).run();
 }

@@ -22,10 +22,10 @@ from systems import Redis, Ringhold
 SLOTS = 16384
 LIMIT_SECONDS = 60
 VALUE = b"x" * 100
-LOAD_SECONDS = 4
-MOVE_SECONDS = 25  # the load goes on for longer than the move takes
-# Operations per second that a small machine does at least.
-PEAK_GUESS = 3_000
+CONNECT_SECONDS = 0.5
+PEAK_SECONDS = 4
+CONTROL_SECONDS = 10
+REQUESTS_MAX = 10_000_000  # of one load generator; it is stopped long before
 
 
 def groups():
@@ -79,19 +79,21 @@ def timed(cluster, action, after=None, before=None):
 
 
 def under_half_load(bench, cluster):
-    rate = sum(seen["rps"] for seen in cluster.load(LOAD_SECONDS * PEAK_GUESS, 0)) / 2
-    quiet = cluster.load(LOAD_SECONDS * rate, rate)
-    moved, seen = cluster.grow_under(MOVE_SECONDS * rate, rate)
-    cluster.shrink()
+    rate = throughput(cluster.load_during(lambda: time.sleep(PEAK_SECONDS))) / 2
+    quiet = cluster.load_during(lambda: time.sleep(CONTROL_SECONDS), rate)
+    seconds, seen = cluster.grow_under(rate)
     longest = max(one["longest_ms"] for one in seen)
-    return {"p99_ms": p99(seen), "quiet_p99_ms": p99(quiet), "longest_ms": longest, "seconds": moved}
+    return {"p99_ms": p99(seen), "quiet_p99_ms": p99(quiet), "longest_ms": longest, "seconds": seconds, "ops_per_s": throughput(seen)}
 
 
 def under_full_load(bench, cluster):
-    before = sum(seen["rps"] for seen in cluster.load(LOAD_SECONDS * PEAK_GUESS, 0))
-    moved, seen = cluster.grow_under(LOAD_SECONDS * before, 0)
-    cluster.shrink()
-    return {"share_left": 100 * sum(one["rps"] for one in seen) / before, "seconds": moved}
+    before = throughput(cluster.load_during(lambda: time.sleep(PEAK_SECONDS)))
+    seconds, seen = cluster.grow_under(0)
+    return {"share_left": 100 * throughput(seen) / before, "seconds": seconds}
+
+
+def throughput(seen):
+    return sum(one["rps"] for one in seen)
 
 
 def p99(seen):
@@ -179,28 +181,39 @@ class Loaded(Replicated):
         self.launch("second", (*command, "--servers", self.file, "--threads", 1, "--log-level", "warn"), self.second)
         self.use_both_cores()
 
-    def load(self, requests, rate):
-        """What four load generators have seen: at each proxy one that reads and, for every fifth request, one that writes."""
+    def load_during(self, action, rate=0):
+        """What a load generator at each proxy has seen while `action` ran. `rate`: operations per second of both; 0: no limit."""
         certs = self.bench.certs
         files = (certs.cert("client"), certs.key("client"), certs.ca)
+        stop = self.folder / "stop"
+        stop.unlink(missing_ok=True)
         program = self.bench.tool("load")
 
-        def one(port, command, share):
-            numbers = (port, 32 if command == "get" else 8, 1, int(requests * share), self.filled_with, len(VALUE))
-            pace = (rate * share,) if rate else ()
-            return json.loads(run_load((program, "resp", command, *numbers, *files, *pace), self.bench.load_core, None))
+        def one(port):
+            numbers = (port, self.bench.connections, 1, REQUESTS_MAX, self.filled_with, len(VALUE))
+            return json.loads(run_load((program, "resp", "mix", *numbers, *files, rate / 2, stop), self.bench.load_core, None))
 
-        parts = [(port, *kind) for port in (self.port, self.second) for kind in (("get", 0.4), ("set", 0.1))]
-        with concurrent.futures.ThreadPoolExecutor(len(parts)) as pool:
-            return list(pool.map(lambda part: one(*part), parts))
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            seen = pool.map(one, (self.port, self.second))
+            try:
+                time.sleep(CONNECT_SECONDS)
+                action()
+            finally:
+                stop.touch()
+            return list(seen)
 
-    def grow_under(self, requests, rate):
-        """(the seconds that it took, what the clients saw)"""
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            seen = pool.submit(self.load, requests, rate)
+    def grow_under(self, rate):
+        """(the seconds that it took, what the clients saw meanwhile). Afterwards there are three shards again."""
+        took = []
+
+        def grow():
             started = time.monotonic()
             self.grow()
-            return time.monotonic() - started, seen.result()
+            took.append(time.monotonic() - started)
+
+        seen = self.load_during(grow, rate)
+        self.shrink()
+        return took[0], seen
 
 
 class ValkeyCluster(Redis):
