@@ -1,8 +1,20 @@
 #include "dataserver/store/free_queue.h"
 
 #include <algorithm>
+#include <span>
 
 namespace ringhold {
+
+namespace {
+
+// Waiting for them one by one would be most of the time that freeing takes.
+void prefetch_entries(std::span<const EntryTable::Bucket> buckets) {
+  for (const EntryTable::Bucket bucket : buckets) {
+    if (EntryTable::occupied(bucket)) __builtin_prefetch(EntryTable::entry_of(bucket));
+  }
+}
+
+}  // namespace
 
 // New tables go under the one that is being freed.
 void FreeQueue::add(EntryTable::Detached table, std::uint64_t bytes) {
@@ -57,6 +69,8 @@ void FreeQueue::slice(CountedHeap& heap, std::size_t steps) {
   }
   while (steps > 0 && !tables_.empty()) {
     const EntryTable::Detached table = tables_.back();
+    prefetch_entries(
+        std::span(table.buckets, left_in_last_).last(std::min<std::size_t>(steps, left_in_last_)));
     while (steps > 0 && left_in_last_ > 0) {
       const EntryTable::Bucket bucket = table.buckets[left_in_last_ - 1];
       if (!EntryTable::occupied(bucket)) {
