@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 
 #include <algorithm>
 #include <array>
@@ -68,6 +69,13 @@ Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& ma
   return identity;
 }
 
+bool is_issued_by_a_root(X509* certificate, const std::vector<X509Ptr>& authorities) {
+  return std::any_of(authorities.begin(), authorities.end(), [certificate](const X509Ptr& authority) {
+    return X509_self_signed(authority.get(), /*verify_signature=*/0) == 1 &&
+           X509_check_issued(authority.get(), certificate) == X509_V_OK;
+  });
+}
+
 // What both directions have in common.
 Result<SslContextPtr> make_context(const SSL_METHOD* method, const TlsOptions& options,
                                    const Identity& identity, const std::vector<X509Ptr>& authorities) {
@@ -92,6 +100,10 @@ Result<SslContextPtr> make_context(const SSL_METHOD* method, const TlsOptions& o
   // then its sisters under the same root are not trusted.
   X509_STORE_set_flags(trusted, X509_V_FLAG_PARTIAL_CHAIN);
   if (identity.chain.empty()) return context;
+  // Otherwise OpenSSL verifies our own certificate in each handshake, to send the CAs of --ca with it. That
+  // is of use for an intermediate CA; a root is only more for the peer to decode.
+  if (is_issued_by_a_root(identity.chain.front().get(), authorities))
+    SSL_CTX_set_mode(ctx, SSL_MODE_NO_AUTO_CHAIN);
   bool usable = SSL_CTX_use_certificate(ctx, identity.chain.front().get()) == 1 &&
                 SSL_CTX_use_PrivateKey(ctx, identity.key.get()) == 1;
   for (std::size_t i = 1; usable && i < identity.chain.size(); ++i) {

@@ -277,6 +277,26 @@ TEST_CASE("tls: a listed intermediate CA is trusted by itself, and its sisters a
         "server: the peer's certificate (CN=sister) is signed by a CA that --ca does not list (CN=test CA)");
 }
 
+TEST_CASE("tls: an intermediate CA of --ca is sent with the certificate, a root is not") {
+  const auto client = node_context();
+  const TestAuthority one("one", &authority());
+  const auto server =
+      make_context(one.issue({.common_name = "node", .unit = "node"}), one.pem() + authority().pem());
+  Pair with_intermediate(server, client, kLocal);
+  with_intermediate.shake();
+  CHECK_MESSAGE(with_intermediate.server_status == Status::kOk, with_intermediate.why());
+
+  // TLS 1.2 does not encrypt certificates.
+  SSL_CTX_set_max_proto_version(client->client(), TLS1_2_VERSION);
+  Pair pair(node_context(), client, kLocal);
+  REQUIRE(pair.client->handshake(pair.to_server) == Status::kMore);
+  Pair::deliver(*pair.server, pair.to_server, pair.server_status, pair.server_plain, pair.to_client, 1 << 20);
+  const std::string_view sent = pair.to_client.view();
+  int names = 0;
+  for (std::size_t at = sent.find("test CA"); at != sent.npos; at = sent.find("test CA", at + 1)) ++names;
+  CHECK(names == 2);  // as the certificate's issuer, and as the CA from which a client's is wanted
+}
+
 TEST_CASE("tls: the certificate that has expired is named, which may be a CA's") {
   const TestAuthority expired("intermediate", &authority(), -86400);
   PemPair client = expired.issue({.common_name = "app"});
@@ -352,7 +372,8 @@ TEST_CASE("tls: garbage inside an open session ends it") {
   const auto context = node_context();
   Pair pair(context, context, kLocal);
   pair.shake();
-  pair.to_server.append(std::string("\x17\x03\x03\x00\x20", 5) + std::string(32, 'x'));
+  pair.to_server.append({"\x17\x03\x03\x00\x20", 5});
+  pair.to_server.append(std::string(32, 'x'));
   Pair::deliver(*pair.server, pair.to_server, pair.server_status, pair.server_plain, pair.to_client, 1 << 20);
   CHECK(pair.server_status == Status::kFailed);
   CHECK_FALSE(pair.to_client.empty());  // the alert
