@@ -45,28 +45,23 @@ def run_suite(plan, report):
 
 
 def run_ranges(plan, report, program):
-    cases = FULL_CASES if plan.full else QUICK_CASES
-    run_scenario(plan, report, program, "cluster", cases, SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "store", cases, SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "replicas", REPLICAS_FULL_CASES if plan.full else REPLICAS_QUICK_CASES, SEEDS_PER_CASE)
-    hasty_cases = HASTY_FULL_CASES if plan.full else HASTY_QUICK_CASES
-    run_scenario(plan, report, program, "direct", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "edits", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "resize", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "founding", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "clocks", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "upgrades", hasty_cases, HASTY_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "applications", APPLICATIONS_FULL_CASES if plan.full else 1, APPLICATIONS_SEEDS_PER_CASE)
-    run_scenario(plan, report, program, "raft", RAFT_FULL_CASES if plan.full else RAFT_QUICK_CASES, RAFT_SEEDS_PER_CASE)
-
-
-def run_scenario(plan, report, program, scenario, cases, seeds):
+    """All scenarios in one pool, the slowest first, so that no core waits at the end of each."""
+    hasty = (HASTY_FULL_CASES if plan.full else HASTY_QUICK_CASES, HASTY_SEEDS_PER_CASE)
+    plain = (FULL_CASES if plan.full else QUICK_CASES, SEEDS_PER_CASE)
+    scenarios = {  # name -> (cases, seeds in each)
+        "replicas": (REPLICAS_FULL_CASES if plan.full else REPLICAS_QUICK_CASES, SEEDS_PER_CASE),
+        "cluster": plain,
+        **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding"), hasty),
+        "applications": (APPLICATIONS_FULL_CASES if plan.full else 1, APPLICATIONS_SEEDS_PER_CASE),
+        "raft": (RAFT_FULL_CASES if plan.full else RAFT_QUICK_CASES, RAFT_SEEDS_PER_CASE),
+        "store": plain,
+    }
     ranges = {}  # name -> command
-    for first in range(1, cases * seeds + 1, seeds):
-        last = first + seeds - 1
-        name = f"sim.{scenario}.{first}-{last}"
-        if report.wants(name):
-            ranges[name] = [program, "--scenario", scenario, "--seeds", f"{first}..{last}"]
+    for scenario, (cases, seeds) in scenarios.items():
+        for first in range(1, cases * seeds + 1, seeds):
+            last = first + seeds - 1
+            if report.wants(name := f"sim.{scenario}.{first}-{last}"):
+                ranges[name] = [program, "--scenario", scenario, "--seeds", f"{first}..{last}"]
     for name, outcome in zip(ranges, run_side_by_side(list(ranges.values()), timeout=600, cwd=plan.root)):
         if outcome.ok:
             report.passed(name, outcome.seconds)

@@ -24,7 +24,7 @@ HEADER_FILTER = r"--header-filter=(client|cluster|common|dataserver|proxy|tests)
 
 
 def check_all(plan, report, program, sources):
-    check_batches(plan, report, program, "all", [str(source) for source in sources], checks="")
+    check_batches(plan, report, program, "all", {str(source) for source in sources}, checks="")
 
 
 def check_changed(plan, report, program, sources):
@@ -64,9 +64,9 @@ def check_batches(plan, report, program, kind, paths, checks):
 def write_batches(folder, paths, commands):
     """Sources that include others, and a compilation database for them. Returns its entries by the batches' names."""
     by_target = {}  # target -> [(source, command)]
-    for path in filter(commands.__contains__, paths):
-        target, entry = commands[path]
-        by_target.setdefault(target, []).append((path, entry))
+    for path, (target, entry) in commands.items():
+        if path in paths:
+            by_target.setdefault(target, []).append((path, entry))
     batches = {}
     for target, found in sorted(by_target.items()):
         for first in range(0, len(found), SOURCES_AT_ONCE):
