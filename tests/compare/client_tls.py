@@ -2,7 +2,7 @@
 its own rows cheaper. It stands in clients.cnf, a configuration of OpenSSL, which our own connections, redis-benchmark and load.cpp
 read alike.
 
-Servers are started without it: they run as they come, and can only agree.
+Servers are started without it: they run as they come, and can only agree. The exception is the cluster that is resized under load.
 """
 
 import os

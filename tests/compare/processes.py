@@ -14,7 +14,7 @@ class Failed(Exception):
 
 
 class Process:
-    def __init__(self, name, command, core, folder):
+    def __init__(self, name, command, core, folder, env=None):
         self.name = name
         self.log_path = folder / f"{name}.log"
         with open(self.log_path, "ab") as log:
@@ -24,6 +24,7 @@ class Process:
                 stdout=log,
                 stderr=log,
                 cwd=folder,
+                env=env,
                 preexec_fn=pinned_to(core),
             )
         self.pid = self.process.pid

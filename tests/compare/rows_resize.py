@@ -9,6 +9,7 @@ import contextlib
 import json
 import time
 
+import client_tls
 import measure
 import wire
 from harness import workspace
@@ -173,6 +174,8 @@ class Loaded(Replicated):
     """With a second proxy; all processes share both cores with their clients."""
 
     poll_seconds = 0.2
+    # Its processes connect to the new shard while clients are measured: with the agreed group, whatever this machine prefers.
+    environment = client_tls.environment()
 
     def start(self):
         super().start()
@@ -191,7 +194,7 @@ class Loaded(Replicated):
 
         def one(port):
             numbers = (port, self.bench.connections, 1, REQUESTS_MAX, self.filled_with, len(VALUE))
-            return json.loads(run_load((program, "resp", "mix", *numbers, *files, rate / 2, stop), self.bench.load_core, None))
+            return json.loads(run_load((program, "resp", "mix", *numbers, *files, rate / 2, stop), self.bench.load_core, self.environment))
 
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             seen = pool.map(one, (self.port, self.second))

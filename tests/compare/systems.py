@@ -24,6 +24,7 @@ class System:
     name = ""
     programs = ()  # what it needs of peers.PEERS
     encode = staticmethod(wire.encode)
+    environment = None  # of its processes; None: this one's
 
     def __init__(self, bench, **options):
         self.bench = bench
@@ -56,7 +57,7 @@ class System:
         self.processes = []
 
     def launch(self, name, command, port):
-        process = Process(name, command, self.bench.server_core, self.folder)
+        process = Process(name, command, self.bench.server_core, self.folder, self.environment)
         self.processes.append(process)
         process.wait_listening(port)
         return process.pid
