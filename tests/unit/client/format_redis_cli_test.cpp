@@ -102,14 +102,14 @@ TEST_CASE("format_raw: the bytes, one element per line") {
 }
 
 TEST_CASE("replies_with_text: the commands whose replies are texts") {
-  using Args = std::vector<std::string>;
-  for (const Args& args :
-       {Args{"INFO"}, Args{"info", "server"}, Args{"Cluster", "NODES"}, Args{"client", "list", "x"},
-        Args{"latency", "graph", "e"}, Args{"cluster", "status"}, Args{"memory", "doctor"}}) {
+  using Texts = std::vector<std::string>;
+  for (const Texts& args :
+       {Texts{"INFO"}, Texts{"info", "server"}, Texts{"Cluster", "NODES"}, Texts{"client", "list", "x"},
+        Texts{"latency", "graph", "e"}, Texts{"cluster", "status"}, Texts{"memory", "doctor"}}) {
     CHECK(replies_with_text(args));
   }
-  for (const Args& args : {Args{}, Args{"get", "info"}, Args{"cluster", "slots"}, Args{"client"},
-                           Args{"client", "id"}, Args{"cluster", "info", "x"}}) {
+  for (const Texts& args : {Texts{}, Texts{"get", "info"}, Texts{"cluster", "slots"}, Texts{"client"},
+                            Texts{"client", "id"}, Texts{"cluster", "info", "x"}}) {
     CHECK_FALSE(replies_with_text(args));
   }
 }
