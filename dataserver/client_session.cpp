@@ -260,6 +260,7 @@ void DataSession::run_here(const Call& call) {
   ReplyWriter writer = reply();
   if (auto rest = executor_.run(call, writer, {this, may_reply_slowly(), fresh_time()})) {
     reply_slowly(std::move(rest));
+    host_.on_slow_reply(*this);
   }
 }
 

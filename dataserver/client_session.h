@@ -26,6 +26,8 @@ class DataSessionHost : public SessionOwner {
  public:
   virtual WorkerSnapshot snapshot(const ServerNeeds& needs) = 0;
   virtual void apply(const ServerEffects& effects) = 0;
+  // From now on the session needs note_held() at intervals: other clients' writes make such a reply grow.
+  virtual void on_slow_reply(DataSession& session) = 0;
 };
 
 class DataSession final : public RespSession,

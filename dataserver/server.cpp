@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -106,7 +107,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       note_role();
       note_load();
       node_.note_members();
-      for (const auto& [id, session] : sessions_) session->note_held();
+      std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
+      for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->note_held();
       if (enrolment_ != nullptr) enrolment_->tick();
       founder_search_.tick();
     };
@@ -309,6 +311,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   }
 
   // Both kinds of session call these from inside their own callbacks, so they are destroyed a little later.
+  void on_slow_reply(DataSession& session) override { with_slow_replies_.insert(session.client().id); }
   void on_session_closed(RespSession& session) override { destroy_later(sessions_, session.client().id); }
   void on_peer_closed(PeerSession& session) override { destroy_later(peers_, session.id()); }
 
@@ -400,6 +403,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   std::unique_ptr<Listener> listener_;
   std::uint64_t next_id_ = 1;
   std::map<std::uint64_t, std::unique_ptr<DataSession>> sessions_;
+  std::set<std::uint64_t> with_slow_replies_;  // sessions that have had one
   std::map<std::uint64_t, std::unique_ptr<PeerSession>> peers_;
   std::pair<bool, bool> refused_{};     // commands on keys, and those that need memory: as peers know it
   std::uint64_t room_for_session_ = 0;  // who is the first to get room next time
