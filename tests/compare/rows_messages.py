@@ -25,15 +25,19 @@ def groups():
         Row("messages.xadd", "XADD; direct, values of 64 bytes", functools.partial(cpu_of_batches, batch=1)),
         Row("messages.group", "100 XADDs, one XREADGROUP of them, one XACK", functools.partial(cpu_of_batches, batch=BATCH)),
         Row("messages.publish", f"PUBLISH to {SUBSCRIBERS} subscribers", cpu_of_publish),
-        Row("messages.waiting", f"{WAITING} clients in BLPOP, of a core", share_of_waiting),
     ]
-    at_proxy = [
-        Row("messages.publish_proxied", f"PUBLISH to {SUBSCRIBERS} subscribers of one proxy; the others: direct", cpu_of_publish),
-        Row("messages.waiting_proxied", f"{WAITING} clients in BLPOP at a proxy, of a core; the others: direct", share_of_waiting),
-    ]
+    waiting = Row("messages.waiting", f"{WAITING} clients in BLPOP, of a core", share_of_waiting)
+    publish_proxied = Row("messages.publish_proxied", f"PUBLISH to {SUBSCRIBERS} subscribers of one proxy; the others: direct", cpu_of_publish)
+    waiting_proxied = Row("messages.waiting_proxied", f"{WAITING} clients in BLPOP at a proxy, of a core; the others: direct", share_of_waiting)
     wake = Row("messages.wake", "a push to a waiting client through a proxy, three replicas on one host", time_to_wake)
     systems = (OURS, "valkey", "redis")
-    return [Group(systems, opened, rows), Group(systems, open_proxied, at_proxy), Group((OURS,), open_replicated, [wake])]
+    return [
+        Group(systems, opened, rows),
+        Group(systems, opened, [waiting], rounds_max=1),  # connecting takes half a minute
+        Group(systems, open_proxied, [publish_proxied]),
+        Group(systems, open_proxied, [waiting_proxied], rounds_max=1),
+        Group((OURS,), open_replicated, [wake]),
+    ]
 
 
 def open_proxied(bench, name):

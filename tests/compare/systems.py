@@ -210,7 +210,7 @@ class Redis(System):
         self.launch(self.name, command, self.port)
 
     def server(self, program, folder):
-        quiet = ("--bind", "127.0.0.1", "--io-threads", 1, "--save", "", "--appendonly", "no", "--daemonize", "no")
+        quiet = ("--bind", "127.0.0.1", "--io-threads", 1, "--save", "", "--appendonly", "no", "--daemonize", "no", "--maxclients", 20000)
         return (*self.bench.library.program(program).command, *quiet, "--dir", folder, "--loglevel", "warning")
 
 
