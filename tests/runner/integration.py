@@ -88,6 +88,8 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         "RINGHOLD_TEST_BIN": str(plan.bin),
         "RINGHOLD_TEST_FULL": "1" if plan.full else "",
         "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
+        # Some cases preload a library of their own.
+        "ASAN_OPTIONS": ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "verify_asan_link_order=0"])),
         "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
         "PYTHONPATH": os.pathsep.join([str(path.parent), str(plan.root / "tests" / "integration")]),
         "PYTHONDONTWRITEBYTECODE": "1",
