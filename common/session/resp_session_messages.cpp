@@ -126,12 +126,13 @@ void RespSession::end_subscribe() {
 void RespSession::on_message(std::uint64_t id, std::string_view channel, std::string_view text) {
   if (gone_ || closing_ || subscriptions_ == nullptr) return;
   // Nothing comes in the middle of a reply, nor before it is confirmed that it may come.
-  const bool is_unconfirmed = subscribing_ != nullptr && !broken(Bug::kMessageBeforeConfirmation);
+  Subscribing* const unconfirmed = broken(Bug::kMessageBeforeConfirmation) ? nullptr : subscribing_.get();
+  Execution* const execution = execution_.get();
   const bool is_in_reply = slow_reply_ != nullptr && !broken(Bug::kPushInsideReply);
-  ByteBuffer& out = is_unconfirmed          ? subscribing_->messages
-                    : execution_ != nullptr ? execution_->messages
-                    : is_in_reply           ? behind_slow_reply_
-                                            : stream_->output();
+  ByteBuffer& out = unconfirmed != nullptr ? unconfirmed->messages
+                    : execution != nullptr ? execution->messages
+                    : is_in_reply          ? behind_slow_reply_
+                                           : stream_->output();
   const std::size_t before = out.size();
   ReplyWriter writer(out, client_.version);
   if (!subscriptions_->write_message(id, channel, text, writer)) return;

@@ -10,7 +10,8 @@
 namespace ringhold {
 
 ByteBuffer& RespSession::held_reply() {
-  return execution_ != nullptr ? execution_->reply : replies_.push_ready();
+  Execution* const execution = execution_.get();
+  return execution != nullptr ? execution->reply : replies_.push_ready();
 }
 
 void RespSession::reply_slowly(std::unique_ptr<ReplySource> source) {

@@ -40,7 +40,7 @@ std::optional<double> unit_argument(CommandContext& context, std::string_view un
 }
 
 void reply_position(CommandContext& context, const geo::Position& position) {
-  constexpr std::size_t kTextBytes = 5 * 1024;
+  constexpr std::size_t kTextBytes = std::size_t{5} * 1024;
   std::array<char, kTextBytes> storage;
   context.reply.array(2);
   for (const double degrees : {position.longitude, position.latitude}) {

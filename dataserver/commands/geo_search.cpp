@@ -71,7 +71,7 @@ class SearchReader {
       context_.reply.error(conflict);
       return std::nullopt;
     }
-    return std::move(search_);
+    return search_;
   }
 
   // Of GEORADIUS and GEORADIUSBYMEMBER; false after replying with an error.

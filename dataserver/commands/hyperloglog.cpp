@@ -35,7 +35,7 @@ std::optional<std::string_view> bytes_at(CommandContext& context, const Place& p
 void store(CommandContext& context, const HashedKey& key, Place& place, std::string& bytes) {
   hyperloglog::forget_count(bytes.data());
   char* const text = context.store.resize_string(key, place, bytes.size(), {0, bytes.size()}, context.now);
-  std::memcpy(text, bytes.data(), bytes.size());
+  bytes.copy(text, bytes.size());
 }
 
 // Where nothing has to move, the registers are changed in their place.

@@ -101,7 +101,10 @@ double latitude_distance(double from, double to) {
 int steps_for(double metres, double latitude) {
   if (metres == 0) return kStepsMax;
   int steps = 1;
-  for (; metres < kHalfEquator; metres *= 2) ++steps;
+  while (metres < kHalfEquator) {
+    metres *= 2;
+    ++steps;
+  }
   steps -= 2;
   // Squares are narrower there.
   if (std::fabs(latitude) > 66) --steps;

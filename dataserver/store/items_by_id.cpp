@@ -13,7 +13,7 @@ ItemById ItemsById::read(const StringValue& item) {
   return {{ms, number}, in.rest()};
 }
 
-void ItemsById::free(CountedHeap& heap) {
+void ItemsById::destroy(CountedHeap& heap) {
   std::size_t steps = std::numeric_limits<std::size_t>::max();
   list_->free_some(heap, steps);
   release(heap);

@@ -32,7 +32,7 @@ class ItemsById {
   // As Collection::free_some. Once it has said true, release().
   bool free_some(CountedHeap& heap, std::size_t& steps) { return list_->free_some(heap, steps); }
   void release(CountedHeap& heap) { list_->dispose(heap); }
-  void free(CountedHeap& heap);
+  void destroy(CountedHeap& heap);
 
   std::size_t size() const { return list_->size(); }
   bool empty() const { return size() == 0; }

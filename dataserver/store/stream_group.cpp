@@ -73,7 +73,7 @@ void StreamGroup::remove_consumer(CountedHeap& heap, std::string_view name) {
     pending_.remove(heap, item.id);
     return true;
   });
-  consumer.pending.free(heap);
+  consumer.pending.destroy(heap);
   heap.leave(bytes_of(name));
   by_number_.erase(consumer.number);
   consumers_.erase(found);

@@ -16,7 +16,7 @@ std::size_t StreamValue::recount_bytes() const {
 Collection* StreamValue::clone(CountedHeap& heap) const {
   auto* copy = make_counted<StreamValue>(heap, heap);
   copy->change(heap, [&] {
-    copy->entries_.free(heap);
+    copy->entries_.destroy(heap);
     copy->entries_ = entries_.clone(heap);
     for (const auto& [name, group] : groups_) {
       heap.enter(bytes_of(name));

@@ -42,7 +42,7 @@ TEST_CASE("items by ID: as a map has them, however long") {
       expected[id] = text;
     } else if (random.one_in(200)) {
       const std::size_t count = random.below(expected.size() + 1);
-      if (ChunkedList* part = items.cut(heap, count)) ItemsById(part).free(heap);
+      if (ChunkedList* part = items.cut(heap, count)) ItemsById(part).destroy(heap);
       expected.erase(expected.begin(), std::next(expected.begin(), static_cast<std::ptrdiff_t>(count)));
     } else {
       CHECK(items.remove(heap, id) == (expected.erase(id) > 0));
@@ -56,7 +56,7 @@ TEST_CASE("items by ID: as a map has them, however long") {
             std::vector<std::pair<StreamId, std::string>>(expected.begin(), expected.end()));
   }
   CHECK(heap.used_bytes() == items.recount_bytes());
-  items.free(heap);
+  items.destroy(heap);
   CHECK(heap.used_bytes() == 0);
 }
 
