@@ -10,6 +10,8 @@
 
 namespace ringhold::sim {
 
+enum class Habit { kStays, kComesAndGoes, kReadsRecording };
+
 namespace {
 
 constexpr const char* kStation = "radio";
@@ -17,8 +19,6 @@ constexpr const char* kStationPattern = "rad*";
 constexpr const char* kRecording = "recording";
 // The smallest string whose reply is written in pieces.
 constexpr std::size_t kRecordingBytes = limits::kLargeBytesMin;
-
-enum class Habit { kStays, kComesAndGoes, kReadsRecording };
 
 }  // namespace
 

@@ -12,13 +12,13 @@
 
 namespace ringhold::sim {
 
-namespace {
-
 struct Lease {
   int database = 0;
   bool flushes = false;
   bool is_direct = false;
 };
+
+namespace {
 
 // Database 0 also has the keys of all other clients, and 3 is the bank's.
 constexpr std::array kLeases = {
