@@ -310,8 +310,9 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     made.start();
   }
 
-  // Both kinds of session call these from inside their own callbacks, so they are destroyed a little later.
   void on_slow_reply(DataSession& session) override { with_slow_replies_.insert(session.client().id); }
+
+  // Both kinds of session call these from inside their own callbacks, so they are destroyed a little later.
   void on_session_closed(RespSession& session) override { destroy_later(sessions_, session.client().id); }
   void on_peer_closed(PeerSession& session) override { destroy_later(peers_, session.id()); }
 
