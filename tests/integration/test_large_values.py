@@ -1,5 +1,6 @@
 """Values of hundreds of megabytes, or millions of items: whole, and nobody else waits for them."""
 
+import functools
 import threading
 import time
 
@@ -12,6 +13,7 @@ from harness.wait import eventually
 MB = 1_000_000
 # The longest turn of the loop, in CPU time; what a sanitizer makes of that says nothing.
 TURN_MS = float("inf") if SANITIZED else 10
+ROUNDS_MAX = 5
 ITEMS = (5 * MB if FULL else 500_000) if not SANITIZED else 50_000
 STRING_BYTES = 200 * MB if not SANITIZED else 20 * MB
 
@@ -19,13 +21,12 @@ STRING_BYTES = 200 * MB if not SANITIZED else 20 * MB
 class Watched:
     """One data server, and what its turns take."""
 
-    def __init__(self, *flags):
+    def __init__(self):
         self.turns = Turns()
-        self.flags = flags
         self.figures = []
 
     def __enter__(self):
-        self.context = standalone(*self.flags, env=self.turns.env)
+        self.context = standalone(env=self.turns.env)
         self.server = self.context.__enter__()
         self.client = self.server.redis(decode_responses=False, socket_timeout=60)
         self.client.ping()
@@ -37,9 +38,7 @@ class Watched:
 
     def looked(self, what):
         self.client.ping()
-        longest = self.turns.longest_ms()
-        self.figures.append(f"{what} {longest:.1f}")
-        assert longest < TURN_MS, f"{what}: a turn of {longest:.1f} ms"
+        self.figures.append((what, self.turns.longest_ms()))
 
     def freed(self, what):
         eventually(lambda: self.client.info("memory")["used_memory"] < 30 * MB, f"{what}: the memory comes back", 30)
@@ -56,10 +55,6 @@ class Watched:
         self.fill(command, per_item)
         self.client.flushall()
         self.freed("FLUSHALL")
-        self.report()
-
-    def report(self):
-        note("longest turns in ms: " + ", ".join(self.figures))
 
     def fill(self, command, per_item, items=ITEMS):
         with self.client.pipeline(transaction=False) as pipe:
@@ -71,64 +66,83 @@ class Watched:
         self.looked("filled")
 
 
+def watched(steps):
+    """No step may have a long turn. One that holds up the loop does so in every round. A virtual machine also counts as CPU time
+    what its host takes, 20 ms now and then at any step: so each step is judged by its best round."""
+
+    @functools.wraps(steps)
+    def run():
+        rounds = []
+        for _ in range(ROUNDS_MAX):
+            with Watched() as it:
+                steps(it)
+            note("longest turns in ms: " + ", ".join(f"{what} {longest:.1f}" for what, longest in it.figures))
+            rounds.append(it.figures)
+            slow = [f"{what}: a turn of {longest:.1f} ms" for what, longest in map(min, zip(*rounds)) if longest >= TURN_MS]
+            if not slow:
+                return
+        raise AssertionError(f"in each of {ROUNDS_MAX} rounds: {', '.join(slow)}")
+
+    return run
+
+
 def large(size, seed=0):
     return bytes((i * 7 + seed) % 251 for i in range(100_003)) * (size // 100_003)
 
 
 @case(timeout=180, alone=True)
-def a_large_string():
+@watched
+def a_large_string(it):
     """Set, read, changed, deleted, expired and flushed."""
-    with Watched() as it:
-        value = large(STRING_BYTES)
-        client = it.client
-        assert client.set("large", value)
-        it.looked("SET")
-        assert client.get("large") == value
-        it.looked("GET")
-        assert client.getrange("large", 1000, len(value) // 2) == value[1000 : len(value) // 2 + 1]
-        it.looked("GETRANGE")
-        assert client.append("large", "end") == len(value) + 3
-        assert client.setrange("large", 5, "changed") == len(value) + 3
-        it.looked("APPEND, SETRANGE")
-        assert client.strlen("large") == len(value) + 3 and client.object("encoding", "large") == b"raw"
-        assert client.getdel("large") == value[:5] + b"changed" + value[12:] + b"end"
-        it.freed("GETDEL")
-        client.set("large", value, px=50)
-        it.freed("expired")
-        client.set("large", value)
-        client.flushall()
-        it.freed("FLUSHALL")
-        client.setbit("bits", 2**32 - 1, 1)
-        assert client.strlen("bits") == 2**29 and client.getbit("bits", 2**32 - 1) == 1
-        it.looked("SETBIT 2^32-1")
-        client.delete("bits")
-        it.freed("DEL")
-        it.report()
+    value = large(STRING_BYTES)
+    client = it.client
+    assert client.set("large", value)
+    it.looked("SET")
+    assert client.get("large") == value
+    it.looked("GET")
+    assert client.getrange("large", 1000, len(value) // 2) == value[1000 : len(value) // 2 + 1]
+    it.looked("GETRANGE")
+    assert client.append("large", "end") == len(value) + 3
+    assert client.setrange("large", 5, "changed") == len(value) + 3
+    it.looked("APPEND, SETRANGE")
+    assert client.strlen("large") == len(value) + 3 and client.object("encoding", "large") == b"raw"
+    assert client.getdel("large") == value[:5] + b"changed" + value[12:] + b"end"
+    it.freed("GETDEL")
+    client.set("large", value, px=50)
+    it.freed("expired")
+    client.set("large", value)
+    client.flushall()
+    it.freed("FLUSHALL")
+    client.setbit("bits", 2**32 - 1, 1)
+    assert client.strlen("bits") == 2**29 and client.getbit("bits", 2**32 - 1) == 1
+    it.looked("SETBIT 2^32-1")
+    client.delete("bits")
+    it.freed("DEL")
 
 
 @case(timeout=300, alone=True)
-def a_large_list():
-    with Watched() as it:
-        item = lambda i: (f"item:{i}",)
-        it.fill(["RPUSH", "list"], item)
-        assert it.client.lrange("list", 0, -1) == [b"item:%d" % i for i in range(ITEMS)]
-        it.looked("LRANGE 0 -1")
-        assert it.client.lrange("list", ITEMS // 2, -2) == [b"item:%d" % i for i in range(ITEMS // 2, ITEMS - 1)]
-        it.client.ltrim("list", ITEMS // 2, -1)
-        it.looked("LTRIM")
-        it.ends(["RPUSH", "list"], item)
+@watched
+def a_large_list(it):
+    item = lambda i: (f"item:{i}",)
+    it.fill(["RPUSH", "list"], item)
+    assert it.client.lrange("list", 0, -1) == [b"item:%d" % i for i in range(ITEMS)]
+    it.looked("LRANGE 0 -1")
+    assert it.client.lrange("list", ITEMS // 2, -2) == [b"item:%d" % i for i in range(ITEMS // 2, ITEMS - 1)]
+    it.client.ltrim("list", ITEMS // 2, -1)
+    it.looked("LTRIM")
+    it.ends(["RPUSH", "list"], item)
 
 
 @case(timeout=300, alone=True)
-def a_large_hash():
-    with Watched() as it:
-        pair = lambda i: (f"field:{i}", i)
-        it.fill(["HSET", "hash"], pair)
-        assert it.client.hgetall("hash") == {b"field:%d" % i: b"%d" % i for i in range(ITEMS)}
-        it.looked("HGETALL")
-        assert len(it.client.hkeys("hash")) == len(it.client.hvals("hash")) == ITEMS
-        it.looked("HKEYS, HVALS")
-        it.ends(["HSET", "hash"], pair)
+@watched
+def a_large_hash(it):
+    pair = lambda i: (f"field:{i}", i)
+    it.fill(["HSET", "hash"], pair)
+    assert it.client.hgetall("hash") == {b"field:%d" % i: b"%d" % i for i in range(ITEMS)}
+    it.looked("HGETALL")
+    assert len(it.client.hkeys("hash")) == len(it.client.hvals("hash")) == ITEMS
+    it.looked("HKEYS, HVALS")
+    it.ends(["HSET", "hash"], pair)
 
 
 @case(timeout=180, alone=True)
