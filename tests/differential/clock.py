@@ -5,55 +5,17 @@ as they are: timers run as ever.
 """
 
 import os
-import subprocess
 from pathlib import Path
 
+from harness import preload
 from script import START_MS
 
-_SOURCE = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <fcntl.h>
-#include <stdlib.h>
-#include <sys/mman.h>
-#include <sys/time.h>
-#include <time.h>
-#include <unistd.h>
-static volatile long long *now_ms;
-static int (*real)(clockid_t, struct timespec *);
-__attribute__((constructor)) static void open_clock(void) {
-  int fd = open(getenv("DIFFERENTIAL_CLOCK"), O_RDONLY);
-  void *mapped = fd < 0 ? MAP_FAILED : mmap(0, sizeof(long long), PROT_READ, MAP_SHARED, fd, 0);
-  if (mapped == MAP_FAILED) abort();
-  close(fd);
-  now_ms = mapped;
-}
-int clock_gettime(clockid_t id, struct timespec *ts) {
-  if (!real) real = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
-  if (id != CLOCK_REALTIME || !now_ms) return real(id, ts);
-  long long now = *now_ms;
-  ts->tv_sec = now / 1000;
-  ts->tv_nsec = now % 1000 * 1000000;
-  return 0;
-}
-int gettimeofday(struct timeval *tv, void *tz) {
-  struct timespec ts;
-  (void)tz;
-  clock_gettime(CLOCK_REALTIME, &ts);
-  tv->tv_sec = ts.tv_sec;
-  tv->tv_usec = ts.tv_nsec / 1000;
-  return 0;
-}
-"""
+_SOURCE = Path(__file__).with_name("clock.c")
 
 
 class Clock:
     def __init__(self, folder):
-        source, self.library, self.path = (Path(folder) / name for name in ("clock.c", "clock.so", "clock"))
-        source.write_text(_SOURCE)
-        compiler = os.environ.get("CC", "cc")
-        command = [compiler, "-O1", "-shared", "-fPIC", "-o", self.library, source, "-ldl"]
-        subprocess.run(command, check=True, timeout=60, stdin=subprocess.DEVNULL)
+        self.path = Path(folder) / "clock"
         self.file = open(self.path, "w+b", buffering=0)
         self.set(START_MS)
 
@@ -73,9 +35,7 @@ class Clock:
 
     def environment(self):
         """For the processes that shall follow this clock."""
-        # The sanitizers' library wants to be the first of all; ours does not mind to be called through it.
-        sanitizer = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "verify_asan_link_order=0"]))
-        return {"LD_PRELOAD": str(self.library), "DIFFERENTIAL_CLOCK": str(self.path), "ASAN_OPTIONS": sanitizer}
+        return {**preload.environment(_SOURCE, "timed_waits.c"), "DIFFERENTIAL_CLOCK": str(self.path)}
 
     def close(self):
         self.file.close()

@@ -1,28 +1,13 @@
 """Wall clocks that jump: keys live as long as they should, and whoever is wrong does not lead."""
 
-import functools
 import struct
 
-from harness import workspace
-from harness.case import SANITIZED, Skip, case, note
-from harness.processes import run
+from harness import preload, workspace
+from harness.case import case, note
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
 HOUR = 3600
-
-
-@functools.cache
-def shifted_clock():
-    """The library that makes a server's clock wrong."""
-    if SANITIZED:
-        raise Skip("a sanitizer has to be loaded before everything else")
-    library = workspace.new_folder("clock") / "shifted_clock.so"
-    source = workspace.ROOT / "tests" / "integration" / "harness" / "shifted_clock.c"
-    built = run(["cc", "-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"], 60)
-    if built.returncode != 0:
-        raise Skip(f"needs a C compiler: {built.stderr}")
-    return library
 
 
 class Clocks:
@@ -35,7 +20,8 @@ class Clocks:
             self.shift(name, 0)
 
     def env(self):
-        return {name: {"LD_PRELOAD": str(shifted_clock()), "SHIFTED_CLOCK": str(path)} for name, path in self.files.items()}
+        preloaded = preload.environment("shifted_clock.c", "timed_waits.c")
+        return {name: {**preloaded, "SHIFTED_CLOCK": str(path)} for name, path in self.files.items()}
 
     def shift(self, name, seconds):
         with open(self.files[name], "r+b" if self.files[name].exists() else "wb") as file:

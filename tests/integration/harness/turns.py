@@ -2,11 +2,8 @@
 
 import mmap
 import struct
-import subprocess
 
-from harness import workspace
-
-SOURCE = "turns.c"
+from harness import preload, workspace
 
 
 class Turns:
@@ -14,15 +11,11 @@ class Turns:
     call."""
 
     def __init__(self):
-        folder = workspace.new_folder("turns")
-        library = folder / "turns.so"
-        source = workspace.HARNESS / SOURCE
-        subprocess.run(["c++", "-x", "c", "-shared", "-fPIC", "-O1", "-o", library, source, "-ldl"], check=True)
-        path = folder / "figures"
+        path = workspace.new_folder("turns") / "figures"
         path.write_bytes(bytes(16))
         with path.open("r+b") as file:
             self.figures = mmap.mmap(file.fileno(), 16)
-        self.env = {"LD_PRELOAD": str(library), "TURNS": str(path)}
+        self.env = {**preload.environment("turns.c"), "TURNS": str(path)}
 
     def longest_ms(self):
         turns, longest_ns = struct.unpack("=qq", self.figures[:16])
