@@ -15,13 +15,15 @@ from process import kill_group
 # A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
 GRACE_SECONDS = 45
 # Most cases wait for something most of the time.
-FILES_PER_CORE = 1.5
+FILES_PER_CORE = 2
+# These start first, so that no core waits for one of them at the end.
+LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "containers", "debian_packages", "replicas_members", "waiting", "streams")
 
 
 def run_suite(plan, report):
     folder = plan.root / "tests" / "integration"
     files = {}  # path -> prefix of its cases' names
-    for path in sorted(folder.glob("test_*.py")):
+    for path in sorted(folder.glob("test_*.py"), key=lambda path: (path.stem.removeprefix("test_") not in LONGEST_FILES, path)):
         prefix = f"integration.{path.stem.removeprefix('test_')}."
         if report.wants_any_of(prefix):
             files[path] = prefix
@@ -88,8 +90,6 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         "RINGHOLD_TEST_BIN": str(plan.bin),
         "RINGHOLD_TEST_FULL": "1" if plan.full else "",
         "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
-        # Some cases preload a library of their own.
-        "ASAN_OPTIONS": ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "verify_asan_link_order=0"])),
         "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
         "PYTHONPATH": os.pathsep.join([str(path.parent), str(plan.root / "tests" / "integration")]),
         "PYTHONDONTWRITEBYTECODE": "1",

@@ -8,6 +8,7 @@ import importlib.util
 import json
 import os
 import signal
+import ssl
 import sys
 import time
 import traceback
@@ -27,6 +28,7 @@ def main():
     channel = os.fdopen(os.dup(1), "w")
     signal.signal(signal.SIGALRM, raise_timeout)
     raise_descriptor_limit()
+    trust_no_public_authority()
     try:
         load(path)
         for case in CASES:
@@ -85,6 +87,11 @@ def raise_descriptor_limit():
 
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+
+
+def trust_no_public_authority():
+    """redis-py reads the system's authorities for each connection, which takes twenty times as long as the handshake."""
+    ssl.SSLContext.load_default_certs = lambda *_: None
 
 
 def tell(channel, **event):
