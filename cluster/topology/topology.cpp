@@ -93,7 +93,8 @@ std::uint32_t Topology::slots_to_move() const {
 std::uint32_t Topology::slots_of(std::string_view name) const {
   const Shard* shard = find_shard(name);
   if (shard == nullptr) return 0;
-  return static_cast<std::uint32_t>(std::count(slots.begin(), slots.end(), shard - shards.data()));
+  const auto index = static_cast<SlotTable::value_type>(shard - shards.data());
+  return static_cast<std::uint32_t>(std::count(slots.begin(), slots.end(), index));
 }
 
 std::vector<ShardSpec> Topology::specs() const {

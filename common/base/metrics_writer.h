@@ -31,7 +31,7 @@ class MetricsWriter {
   std::string take() { return std::move(text_); }
 
  private:
-  void line(std::string_view suffix, Labels labels, std::string_view bound, double value);
+  void line(std::string_view suffix, Labels labels, double value);
 
   std::string text_;
   std::string name_;
