@@ -34,11 +34,9 @@ BackupJob::~BackupJob() {
 
 template <typename Callback>
 auto BackupJob::guarded(Callback callback) {
-  return [this, callback, life = std::weak_ptr<int>(life_), attempt = *life_](auto&& outcome) {
-    const auto alive = life.lock();
-    if (alive == nullptr || *alive != attempt) return;
-    (this->*callback)(std::forward<decltype(outcome)>(outcome));
-  };
+  return guard_.wrap([this, callback, attempt = attempt_](auto&& outcome) {
+    if (attempt == attempt_) (this->*callback)(std::forward<decltype(outcome)>(outcome));
+  });
 }
 
 void BackupJob::start(Pace pace, Done done) {
@@ -54,7 +52,7 @@ void BackupJob::start(Pace pace, Done done) {
 }
 
 void BackupJob::begin() {
-  ++*life_;
+  ++attempt_;
   restart_ = flushed_ = false;
   state_ = State::kClearing;
   go_on_soon();
@@ -64,11 +62,10 @@ void BackupJob::begin() {
 void BackupJob::go_on_soon() {
   timer_->stop();
   if (std::exchange(soon_, true)) return;
-  world_.scheduler.post([this, life = std::weak_ptr<int>(life_)] {
-    if (life.expired()) return;
+  world_.scheduler.post(guard_.wrap([this] {
     soon_ = false;
     go_on();
-  });
+  }));
 }
 
 void BackupJob::go_on() {
@@ -320,24 +317,17 @@ void BackupJob::on_synced(const Result<void>& outcome) {
 
 void BackupJob::name() {
   state_ = State::kNaming;
-  const auto take_place = [this, life = std::weak_ptr<int>(life_)] {
-    world_.disk.rename_file(options_.path + kNewSuffix, options_.path,
-                            [this, life](const Result<void>& outcome) {
-                              if (life.expired()) return;
-                              if (!outcome) return fail(outcome.error());
-                              end({});
-                            });
+  const auto take_place = [this] {
+    const auto finish = [this](const Result<void>& outcome) { outcome ? end({}) : fail(outcome.error()); };
+    world_.disk.rename_file(options_.path + kNewSuffix, options_.path, guard_.wrap(finish));
   };
   if (!world_.disk.file_exists(options_.path)) return take_place();
-  const std::string previous = options_.path + kPreviousBackupSuffix;
-  world_.disk.link_file(options_.path, previous,
-                        [take_place, life = std::weak_ptr<int>(life_)](const Result<void>& outcome) {
-                          if (life.expired()) return;
-                          // A new backup matters more than keeping the previous one.
-                          if (!outcome)
-                            log::warn("cannot keep the previous backup: {}", outcome.error().message);
-                          take_place();
-                        });
+  const auto go_on_anyway = [take_place](const Result<void>& outcome) {
+    // A new backup matters more than keeping the previous one.
+    if (!outcome) log::warn("cannot keep the previous backup: {}", outcome.error().message);
+    take_place();
+  };
+  world_.disk.link_file(options_.path, options_.path + kPreviousBackupSuffix, guard_.wrap(go_on_anyway));
 }
 
 // --- the end ---
@@ -350,9 +340,7 @@ void BackupJob::fail(const Error& why) {
   // The next attempt makes this file again: it must not lose it to our removal.
   const Error failure{fmt::format("the backup failed, and the previous one was kept: {}", why.message)};
   world_.disk.remove_file(options_.path + kNewSuffix,
-                          [this, failure, life = std::weak_ptr<int>(life_)](const Result<void>& /*outcome*/) {
-                            if (!life.expired()) end(failure);
-                          });
+                          guard_.wrap([this, failure](const Result<void>& /*outcome*/) { end(failure); }));
 }
 
 void BackupJob::restart() {
@@ -361,7 +349,7 @@ void BackupJob::restart() {
   give_up_work();
   if (!flushed_) return begin();
   restart_ = false;
-  ++*life_;
+  ++attempt_;
   create();
 }
 
@@ -393,7 +381,7 @@ void BackupJob::end(const Result<void>& outcome) {
   }
   state_ = State::kIdle;
   pace_ = Pace::kGentle;
-  ++*life_;
+  ++attempt_;
   give_up_work();
   for (const Done& done : std::exchange(waiting_, {})) done(outcome);
 }

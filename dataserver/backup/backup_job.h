@@ -25,6 +25,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/guard.h"
 #include "common/process/backup_state.h"
 #include "common/reactor/world.h"
 #include "dataserver/backup/backup_file.h"
@@ -173,8 +174,8 @@ class BackupJob final : private BackupObserver {
   std::uint64_t changes_at_last_ = 0;
   MonoTime started_{};
   BackupState figures_;
-  std::shared_ptr<int> life_ =
-      std::make_shared<int>(0);  // shared with callbacks under way; the number of the attempt
+  std::uint64_t attempt_ = 0;  // what the disk still answers to an earlier one does not count
+  Guard guard_;
 };
 
 }  // namespace ringhold
