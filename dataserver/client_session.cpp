@@ -198,6 +198,8 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const Slot first = call->slot ? *call->slot : slot_of(args[call->keys.front()], database);
   if (is_spread && !call->slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
     error(kCrossSlot);
+  } else if (broken(Bug::kFollowerPops) && is_owned && row.has(kBlocking) && node_.follows()) {
+    run_here(*call);
   } else if (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
              (node_.leads() || may_answer_as_follower(row))) {
     run_here(*call);

@@ -128,6 +128,7 @@ constexpr std::array kBugs = {
            "a message is written into the middle of a large reply"},
     BugRow{Bug::kWaiterLostAtFailover, "waiter-lost-at-failover",
            "a waiting command fails with the link to its shard"},
+    BugRow{Bug::kFollowerPops, "follower-pops", "a follower serves a waiting client from its own store"},
     BugRow{Bug::kReadyForTheWrongType, "ready-for-the-wrong-type", "a value of another type ends a wait"},
     BugRow{Bug::kNewestServedFirst, "newest-served-first",
            "the client that has waited least is served first"},

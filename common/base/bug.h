@@ -86,6 +86,7 @@ enum class Bug {
   kEarsNotRenewed,             // a subscription ends with the link to its shard
   kPushInsideReply,            // a message is written into the middle of a large reply
   kWaiterLostAtFailover,       // a waiting command fails with the link to its shard
+  kFollowerPops,               // a follower serves a waiting client from its own store
   kReadyForTheWrongType,       // a value of another type ends a wait
   kNewestServedFirst,          // the client that has waited least is served first
   kWaitBeginsAnew,             // a waiting client loses its place at a failover

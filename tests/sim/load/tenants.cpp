@@ -26,6 +26,7 @@ constexpr std::array kLeases = {
     Lease{.database = 4, .flushes = true, .is_direct = true}, Lease{.database = 5, .is_direct = true}};
 constexpr std::size_t kRooms = 4;
 constexpr const char* kDiary = "diary";
+constexpr const char* kErrands = "errands";
 // So many keys that a snapshot pauses among them, and those behind them change meanwhile.
 constexpr int kFurnishedDatabase = 2;
 constexpr std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
@@ -71,6 +72,7 @@ class Tenants::Tenant final : public Talker {
     const std::uint64_t roll = rng().below(100);
     if (roll < 2 && lease_.flushes) return flush();
     if (roll < 25 && !lease_.flushes) return write_diary();
+    if (roll >= 90 && lease_.is_direct) return run_errand();
     roll < 70 ? visit(rng().below(kRooms)) : look(rng().below(kRooms));
   }
 
@@ -136,6 +138,17 @@ class Tenants::Tenant final : public Talker {
     });
   }
 
+  // A command that may wait, at a server that may be a follower. An earlier push may still come, so any
+  // element will do; the replicas must agree on which are left.
+  void run_errand() {
+    has_errand_ = !has_errand_;
+    if (has_errand_) return send({"RPUSH", kErrands, database_}, [](const ReplyValue& /*reply*/) {});
+    send({"BLPOP", kErrands, "0.01"}, [this](const ReplyValue& reply) {
+      if (!reply.is_null() && reply.elements.back().text != database_)
+        complain("has popped an element of database " + reply.elements.back().text);
+    });
+  }
+
   void complain(const std::string& what) {
     house_.options_.complain(fmt::format("the client of database {} {}", database_, what));
   }
@@ -147,6 +160,7 @@ class Tenants::Tenant final : public Talker {
   std::array<Visits, kRooms> rooms_{};
   int open_flushes_ = 0;  // never acknowledged
   StreamId last_id_;
+  bool has_errand_ = false;
   bool is_idle_ = false;  // connected, and waits for resume()
 };
 
