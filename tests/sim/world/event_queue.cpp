@@ -15,11 +15,11 @@ void EventQueue::push(MonoTime time, const SimLoop* loop, std::function<void()> 
   free_.pop_back();
   events_[place] = {time, sequence, loop, std::move(run)};
   heap_.push_back({time, sequence, place});
-  std::push_heap(heap_.begin(), heap_.end(), is_later);
+  std::push_heap(heap_.begin(), heap_.end(), IsLater{});
 }
 
 Event EventQueue::pop() {
-  std::pop_heap(heap_.begin(), heap_.end(), is_later);
+  std::pop_heap(heap_.begin(), heap_.end(), IsLater{});
   const std::uint32_t place = heap_.back().event;
   heap_.pop_back();
   free_.push_back(place);
@@ -35,7 +35,7 @@ void EventQueue::drop_of(const SimLoop* loop) {
     free_.push_back(due.event);
     return true;
   });
-  std::make_heap(heap_.begin(), heap_.end(), is_later);
+  std::make_heap(heap_.begin(), heap_.end(), IsLater{});
 }
 
 void EventQueue::clear() {

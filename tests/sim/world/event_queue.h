@@ -38,9 +38,11 @@ class EventQueue {
     std::uint64_t sequence;
     std::uint32_t event;  // its place in `events_`
   };
-  static bool is_later(const Due& a, const Due& b) {
-    return a.time != b.time ? a.time > b.time : a.sequence > b.sequence;
-  }
+  struct IsLater {
+    bool operator()(const Due& a, const Due& b) const {
+      return a.time != b.time ? a.time > b.time : a.sequence > b.sequence;
+    }
+  };
 
   std::vector<Due> heap_;
   std::vector<Event> events_;
