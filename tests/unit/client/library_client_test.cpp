@@ -357,6 +357,23 @@ TEST_CASE("Client: says who it is, on every connection") {
   CHECK(greeting == std::vector<std::string>{"HELLO", "3", "AUTH", "ann", "right"});
 }
 
+TEST_CASE("Client: selects its database on every connection, before the first command") {
+  std::vector<std::string> heard;
+  std::atomic<int> losses{1};
+  const ScriptedServer server(library_world().server_tls(), after_hello([&](Args args) -> std::string {
+                                if (args[1] == "16") return "-ERR DB index is out of range\r\n";
+                                heard.push_back(std::string(args[0]) + " " + std::string(args[1]));
+                                return args[0] == "GET" && losses-- > 0 ? "close" : "+OK\r\n";
+                              }));
+  ClientOptions options = library_world().options(server.address());
+  options.database = 16;
+  CHECK(contains(Client::connect(options).failure().message, "SELECT 16 was refused: ERR DB index"));
+  options.database = 3;
+  Client client = connect(server, options);
+  CHECK(client.call("GET", "k").ok());
+  CHECK(heard == std::vector<std::string>{"SELECT 3", "GET k", "SELECT 3", "GET k"});
+}
+
 TEST_CASE("Client: a certificate that was renewed on disk is shown to the next connection") {
   const test::LibraryWorld world;
   std::atomic<int> losses{0};
