@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <cstring>
 
+#include "common/base/check.h"
+
 namespace ringhold::lua {
 
 void TextBuffer::append(std::string_view text) {
   if (text.empty()) return;
   if (text.size() > capacity_ - size_) grow(size_ + text.size());
+  INVARIANT(data_ != nullptr);
   std::memcpy(data_ + size_, text.data(), text.size());
   size_ += text.size();
 }
