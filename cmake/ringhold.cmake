@@ -28,8 +28,6 @@ if(RINGHOLD_FUZZERS)
   # Every object carries coverage; only the fuzz targets link the fuzzing engine.
   target_compile_options(ringhold_flags INTERFACE -fsanitize=fuzzer-no-link)
   target_link_options(ringhold_flags INTERFACE -fsanitize=fuzzer-no-link)
-  # Clang looks for parts of fmt that Debian's library, which GCC has built, does not have.
-  target_compile_definitions(ringhold_flags INTERFACE FMT_HEADER_ONLY)
 endif()
 
 # Three quarters of a source's compilation would go into headers of others. They are read once, in ringhold_headers. Sources
