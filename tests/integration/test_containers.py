@@ -24,7 +24,7 @@ SERVERS = [*PROXIES, *DATASERVERS["a"], *DATASERVERS["b"]]
 KEYS = 300
 
 
-@case(timeout=2700, full_only=True)
+@case(timeout=2700, full_only=True, alone=True)
 def a_cluster_from_a_clean_checkout():
     require_engine()
     checkout = clean_checkout(owner=HOST_USER)

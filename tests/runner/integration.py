@@ -4,6 +4,7 @@ cases one by one as lines of JSON. So do the cases of tests/differential."""
 import json
 import os
 import queue
+import re
 import subprocess
 import sys
 import threading
@@ -15,9 +16,9 @@ from process import kill_group
 # A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
 GRACE_SECONDS = 45
 # Most cases wait for something most of the time.
-FILES_PER_CORE = 2
+FILES_PER_CORE = 1.5
 # These start first, so that no core waits for one of them at the end.
-LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "containers", "debian_packages", "replicas_members", "waiting", "streams")
+LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
 
 
 def run_suite(plan, report):
@@ -41,8 +42,15 @@ class FirstTry:
 
     def failed(self, name, seconds, output):
         if self.report.wants(name):
-            print(f"     {name} has failed ({seconds:.2f} s) and is run again", flush=True)
+            print(f"     {name} has failed ({seconds:.2f} s) and is run again: {reason_in(output)}", flush=True)
             self.names.append(name)
+
+
+def reason_in(output):
+    """Of a failed case, in one line: its last statement in the file of the case, and the exception."""
+    places = re.findall(r'File ".*/(test_\w+\.py)", line (\d+)', output)
+    exceptions = re.findall(r"^[\w.]+(?:Error|Exception|Timeout|Expired)\b.*", output, re.MULTILINE)
+    return " ".join([*map(":".join, places[-1:]), *exceptions[:1]] or output.splitlines()[:1])[:300]
 
 
 def run_files(plan, report, files):

@@ -133,11 +133,12 @@ class Composed:
     def __init__(self, engine, checkout):
         self.engine = engine
         self.checkout = checkout
-        self.port = workspace.free_port(2)
+        self.port = workspace.free_port(3)
         self.project = f"ringhold-test-{os.getpid()}"
         # The engine's own network has no way out, so the image is built on the host's.
         self.override = engine.folder / "build-network.yml"
-        ports = {"RINGHOLD_PORT": str(self.port), "RINGHOLD_PORT_2": str(self.port + 1)}
+        names = ("RINGHOLD_PORT", "RINGHOLD_PORT_2", "RINGHOLD_ONE_REDIS_PORT")
+        ports = {name: str(port) for port, name in enumerate(names, self.port)}
         self.env = {**engine.env, **ports, "COMPOSE_PROJECT_NAME": self.project}
 
     def __enter__(self):
