@@ -20,6 +20,7 @@ from harness.wait import eventually
 HOST_USER = 12345
 DATASERVERS = {"a": ["dataserver1", "dataserver2", "dataserver3"], "b": ["dataserver4", "dataserver5", "dataserver6"]}
 PROXIES = ["proxy-1", "proxy-2"]
+PUBLISHED = {"proxy-1": ["9443/tcp", "6380/tcp"], "proxy-2": ["9443/tcp"]}
 SERVERS = [*PROXIES, *DATASERVERS["a"], *DATASERVERS["b"]]
 KEYS = 300
 
@@ -36,6 +37,7 @@ def a_cluster_from_a_clean_checkout():
             note(f"up -d --build: {time.monotonic() - started:.0f} s")
             host = host_side(cluster)
             stock_and_own_client_work(host)
+            the_second_door_is_open(cluster, host)
             host_files_belong_to_the_host_user(checkout)
             containers_can_do_little(cluster)
             a_killed_leader_is_replaced(cluster, host)
@@ -79,6 +81,13 @@ def stock_and_own_client_work(host):
         assert aware.get("greeting") == b"hello"
 
 
+def the_second_door_is_open(cluster, host):
+    door = Node("door", "", [], host.folder, host.certs)
+    door.port = cluster.port + 2
+    with door.redis() as client:
+        assert client.set("one", "value") and client.rename("one", "of another slot") and client.getdel("of another slot") == "value"
+
+
 def shards_of(host):
     return json.loads(host.ringhold("status", "--json").stdout)["shards"]
 
@@ -112,9 +121,9 @@ def containers_can_do_little(cluster):
         listed = cluster.compose("exec", "-T", service, "ls", "certs").split()
         assert listed == ["ca.crt", "client.crt", "client.key", "server.crt", "server.key"]
         assert "sealed" in cluster.compose("exec", "-T", service, "sh", "-c", "touch /x /usr/x certs/x 2>&-; ls /x || echo sealed")
-        published = containers[service]["HostConfig"]["PortBindings"]
-        hosts = [binding["HostIp"] for bindings in (published or {}).values() for binding in bindings]
-        assert hosts == (["127.0.0.1"] if service in PROXIES else []), published
+        published = containers[service]["HostConfig"]["PortBindings"] or {}
+        hosts = {port: [binding["HostIp"] for binding in bindings] for port, bindings in published.items()}
+        assert hosts == {port: ["127.0.0.1"] for port in PUBLISHED.get(service, [])}, published
 
 
 def a_killed_leader_is_replaced(cluster, host):
