@@ -86,7 +86,7 @@ Entry* Entry::splice_apart(CountedHeap& heap, Entry* entry, const Shape& shape, 
   HeapRef old_buffer{};
   if (entry->payload() == Payload::kHeap) old_buffer = entry->heap_ref();
   const bool is_apart = shape.payload == Payload::kHeap;
-  if (is_apart && size_class(size) == old_buffer.capacity) {
+  if (is_apart && old_buffer.data != nullptr && size_class(size) == old_buffer.capacity) {
     move_tail(old_buffer.data, old.size(), splice);
     old_buffer.size = static_cast<std::uint32_t>(size);
     entry->put_heap_ref(old_buffer);

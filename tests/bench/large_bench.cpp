@@ -30,12 +30,13 @@ void measure(benchmark::State& state, CommandId made_by, CommandId id, const Wor
   Words args{"", key};
   args.insert(args.end(), rest.begin(), rest.end());
   const Handler handler = store_handler(id);
-  for (auto _ : state) benchmark::DoNotOptimize(bench.run(handler, args));
+  for ([[maybe_unused]] auto _ : state) benchmark::DoNotOptimize(bench.run(handler, args));
   state.counters["bytes_per_item"] = static_cast<double>(bench.store().used_bytes()) / kMillion;
 }
 
 }  // namespace
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): the library owns what is registered
 void register_large_benches() {
   const auto add = [](const char* name, CommandId made_by, CommandId id, const Words& rest) {
     benchmark::RegisterBenchmark(name, [=](benchmark::State& state) { measure(state, made_by, id, rest); });
@@ -50,5 +51,6 @@ void register_large_benches() {
   add("million_items/ZRANK", CommandId::kZadd, CommandId::kZrank, {"item:777777"});
   add("million_items/ZRANGE of 100", CommandId::kZadd, CommandId::kZrange, {"500000", "500099"});
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 }  // namespace ringhold::bench

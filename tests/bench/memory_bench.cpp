@@ -40,7 +40,7 @@ std::vector<Workload> workloads() {
 
 void measure(benchmark::State& state, const Workload& workload) {
   double bytes = 0;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     BenchStore bench;
     bench.fill(workload.keys, workload.id, workload.rest);
     bytes = static_cast<double>(bench.store().used_bytes());
@@ -50,6 +50,7 @@ void measure(benchmark::State& state, const Workload& workload) {
 
 }  // namespace
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): the library owns what is registered
 void register_memory_benches() {
   for (const Workload& workload : workloads()) {
     benchmark::RegisterBenchmark(("memory/" + workload.name).c_str(),
@@ -58,5 +59,6 @@ void register_memory_benches() {
         ->Iterations(1);
   }
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 }  // namespace ringhold::bench

@@ -27,7 +27,7 @@ raft::Message append_of(std::int64_t entries) {
 void copy(benchmark::State& state) {
   const raft::Message message = append_of(state.range(0));
   ByteBuffer out;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     out.clear();
     for (const raft::Entry& entry : std::get<raft::AppendRequest>(message.body).entries)
       out.append(*entry.payload);
@@ -38,7 +38,7 @@ void copy(benchmark::State& state) {
 void encode(benchmark::State& state) {
   const raft::Message message = append_of(state.range(0));
   ByteBuffer out;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     out.clear();
     raft_io::write_message(out, message);
     benchmark::DoNotOptimize(out.view().data());
@@ -49,7 +49,7 @@ void decode(benchmark::State& state) {
   ByteBuffer out;
   raft_io::write_message(out, append_of(state.range(0)));
   FrameParser parser;
-  for (auto _ : state) {
+  for ([[maybe_unused]] auto _ : state) {
     if (parser.next(out.view()) != FrameParser::Status::kFrame) state.SkipWithError("no frame");
     benchmark::DoNotOptimize(raft_io::read_message(parser.frame()));
   }
@@ -57,10 +57,12 @@ void decode(benchmark::State& state) {
 
 }  // namespace
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): the library owns what is registered
 void register_message_benches() {
   benchmark::RegisterBenchmark("append/copy", copy)->Arg(1)->Arg(64);
   benchmark::RegisterBenchmark("append/encode", encode)->Arg(1)->Arg(64);
   benchmark::RegisterBenchmark("append/decode", decode)->Arg(1)->Arg(64);
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 }  // namespace ringhold::bench
