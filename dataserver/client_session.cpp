@@ -196,12 +196,12 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (!call) return error(call.error().message);
   const bool is_owned = executor_.owns(*call);
   const Slot first = call->slot ? *call->slot : slot_of(args[call->keys.front()], database);
+  const bool pops_as_follower =
+      broken(Bug::kFollowerPops) && is_owned && row.has(kBlocking) && node_.follows();
   if (is_spread && !call->slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
     error(kCrossSlot);
-  } else if (broken(Bug::kFollowerPops) && is_owned && row.has(kBlocking) && node_.follows()) {
-    run_here(*call);
-  } else if (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
-             (node_.leads() || may_answer_as_follower(row))) {
+  } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
+                                  (node_.leads() || may_answer_as_follower(row)))) {
     run_here(*call);
   } else if (redirects && (!is_owned || !node_.leads()) && !is_being_handed_over(first)) {
     redirect(first);
