@@ -71,11 +71,11 @@ class Listener(threading.Thread):
         super().__init__(daemon=True)
         self.heard = {channel: [] for channel in channels}
         self.problem = None
-        self.messages = node.redis(socket_timeout=60).pubsub(ignore_subscribe_messages=True)
-        if with_pattern:
-            self.messages.psubscribe("channel:*")
-        else:
-            self.messages.subscribe(*channels)
+        self.messages = node.redis(socket_timeout=60).pubsub()
+        subscribe, names = (self.messages.psubscribe, ["channel:*"]) if with_pattern else (self.messages.subscribe, channels)
+        subscribe(*names)
+        # Only what is said after the confirmation has to be heard.
+        assert [next_message(self.messages)[2] for _ in names] == names
 
     def run(self):
         ended = set()
