@@ -133,7 +133,7 @@ def a_large_list(it):
     it.ends(["RPUSH", "list"], item)
 
 
-@case(timeout=300, alone=True)
+@case(timeout=150 * ROUNDS_MAX, alone=True)
 @watched
 def a_large_hash(it):
     pair = lambda i: (f"field:{i}", i)

@@ -166,7 +166,7 @@ def bytes_on_disk(folder):
     return total
 
 
-@case(timeout=600, full_only=True)
+@case(timeout=600, full_only=True, alone=True)
 def overwrites_leave_little():
     """10 GB over 50 MB of keys, as fast as 1,000 clients can write them: the snapshots keep up with the log."""
     with ReplicatedCluster() as cluster:

@@ -90,7 +90,7 @@ def raise_descriptor_limit():
 
 
 def trust_no_public_authority():
-    """redis-py reads the system's authorities for each connection, which takes twenty times as long as the handshake."""
+    """redis-py reads the system's authorities for each connection, which takes longer than the handshake."""
     ssl.SSLContext.load_default_certs = lambda *_: None
 
 
