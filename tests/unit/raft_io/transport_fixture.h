@@ -13,18 +13,14 @@
 #include "cluster/raft_io/raft_listener.h"
 #include "cluster/raft_io/transport.h"
 #include "tests/sim/world/sim_world.h"
+#include "tests/unit/raft/core_fixture.h"
 #include "tests/unit/raft_io/ids.h"
 
 namespace ringhold::raft_io {
 
+using raft::test::replica;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-inline raft::ReplicaId replica(std::uint8_t n) {
-  raft::ReplicaId id;
-  id.value.bytes[15] = n;
-  return id;
-}
 
 // One replica: its process, and while it lives, its transport.
 class TestReplica final : public TransportHandler {

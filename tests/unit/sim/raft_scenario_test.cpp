@@ -25,7 +25,7 @@ raft::Entry entry_of(std::uint64_t index, const std::vector<Words>& commands, Un
 
 // A state machine on a simulated disk.
 struct Machine {
-  explicit Machine(Disked& disked, StoreOptions options = {}) {
+  explicit Machine(Disked& disked, const StoreOptions& options = {}) {
     StoreMachineCallbacks callbacks;
     callbacks.on_apply = [](const raft::Entry&, const Proposal&) {};
     callbacks.on_hash = [](raft::LogIndex, std::uint64_t) {};
