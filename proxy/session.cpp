@@ -3,6 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <utility>
 
 #include "cluster/admin/cluster_commands.h"
@@ -26,11 +28,27 @@ std::vector<std::string_view> views(const std::vector<std::string>& strings) {
   return {strings.begin(), strings.end()};
 }
 
-// A gathering under way: on the asking worker's loop only.
+// Merges the reports of all workers by going from each to the next, which wakes every thread once.
 struct Gathering {
-  WorkerReport merged;
-  std::size_t missing = 0;
+  ServerNeeds needs;
+  std::vector<Worker*> remaining;                 // the next one is at the end
+  std::function<void(const WorkerReport&)> done;  // called on the loop of the last one
+  std::optional<WorkerReport> merged;
 };
+
+void gather(const std::shared_ptr<Gathering>& gathering) {
+  Worker& worker = *gathering->remaining.back();
+  gathering->remaining.pop_back();
+  worker.post([&worker, gathering] {
+    WorkerReport report = worker.report(gathering->needs);
+    if (gathering->merged) {
+      gathering->merged->add(std::move(report));
+    } else {
+      gathering->merged = std::move(report);
+    }
+    gathering->remaining.empty() ? gathering->done(*gathering->merged) : gather(gathering);
+  });
+}
 
 // METRICS has no row among the commands that both kinds of process answer alike.
 ServerNeeds needs_of(const CommandRow& row) {
@@ -315,21 +333,17 @@ void ProxySession::gather_and_answer(const Question& asked) {
     return;
   }
   hold();  // what the command changes is in force before this client's next command
-  const auto& workers = worker_.host().workers();
-  auto gathering = std::make_shared<Gathering>();  // shared by the callbacks that fill it
-  gathering->missing = workers.size();
-  for (const auto& worker : workers) {
-    worker->post([&source = *worker, &asker = worker_, needs, gathering, asked, id = client().id] {
-      auto report = std::make_shared<WorkerReport>(source.report(needs));
-      asker.post([&asker, report, gathering, asked, id] {
-        gathering->merged.add(std::move(*report));
-        ProxySession* session = asker.find_session(id);
-        if (--gathering->missing > 0 || session == nullptr) return;
-        session->answer_about_process(asked, gathering->merged);
-        session->release();
-      });
-    });
+  std::vector<Worker*> workers = {&worker_};
+  for (const auto& worker : worker_.host().workers()) {
+    if (worker.get() != &worker_) workers.push_back(worker.get());
   }
+  const auto answer_with = [&worker = worker_, asked, id = client().id](const WorkerReport& merged) {
+    ProxySession* session = worker.find_session(id);
+    if (session == nullptr) return;
+    session->answer_about_process(asked, merged);
+    session->release();
+  };
+  gather(std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt}));
 }
 
 void ProxySession::answer_about_process(const Question& asked, const WorkerReport& workers) {

@@ -87,11 +87,11 @@ void write_commands(MetricsWriter& out, const ServerStats& stats) {
   for (const CommandRow& row : command_rows()) {
     const CommandFigures& figures = stats.command(row.id);
     GroupFigures& group = groups[row.group];
+    const bool only_watches = is_monitoring(row.id);
+    if (only_watches && !group.monitoring) group.monitoring.emplace();
+    if (figures.calls == 0 && figures.rejected_calls == 0) continue;
     group.latency.add(figures.latency);
-    if (is_monitoring(row.id)) {
-      if (!group.monitoring) group.monitoring.emplace();
-      group.monitoring->add(figures.latency);
-    }
+    if (only_watches) group.monitoring->add(figures.latency);
     group.failed += figures.failed_calls;
     group.rejected += figures.rejected_calls;
   }

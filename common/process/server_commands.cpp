@@ -310,8 +310,7 @@ void execute_server_command(ServerCommandContext& context) {
 
 WorkerSnapshot take_snapshot(ServerNeeds needs, const ServerStats& stats, const Slowlog& slowlog,
                              const KeySample& keys) {
-  WorkerSnapshot snapshot;
-  if (needs.stats) snapshot.stats = stats;
+  WorkerSnapshot snapshot{.stats = needs.stats ? stats : ServerStats()};
   if (needs.slowlog) snapshot.slowlog.assign(slowlog.entries().begin(), slowlog.entries().end());
   if (needs.keys) snapshot.key_uses = keys.uses();
   snapshot.slowlog_length_max = slowlog.length_max();

@@ -110,7 +110,10 @@ void ServerStats::reset() {
 }
 
 void ServerStats::add(const ServerStats& other) {
-  for (std::size_t i = 0; i < commands_.size(); ++i) commands_[i].add(other.commands_[i]);
+  for (std::size_t i = 0; i < commands_.size(); ++i) {
+    const CommandFigures& figures = other.commands_[i];
+    if (figures.calls > 0 || figures.rejected_calls > 0) commands_[i].add(figures);
+  }
   add_to(traffic_, other.traffic_);
   add_to(merged_rates_, other.rates());
   connections_received_ += other.connections_received_;
