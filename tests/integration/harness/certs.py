@@ -16,6 +16,7 @@ class CertSet:
 
     def __init__(self, folder):
         self.folder = Path(folder)
+        self._contexts = {}  # by the contents of their files
 
     @property
     def ca(self):
@@ -53,6 +54,13 @@ class CertSet:
         if alpn:
             context.set_alpn_protocols([alpn])
         return context
+
+    def shared_context(self):
+        """The same as context(), made again only when its files have changed."""
+        files = tuple(Path(path).read_bytes() for path in (self.ca, self.cert("client"), self.key("client")))
+        if files not in self._contexts:
+            self._contexts[files] = self.context()
+        return self._contexts[files]
 
 
 def make_certs(folder, *arguments):

@@ -10,7 +10,7 @@ import redis
 from harness import certs as certificates
 from harness import workspace
 from harness.processes import Server, run
-from harness.resp import Connection
+from harness.resp import Connection, ReplyError
 from harness.wait import eventually
 
 
@@ -138,10 +138,17 @@ class Cluster:
         eventually(lambda: client.dbsize() is not None, "every shard answers through the proxy", timeout)
         client.close()
 
+    def ask(self, address, *words):
+        """On a connection of its own, which no later count of clients sees. Cheap enough for a loop that waits."""
+        host, _, port = address.rpartition(":")
+        with Connection(int(port), self.certs.shared_context(), host=host) as connection:
+            reply = connection.command(*words)
+        assert not isinstance(reply, ReplyError), f"{' '.join(words)} at {address}: {reply}"
+        return reply
+
     def status(self):
-        result = self.proxy.ringhold("status", "--json")
-        assert result.returncode == 0, f"ringhold status: {result.stdout}{result.stderr}"
-        return json.loads(result.stdout)
+        """What `ringhold status --json` prints."""
+        return json.loads(self.ask(f"127.0.0.1:{self.proxy.port}", "CLUSTER", "STATUS"))
 
     def status_text(self):
         result = self.proxy.ringhold("status")

@@ -9,7 +9,6 @@ from harness import certs as certificates
 from harness import workspace
 from harness.case import FULL, SANITIZED
 from harness.cluster import Cluster, dataserver, proxy
-from harness.processes import run
 from harness.resp import Connection, ReplyError
 from harness.wait import eventually
 
@@ -90,11 +89,8 @@ class ReplicatedCluster(Cluster):
 
     def members(self, shard="a"):
         """Address → what the leader itself says of that replica: who has no vote yet is a learner there."""
-        leader = self.leader(shard)
-        address = self.address(leader.name)
-        result = run([workspace.CLIENT, "--addr", address, *self.certs.client_flags(), "--raw", "MEMBER", "LIST", shard])
-        assert result.returncode == 0, f"MEMBER LIST at {leader.name}: {result.stdout}{result.stderr}"
-        found = [dict(re.findall(r"(\w+)=(\S+)", line)) for line in result.stdout.splitlines()]
+        lines = self.ask(self.address(self.leader(shard).name), "MEMBER", "LIST", shard)
+        found = [dict(re.findall(r"(\w+)=(\S+)", line.decode())) for line in lines]
         return {member["addr"]: {**member, "lag": int(member["lag"])} for member in found}
 
     def wait_joined(self, name, leader, since=0):

@@ -10,7 +10,7 @@ class ReplyError(Exception):
 
 
 class Connection:
-    def __init__(self, port, context=None, timeout=10.0, plain=False, receive_buffer=None):
+    def __init__(self, port, context=None, timeout=10.0, plain=False, receive_buffer=None, host="127.0.0.1"):
         """`plain`: TCP without TLS. `receive_buffer`: bytes that the kernel may hold for us."""
         raw = socket.socket()
         raw.settimeout(timeout)
@@ -18,7 +18,7 @@ class Connection:
             raw.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.buffer = b""
         try:
-            raw.connect(("127.0.0.1", port))
+            raw.connect((host, port))
             raw.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.socket = raw if plain else context.wrap_socket(raw, server_hostname="localhost")
         except BaseException:
