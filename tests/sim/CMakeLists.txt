@@ -30,8 +30,10 @@ ringhold_library(rh_sim_raft
   LINKS rh_sim_world rh_sim_check rh_raft_io rh_backup rh_commands rh_resp)
 
 add_executable(ringhold-sim main.cpp)
-target_link_libraries(ringhold-sim PRIVATE rh_sim_scenario rh_sim_raft CLI11::CLI11 ringhold_malloc)
+target_link_libraries(ringhold-sim PRIVATE rh_sim_scenario rh_sim_raft rh_cli ringhold_malloc)
+ringhold_fast_build(ringhold-sim)
 
 # The same with the canaries of common/base/bug.h in it.
 add_executable(ringhold-sim-broken main.cpp)
-target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_scenario_broken rh_sim_raft_broken CLI11::CLI11 ringhold_malloc)
+target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_malloc)
+ringhold_fast_build(ringhold-sim-broken)

@@ -2,14 +2,16 @@
 //
 // Exit codes: 0 all runs kept the promises, 1 one did not (its seed is printed), 2 bad usage.
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <cstdlib>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <unistd.h>
@@ -17,14 +19,38 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/cli/command_line.h"
 #include "tests/sim/raft/run_raft.h"
 #include "tests/sim/scenario/run.h"
 
 namespace ringhold::sim {
 namespace {
 
+struct Scenario {
+  std::string_view name;
+  RunResult (*run)(const RunOptions&);
+};
+
+// In the order in which "all" runs them.
+constexpr std::array<Scenario, 11> kScenarios = {{{"store", run_store_seed},
+                                                  {"cluster", run_cluster_seed},
+                                                  {"replicas", run_replicas_seed},
+                                                  {"direct", run_direct_seed},
+                                                  {"edits", run_edits_seed},
+                                                  {"clocks", run_clocks_seed},
+                                                  {"resize", run_resize_seed},
+                                                  {"founding", run_founding_seed},
+                                                  {"upgrades", run_upgrades_seed},
+                                                  {"applications", run_applications_seed},
+                                                  {"raft", run_raft_seed}}};
+
+bool is_scenario(std::string_view name) {
+  const auto has_name = [name](const Scenario& scenario) { return scenario.name == name; };
+  return name == "all" || name == "large" || std::any_of(kScenarios.begin(), kScenarios.end(), has_name);
+}
+
 struct Options {
-  std::optional<std::uint64_t> seed;
+  std::string seed;
   std::string seeds;
   bool trace = false;
   bool verbose = false;
@@ -63,22 +89,11 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::st
 // What failed first counts; of all that ran, the figures are added up.
 RunResult run_scenarios(const Options& options, std::uint64_t seed) {
   const RunOptions run{seed, options.verbose, options.trace ? stdout : nullptr};
-  const auto is_wanted = [&](const char* name) {
-    return options.scenario == name || options.scenario == "all";
-  };
+  if (options.scenario == "large") return run_large_seed(run, options.shards);
   RunResult all;
-  if (is_wanted("store")) all.add(run_store_seed(run));
-  if (is_wanted("cluster")) all.add(run_cluster_seed(run));
-  if (is_wanted("replicas")) all.add(run_replicas_seed(run));
-  if (is_wanted("direct")) all.add(run_direct_seed(run));
-  if (is_wanted("edits")) all.add(run_edits_seed(run));
-  if (is_wanted("clocks")) all.add(run_clocks_seed(run));
-  if (is_wanted("resize") || is_wanted("slots")) all.add(run_resize_seed(run));
-  if (is_wanted("founding")) all.add(run_founding_seed(run));
-  if (is_wanted("upgrades")) all.add(run_upgrades_seed(run));
-  if (is_wanted("applications")) all.add(run_applications_seed(run));
-  if (is_wanted("raft")) all.add(run_raft_seed(run));
-  if (options.scenario == "large") all = run_large_seed(run, options.shards);  // it measures
+  for (const Scenario& scenario : kScenarios) {
+    if (options.scenario == scenario.name || options.scenario == "all") all.add(scenario.run(run));
+  }
   return all;
 }
 
@@ -87,7 +102,7 @@ bool run_one(const Options& options, std::uint64_t seed, const std::string& prog
   const auto begin = std::chrono::steady_clock::now();
   const RunResult r = run_scenarios(options, seed);
   const std::chrono::duration<double> wall = std::chrono::steady_clock::now() - begin;
-  if (options.verbose || options.seed) {
+  if (options.verbose || !options.seed.empty()) {
     if (!r.plan.empty()) fmt::print("seed {}: {}\n", seed, r.plan);
     fmt::print(
         "seed {}: {:.1f} virtual s in {:.2f} s, {} events, {} requests ({} failed, excused: {}), {} "
@@ -119,55 +134,51 @@ std::optional<int> apply_break(const std::string& name) {
 }
 #endif
 
+void declare(CommandLine& line, Options& options) {
+  line.text("seed", options.seed, "Run this one");
+  line.text("seeds", options.seeds, "Run A..B, both included, up to the first failure");
+  line.text(
+      "scenario", options.scenario,
+      "What runs: cluster (proxies and caches), replicas (proxies and shards that keep a log), direct "
+      "(the same, with clients that use the data servers themselves), edits (proxies again, while "
+      "replicas come and go at bad moments), resize (the same, while shards come and go, and their slots "
+      "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
+      "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
+      "at a time), applications (the same, with clients of several databases, which edits move), store "
+      "(one store and its backups), raft (the replicas of a shard by themselves), "
+      "all, or large (what edits cost a cluster of many shards)");
+  line.number("shards", options.shards, {2, limits::kShardsMax - 11}, "Of --scenario large: how many");
+  line.flag("trace", options.trace, "Print every event, and what the programs log");
+  line.flag("verbose", options.verbose, "Print what each seed stands for, and its figures");
+#ifdef RINGHOLD_BROKEN
+  line.text("break", options.break_name, "Bring one known bug back; 'list' shows them");
+#endif
+}
+
 int run(int argc, char** argv) {
   const std::string program = argv[0];
   Options options;
-  CLI::App app{
-      "Runs Ringhold's proxies and data servers in a simulated world: one seed, virtual time, faults."};
-  app.add_option("--seed", options.seed, "Run this one");
-  app.add_option("--seeds", options.seeds, "Run A..B, both included, up to the first failure");
-  app.add_option(
-         "--scenario", options.scenario,
-         "What runs: cluster (proxies and caches), replicas (proxies and shards that keep a log), direct "
-         "(the same, with clients that use the data servers themselves), edits (proxies again, while "
-         "replicas come and go at bad moments), resize (the same, while shards come and go, and their slots "
-         "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
-         "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
-         "at a time), applications (the same, with clients of several databases, which edits move), store "
-         "(one store and its backups), raft (the replicas of a shard by themselves), "
-         "all, or large (what edits cost a cluster of many shards)")
-      ->check(CLI::IsMember({"all", "cluster", "replicas", "direct", "edits", "resize", "slots", "clocks",
-                             "founding", "upgrades", "applications", "store", "raft", "large"}));
-  app.add_option("--shards", options.shards, "Of --scenario large: how many")
-      ->check(CLI::Range(std::size_t{2}, limits::kShardsMax - 11));
-  app.add_flag("--trace", options.trace, "Print every event, and what the programs log");
-  app.add_flag("--verbose", options.verbose, "Print what each seed stands for, and its figures");
-  app.set_version_flag("--version", std::string("ringhold-sim ") + RINGHOLD_VERSION);
-#ifdef RINGHOLD_BROKEN
-  app.add_option("--break", options.break_name, "Bring one known bug back; 'list' shows them");
-#endif
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
+  CommandLine line(
+      "ringhold-sim",
+      "Runs Ringhold's proxies and data servers in a simulated world: one seed, virtual time, faults.");
+  declare(line, options);
+  if (const auto exit_code = line.parse(argc, argv)) return *exit_code;
+  if (options.scenario == "slots") options.scenario = "resize";
+  if (!is_scenario(options.scenario))
+    return line.usage_error(fmt::format("there is no scenario '{}'", printable(options.scenario)));
 #ifdef RINGHOLD_BROKEN
   if (!options.break_name.empty()) {
     if (const auto exit_code = apply_break(options.break_name)) return *exit_code;
   }
 #endif
-  const auto range =
-      options.seed ? std::optional(std::pair(*options.seed, *options.seed)) : parse_range(options.seeds);
-  if (!range) {
-    fmt::print(stderr, "{}: which runs? Say --seed N or --seeds A..B\n", program);
-    return 2;
-  }
+  const auto range = parse_range(options.seed.empty() ? options.seeds : options.seed);
+  if (!range) return line.usage_error("which runs? Say --seed N or --seeds A..B");
   std::signal(SIGABRT, on_abort);
   for (std::uint64_t seed = range->first;; ++seed) {
     if (!run_one(options, seed, program)) return 1;
     if (seed == range->second) break;
   }
-  if (!options.seed) fmt::print("{} runs, all kept the promises\n", range->second - range->first + 1);
+  if (options.seed.empty()) fmt::print("{} runs, all kept the promises\n", range->second - range->first + 1);
   return 0;
 }
 
