@@ -35,17 +35,23 @@ Result<std::string> FunctionLibraries::name_of(std::string_view code) {
   return std::move(*name);
 }
 
+bool FunctionLibraries::is_unchanged_since(std::string_view name, std::uint64_t version) const {
+  const auto found = versions_.find(name);
+  return found != versions_.end() && found->second <= version;
+}
+
 void FunctionLibraries::set(const std::string& name, std::string code) {
   remove(name);
   bytes_ += name.size() + code.size();
   codes_.emplace(name, std::move(code));
-  ++version_;
+  versions_.emplace(name, ++version_);
 }
 
 bool FunctionLibraries::remove(std::string_view name) {
   const auto found = codes_.find(name);
   if (found == codes_.end()) return false;
   bytes_ -= found->first.size() + found->second.size();
+  versions_.erase(found->first);
   codes_.erase(found);
   ++version_;
   return true;
@@ -53,6 +59,7 @@ bool FunctionLibraries::remove(std::string_view name) {
 
 void FunctionLibraries::clear() {
   codes_.clear();
+  versions_.clear();
   bytes_ = 0;
   ++version_;
 }

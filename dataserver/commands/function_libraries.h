@@ -27,6 +27,8 @@ class FunctionLibraries {
   std::size_t bytes() const { return bytes_; }
   // Grows with every change.
   std::uint64_t version() const { return version_; }
+  // Whether there is such a library, and it has not been set again after that version.
+  bool is_unchanged_since(std::string_view name, std::uint64_t version) const;
 
   void set(const std::string& name, std::string code);
   bool remove(std::string_view name);  // false: there is none
@@ -41,6 +43,7 @@ class FunctionLibraries {
 
  private:
   Codes codes_;
+  std::map<std::string, std::uint64_t, std::less<>> versions_;  // when each was set
   std::size_t bytes_ = 0;
   std::uint64_t version_ = 0;
 };

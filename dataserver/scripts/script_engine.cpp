@@ -91,7 +91,11 @@ Result<std::vector<LibraryFunction>> ScriptEngine::functions_of(std::string_view
 
 void ScriptEngine::learn_functions(const FunctionLibraries& libraries) {
   if (functions_from_ == &libraries && functions_version_ == libraries.version()) return;
-  for (const auto& [name, function] : functions_) interpreter().forget(function.script->name);
+  // A library that is as it was keeps its local variables.
+  for (const auto& [name, function] : functions_) {
+    if (functions_from_ != &libraries || !libraries.is_unchanged_since(function.library, functions_version_))
+      interpreter().forget(function.script->name);
+  }
   functions_.clear();
   for (const auto& [library, code] : libraries.all()) {
     const auto found = functions_of(code);
