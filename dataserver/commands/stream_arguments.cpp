@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -10,6 +12,7 @@ namespace {
 
 std::optional<std::uint64_t> parse_part(std::string_view text) {
   // As C reads a number.
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
   if (text.starts_with('+')) text.remove_prefix(1);
   while (text.size() > 1 && text.front() == '0') text.remove_prefix(1);
   return parse_uint64(text);

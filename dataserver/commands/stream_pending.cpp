@@ -66,7 +66,7 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
   PendingArguments parsed;
   std::size_t at = 3;
   const bool has_idle = args.size() > 5 && equals_ignore_case(args[3], "idle");
-  if (args.size() < 6 || args.size() > 9 || (has_idle && args.size() < 8)) {
+  if (args.size() < 6 || args.size() > 9) {
     context.reply.error(errors::kSyntax);
     return std::nullopt;
   }
@@ -75,6 +75,10 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
     if (!idle) return std::nullopt;
     parsed.idle_min = *idle;
     at = 5;
+  }
+  if (args.size() < at + 3) {
+    context.reply.error(errors::kSyntax);
+    return std::nullopt;
   }
   const auto count = integer_argument(context, args[at + 2]);
   if (!count) return std::nullopt;
