@@ -60,7 +60,7 @@ for i=1,#all,2 do redis.call('hset',KEYS[2],all[i],all[i+1]) end
 return #all""",
     """list set
 for i,v in ipairs(redis.call('lrange',KEYS[1],0,9)) do
-if i%2==0 then redis.call('sadd',KEYS[2],v) else redis.pcall('zadd',KEYS[2],i,v) end
+if i%2==0 then redis.call('sadd',KEYS[2],v) else redis.pcall('zadd',KEYS[2],i,v:sub(1,64)) end
 end
 return redis.call('type',KEYS[2])""",
     """string any

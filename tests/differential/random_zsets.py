@@ -34,9 +34,10 @@ class ZsetCommands:
     score alone.
     """
 
-    def __init__(self, keys, rng):
+    def __init__(self, keys, rng, scripts_add=False):
+        """`scripts_add`: members get other scores too, so there cannot be one alone."""
         self.keys = keys
-        self.mode = rng.choice(["small", "large", "name"])
+        self.mode = rng.choice(["small", "large", "small" if scripts_add else "name"])
 
     def score(self, rng):
         if self.mode == "name":

@@ -113,7 +113,7 @@ def commands_of(rng, of_type, keys, tag, calm):
         "list": ListCommands(keys_of("list")).command,
         "hash": HashCommands(keys_of("hash"), rng).command,
         "set": SetCommands(keys_of("set"), rng).command,
-        "zset": ZsetCommands(keys_of("zset"), rng).command,
+        "zset": ZsetCommands(keys_of("zset"), rng, scripts_add=of_type == "scripts").command,
         "sort": SortCommands(tag, patterns=not tag).command,
         "bitmap": BitCommands(keys_of("bitmap")).command,
         "stream": StreamCommands(keys_of("stream")).command,

@@ -37,9 +37,11 @@ class _Shrinker:
         if not script or time.monotonic() > self.limit:
             return False
         found = self.run(script)
-        if found:
+        # A difference at another command is another fault, or a pop that waits since its MULTI was removed.
+        is_the_same = found is not None and found.line[0].upper() == self.found.line[0].upper()
+        if is_the_same:
             self.keep(script, found)
-        return bool(found)
+        return is_the_same
 
     def remove_lines(self):
         """Ever smaller pieces, from the end: what is near the difference is needed more often."""
