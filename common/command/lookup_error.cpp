@@ -4,6 +4,7 @@
 
 #include "common/base/text.h"
 #include "common/command/absent_commands.h"
+#include "common/command/error_text.h"
 
 namespace ringhold {
 namespace {
@@ -13,8 +14,7 @@ constexpr std::size_t kQuotedBytesMax = 128;
 
 // As C's "%.*s" prints it: up to `bytes_max` bytes, and not beyond a zero byte.
 std::string_view quoted(std::string_view bytes, std::size_t bytes_max) {
-  bytes = bytes.substr(0, bytes_max);
-  return bytes.substr(0, bytes.find('\0'));
+  return until_nul(bytes.substr(0, bytes_max));
 }
 
 }  // namespace

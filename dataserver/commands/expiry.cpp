@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "common/base/text.h"
+#include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 
@@ -36,7 +37,7 @@ std::optional<ExpireRule> parse_rule(CommandContext& context) {
                                                   : nullptr;
     if (flag == nullptr) {
       // As C's "%s" prints it: not beyond a zero byte.
-      context.reply.error(fmt::format("ERR Unsupported option {}", word.substr(0, word.find('\0'))));
+      context.reply.error(fmt::format("ERR Unsupported option {}", until_nul(word)));
       return std::nullopt;
     }
     *flag = true;

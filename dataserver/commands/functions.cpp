@@ -1,5 +1,6 @@
 // FUNCTION: libraries of scripts that are called by name. Each shard has all of them.
 #include "dataserver/commands/functions.h"
+#include "common/command/error_text.h"
 
 #include <fmt/core.h>
 
@@ -26,7 +27,7 @@ Result<NewLibraries> read_loaded(std::span<const std::string_view> args, const F
   bool replaces = false;
   for (const std::string_view option : args.subspan(2, args.size() - 3)) {
     if (!equals_ignore_case(option, "replace"))
-      return Error{fmt::format("ERR Unknown option given: {}", option)};
+      return Error{fmt::format("ERR Unknown option given: {}", until_nul(option))};
     replaces = true;
   }
   const Result<std::string> name = FunctionLibraries::name_of(args.back());
@@ -215,7 +216,7 @@ void function_list(CommandContext& context) {
       if (i + 1 == args.size()) return context.reply.error("ERR library name argument was not given");
       wanted = args[++i];
     } else {
-      return context.reply.error(fmt::format("ERR Unknown argument {}", args[i]));
+      return context.reply.error(fmt::format("ERR Unknown argument {}", until_nul(args[i])));
     }
   }
   const Result<Glob> pattern = Glob::parse(wanted.value_or("*"), GlobCase::kIgnore);

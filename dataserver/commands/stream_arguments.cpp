@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/base/text.h"
+#include "common/command/error_text.h"
 
 namespace ringhold {
 
@@ -75,17 +76,19 @@ bool reply_if_wrong_type(CommandContext& context, const streams::Stream& stream)
 }
 
 void reply_no_group(CommandContext& context, std::string_view key, std::string_view group) {
-  context.reply.error(fmt::format("NOGROUP No such key '{}' or consumer group '{}'", key, group));
+  context.reply.error(
+      fmt::format("NOGROUP No such key '{}' or consumer group '{}'", until_nul(key), until_nul(group)));
 }
 
 void reply_bad_subcommand(CommandContext& context, std::string_view container) {
   context.reply.error(
       fmt::format("ERR unknown subcommand or wrong number of arguments for '{}'. Try {} HELP.",
-                  context.args[1], container));
+                  until_nul(context.args[1]), container));
 }
 
 void reply_no_such_group(CommandContext& context, std::string_view key, std::string_view group) {
-  context.reply.error(fmt::format("NOGROUP No such consumer group '{}' for key name '{}'", group, key));
+  context.reply.error(
+      fmt::format("NOGROUP No such consumer group '{}' for key name '{}'", until_nul(group), until_nul(key)));
 }
 
 void reply_id(CommandContext& context, const StreamId& id) {

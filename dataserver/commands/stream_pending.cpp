@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/command/error_text.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
@@ -196,7 +197,7 @@ bool take_claim_option(CommandContext& context, std::size_t& at, ClaimOptions& o
     if (!last) return false;
     options.last = *last;
   } else {
-    context.reply.error(fmt::format("ERR Unrecognized XCLAIM option '{}'", word));
+    context.reply.error(fmt::format("ERR Unrecognized XCLAIM option '{}'", until_nul(word)));
     return false;
   }
   return true;

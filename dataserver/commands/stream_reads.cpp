@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/command/command_table.h"
+#include "common/command/error_text.h"
 #include "common/command/wait_time.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
@@ -218,8 +219,8 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
   if (part.group == nullptr) {
     context.reply.error(
-        fmt::format("NOGROUP No such key '{}' or consumer group '{}' in XREADGROUP with GROUP option", key,
-                    *arguments.group));
+        fmt::format("NOGROUP No such key '{}' or consumer group '{}' in XREADGROUP with GROUP option",
+                    until_nul(key), until_nul(*arguments.group)));
     return false;
   }
   if (id == "$") {

@@ -163,6 +163,8 @@ def is_comparable(args):
         return not any(_BITS_MAX < n < _ALL_BITS or saturates and n < _SATURATES_WRONG for n in numbers)
     if name in _WITH_MILLISECONDS:
         return all(number_of(ms) % TIME_STEP_MS == 0 or not 0 < number_of(ms) < _TIMES_MAX for ms in milliseconds(args))
+    if name == b"COPY":
+        return not any(word.upper() == b"DB" and 0 < number_of(after) < 16 for word, after in zip(args[3:], args[4:]))
     if name == b"LPOS":
         return b"-9223372036854775808" not in args
     return True
