@@ -104,7 +104,10 @@ class Radio::Listener final : public Talker {
         state_ == State::kIn || state_ == (is_answered() ? State::kJoining : State::kLeaving);
     if (!is_confirmed)
       return complain("got a message before his subscription was confirmed, or after its end");
-    if (!message.elements.empty()) heard_ = parse_uint64(message.elements.back().text).value_or(0);
+    if (message.elements.empty()) return;
+    const std::uint64_t number = parse_uint64(message.elements.back().text).value_or(0);
+    if (number != 0 && number == heard_) complain(fmt::format("has heard message {} twice", number));
+    heard_ = number;
   }
 
   const char* name() const { return by_pattern_ ? kStationPattern : kStation; }
