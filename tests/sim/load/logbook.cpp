@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
@@ -21,7 +22,8 @@ constexpr const char* kBoard = "bulletins";
 constexpr const char* kClerksGroup = "clerks";
 constexpr int kGroupClerks = 2;
 constexpr int kBookReaders = 2;
-// Until then its server has taken up who waits there.
+// A waiting reader has reached its server if a write that was sent this much later has been acknowledged.
+// Time alone says nothing: without a leader, the reader and later writes wait together at the proxy.
 constexpr auto kTakenUpAfter = seconds(1);
 
 // Of the one stream that a reply is about; none: it is nothing.
@@ -49,16 +51,17 @@ class Logbook::Writer final : public Talker {
  private:
   void go_on() override {
     ask({{"XADD", is_rare_ ? kBoard : kBook, "*", "text", fmt::format("{}", rng().next())}},
-        [this, began = now()](const Replies& replies) {
+        [this, began = now(), served_at = book_.served_at_](const Replies& replies) {
           if (replies.front().is_error()) return give_up();
           const StreamId id = id_in(replies.front());
           if (is_rare_) {
-            book_.bulletins_[id] = began;
+            book_.bulletins_[id] = served_at;
             return rest(500000, 2500000);
           }
           Entry& entry = book_.entries_[id];
           entry.id = id;
           entry.written_at = began;
+          book_.served_at_ = std::max(book_.served_at_, began);
           rest();
         });
   }
@@ -110,8 +113,8 @@ class Logbook::LateReader final : public Talker {
     ask({{"XREAD", "BLOCK", "0", "STREAMS", kBoard, "$"}}, [this, began = now()](const Replies& replies) {
       if (replies.front().is_error()) return give_up();
       const std::vector<StreamId> ids = ids_in(replies.front());
-      for (const auto& [id, written_at] : book_.bulletins_) {
-        if (!ids.empty() && id < ids.front() && written_at > began + kTakenUpAfter &&
+      for (const auto& [id, served_at] : book_.bulletins_) {
+        if (!ids.empty() && id < ids.front() && served_at > began + kTakenUpAfter &&
             book_.options_.is_durable)
           book_.options_.complain(fmt::format("bulletin {} came while somebody waited, who got {} first",
                                               id.text(), ids.front().text()));

@@ -61,8 +61,9 @@ class Logbook {
   SimLoop& loop_;
   LogbookOptions options_;
   SimRng rng_;
-  std::map<StreamId, Entry> entries_;  // acknowledged, or seen by a clerk
-  std::map<StreamId, MonoTime> bulletins_;
+  std::map<StreamId, Entry> entries_;       // acknowledged, or seen by a clerk
+  MonoTime served_at_{};                    // when the latest acknowledged entry was sent
+  std::map<StreamId, MonoTime> bulletins_;  // served_at_ when each was sent
   std::vector<std::unique_ptr<Writer>> writers_;
   std::vector<std::unique_ptr<Reader>> readers_;
   std::vector<std::unique_ptr<Clerk>> clerks_;
