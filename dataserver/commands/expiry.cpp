@@ -36,7 +36,6 @@ std::optional<ExpireRule> parse_rule(CommandContext& context) {
                  : equals_ignore_case(word, "lt") ? &rule.lt
                                                   : nullptr;
     if (flag == nullptr) {
-      // As C's "%s" prints it: not beyond a zero byte.
       context.reply.error(fmt::format("ERR Unsupported option {}", until_nul(word)));
       return std::nullopt;
     }

@@ -1,6 +1,5 @@
 // FUNCTION: libraries of scripts that are called by name. Each shard has all of them.
 #include "dataserver/commands/functions.h"
-#include "common/command/error_text.h"
 
 #include <fmt/core.h>
 
@@ -12,6 +11,7 @@
 #include "common/base/glob.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/command/error_text.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
