@@ -82,6 +82,9 @@ function(ringhold_leave_batches target)
   endforeach()
 endfunction()
 
+# For code that runs once in a program's life, or once for each thing that a person types: it compiles in two thirds of the time.
+set(RINGHOLD_COLD_CODE $<$<CONFIG:RelWithDebInfo>:-O1>)
+
 # ringhold_library(NAME SOURCES file... LINKS target... [OPTIONS flag...] [INCLUDES folder...])
 # Every layer exists twice: as built for release, and (NAME_broken) with the canaries of common/base/bug.h, for
 # ringhold-sim-broken alone. Only the sources that include bug.h, which no header does, are compiled a second time; the

@@ -1,6 +1,8 @@
 ringhold_library(rh_cli
   SOURCES command_line.cpp config_file.cpp
-  LINKS rh_reactor CLI11::CLI11)
+  LINKS rh_reactor CLI11::CLI11
+  OPTIONS ${RINGHOLD_COLD_CODE})
 ringhold_library(rh_server_cli
   SOURCES server_flags.cpp
-  LINKS rh_cli rh_net rh_process)
+  LINKS rh_cli rh_net rh_process
+  OPTIONS ${RINGHOLD_COLD_CODE})

@@ -1,10 +1,12 @@
 # ringhold-raft-node: a replica that only agrees, for tests/bench/raft.
 add_executable(ringhold-raft-node raft_node.cpp)
-target_link_libraries(ringhold-raft-node PRIVATE rh_raft_io rh_net CLI11::CLI11 ringhold_malloc)
+target_link_libraries(ringhold-raft-node PRIVATE rh_raft_io rh_net rh_cli ringhold_malloc)
 
 # ringhold-log-bench: what a replica's log costs on a real disk.
 add_executable(ringhold-log-bench log_bench.cpp)
 target_link_libraries(ringhold-log-bench PRIVATE rh_raft_io rh_net ringhold_malloc)
+
+ringhold_fast_build(ringhold-raft-node ringhold-log-bench)
 
 # ringhold-bench: what commands cost inside the process. Built where Google Benchmark is installed.
 find_package(benchmark QUIET)

@@ -5,18 +5,20 @@
 // JSON, and ends.
 #include <fmt/core.h>
 #include <sys/resource.h>
-#include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cluster/raft_io/driver.h"
+#include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/cli/command_line.h"
 #include "common/loop/graceful_stop.h"
 #include "common/net/reactor.h"
 
@@ -27,13 +29,13 @@ using raft_io::ProposalEnd;
 using std::chrono::microseconds;
 
 struct Options {
-  std::uint8_t number = 1;
+  std::uint32_t number = 1;
   std::vector<std::string> addresses;  // of all, in the order of their numbers
   std::string directory;
   std::string certificates = "certs";
-  std::size_t outstanding = 1;
-  std::size_t bytes = 100;
-  double seconds = 5;
+  std::uint32_t outstanding = 1;
+  std::uint64_t bytes = 100;
+  std::chrono::milliseconds duration{5000};
 };
 
 raft::ReplicaId replica_id(std::size_t number) {
@@ -122,7 +124,7 @@ class Node final : private raft_io::DriverHandler {
       if (end != ProposalEnd::kApplied) return fail(why);
       const MonoTime now = reactor_.world().clock.now();
       latencies_.push_back((now - sent).count());
-      if (now - began_ < microseconds(static_cast<std::int64_t>(options_.seconds * 1e6))) return propose();
+      if (now - began_ < options_.duration) return propose();
       if (!printed_) print(now);
     });
   }
@@ -179,28 +181,26 @@ class Node final : private raft_io::DriverHandler {
 
 int run(int argc, char** argv) {
   Options options;
-  CLI::App app{"One replica of a shard that only agrees: see tests/bench/raft."};
-  app.add_option("--number", options.number, "Which of the addresses is this one's, from 1")->required();
-  app.add_option("--addresses", options.addresses, "HOST:PORT of all replicas")->required()->delimiter(',');
-  app.add_option("--data-dir", options.directory, "Its directory")->required();
-  app.add_option("--certs", options.certificates, "The directory of ca.crt, server.crt and server.key");
-  app.add_option("--outstanding", options.outstanding, "Proposals under way at a time");
-  app.add_option("--bytes", options.bytes, "Of one entry");
-  app.add_option("--seconds", options.seconds, "How long the leader proposes");
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 2;
-  }
-  if (options.number < 1 || options.number > options.addresses.size()) {
-    fmt::print(stderr, "ringhold-raft-node: --number must be one of the addresses, from 1\n");
-    return 2;
-  }
+  CommandLine line("ringhold-raft-node", "One replica of a shard that only agrees: see tests/bench/raft.");
+  std::string addresses;
+  line.number("number", options.number, {1, limits::kReplicasMax}, "Which of the addresses is this one's");
+  line.text("addresses", addresses, "HOST:PORT of all replicas, separated by commas");
+  line.text("data-dir", options.directory, "Its directory");
+  line.text("certs", options.certificates, "The directory of ca.crt, server.crt and server.key");
+  line.number("outstanding", options.outstanding, {1, 1'000'000}, "Proposals under way at a time");
+  line.size("bytes", options.bytes, "Of one entry");
+  line.duration("duration", options.duration, "How long the leader proposes");
+  if (const auto status = line.parse(argc, argv)) return *status;
+  std::istringstream list(addresses);
+  for (std::string address; std::getline(list, address, ',');) options.addresses.push_back(address);
+  if (options.number > options.addresses.size())
+    return line.usage_error("--number must be one of the addresses, from 1");
+  if (options.directory.empty()) return line.usage_error("--data-dir is required");
   prepare_process();
   const auto tls = TlsContext::load({options.certificates + "/server.crt",
                                      options.certificates + "/server.key", options.certificates + "/ca.crt"});
   if (!tls) {
-    fmt::print(stderr, "ringhold-raft-node: {}\n", tls.error().message);
+    line.complain(tls.error().message);
     return 1;
   }
   Reactor reactor(std::make_shared<ProcessResources>(), *tls);

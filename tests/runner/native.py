@@ -7,6 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 from process import run
 
 TIMEOUT_SECONDS = 300
+# These start first, so that no core waits for one of them at the end.
+LONGEST_PROGRAMS = ("unit-net", "unit-store", "unit-sim")
 
 
 def run_unit(plan, report):
@@ -23,7 +25,8 @@ def run_programs(plan, report, kind):
     if not programs:
         report.failed(f"{kind}.programs", 0, f"there is no {kind}-* program in {plan.bin}")
     wanted = [program for program in programs if report.wants_any_of(f"{kind}.{program.name.removeprefix(kind + '-')}.")]
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    wanted.sort(key=lambda program: program.name not in LONGEST_PROGRAMS)
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 1) as pool:  # some wait for real timers
         list(pool.map(lambda program: run_program(plan, report, program, kind), wanted))
 
 
