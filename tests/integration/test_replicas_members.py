@@ -244,7 +244,6 @@ def replica_moves_to_where_a_dead_one_was():
         moved.command[moved.command.index("--addr") + 1] = address
         moved.start()
         cluster.listed.remove(dead.name)
-        del cluster.servers[dead.name]  # the harness finds servers by their address
         cluster.write(cluster.entries(*cluster.listed))
         cluster.wait_whole()
         check_keys(cluster, pairs)

@@ -68,7 +68,8 @@ class ReplicatedCluster(Cluster):
 
     def replicas(self, shard="a"):
         """Name → what `ringhold status` says of that replica, asked through the proxy."""
-        names = {self.address(name): name for name in self.servers}
+        # A server that is no longer listed may have left its address to one that is.
+        names = {self.address(name): name for name in [*self.servers, *self.listed]}
         for found in self.status()["shards"]:
             if found["name"] == shard:
                 return {names.get(replica["addr"], replica["addr"]): replica for replica in found["replicas"]}
