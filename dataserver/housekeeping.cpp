@@ -1,9 +1,22 @@
 #include "dataserver/housekeeping.h"
 
+#include <chrono>
+#include <utility>
+
 #include "common/base/limits.h"
 #include "common/reactor/beat.h"
 
 namespace ringhold {
+
+namespace {
+
+// Commands and changes of keys from one tick to the next that count as load: 1,000 a second.
+constexpr std::uint64_t kLoadMin = 100;
+// Under load, a backlog of up to two sets of moved slots is freed one slice at a time, with longer pauses.
+constexpr std::uint64_t kGentleFreeBytesMax = 2 * limits::kMoveBytesMax;
+constexpr auto kGentleFreePause = std::chrono::milliseconds(8);
+
+}  // namespace
 
 Housekeeping::Housekeeping(Node& node)
     : node_(node),
@@ -21,6 +34,7 @@ void Housekeeping::start() {
 
 void Housekeeping::tick() {
   tick_timer_->start(until_beat(node_.world.clock.turn_time(), limits::kHousekeepingInterval));
+  note_load();
   if (!expiry_timer_->active()) expire();
   if (!free_timer_->active()) free_memory();
   node_.stats.sample(node_.world.clock.turn_time(), node_.store.used_bytes());
@@ -29,6 +43,12 @@ void Housekeeping::tick() {
   node_.watch_log_time();
   node_.mover.tick();
   if (node_.on_tick) node_.on_tick();
+}
+
+// A follower has no commands, only their changes.
+void Housekeeping::note_load() {
+  const std::uint64_t work = node_.stats.traffic().client_commands() + node_.store.changes();
+  node_.is_under_load = work >= std::exchange(work_seen_, work) + kLoadMin;
 }
 
 void Housekeeping::back_up() {
@@ -41,17 +61,22 @@ void Housekeeping::expire() {
     expiry_timer_->start(limits::kExpiryPause);
 }
 
+bool Housekeeping::frees_gently() const {
+  const bool is_short = node_.options.max_memory > 0 && node_.store.used_bytes() > node_.options.max_memory;
+  return node_.is_under_load && !is_short && node_.store.freeing_bytes() <= kGentleFreeBytesMax;
+}
+
 void Housekeeping::free_memory() {
   const Clock& clock = node_.world.clock;
   const MonoTime started = clock.now();
-  bool more = node_.evict_slice();
+  const bool is_gentle = frees_gently();
+  const bool to_evict = node_.evict_slice();
   bool to_free = true;
   for (int i = 0; i < limits::kFreeSlicesPerTurn && to_free; ++i) {
     to_free = node_.store.free_slice(limits::kFreeSliceEntries);
-    if (clock.now() - started >= limits::kFreeTimePerTurn) break;
+    if (clock.now() - started >= limits::kFreeTimePerTurn || is_gentle) break;
   }
-  more = more || to_free;
-  if (more) free_timer_->start(limits::kFreePause);
+  if (to_evict || to_free) free_timer_->start(is_gentle ? kGentleFreePause : limits::kFreePause);
   node_.note_room();
 }
 

@@ -3,6 +3,7 @@
 // possible.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 
 #include "common/reactor/scheduler.h"
@@ -17,11 +18,14 @@ class Housekeeping {
 
  private:
   void tick();
+  void note_load();
   void expire();
+  bool frees_gently() const;
   void free_memory();
   void back_up();
 
   Node& node_;
+  std::uint64_t work_seen_ = 0;  // by note_load
   std::unique_ptr<Timer> tick_timer_;
   // Runs while there is more than one slice to do.
   std::unique_ptr<Timer> expiry_timer_;

@@ -10,7 +10,8 @@
 
 namespace ringhold {
 
-LeaderLine::LeaderLine(const World& world, TopologyHolder& topology, const Shard& shard)
+LeaderLine::LeaderLine(const World& world, TopologyHolder& topology, const Shard& shard,
+                       std::chrono::milliseconds spread)
     : world_(world),
       topology_(topology),
       shard_(shard.is_durable() ? shard.id : Id128{}),
@@ -18,7 +19,7 @@ LeaderLine::LeaderLine(const World& world, TopologyHolder& topology, const Shard
       replicas_(shard.replicas),
       why_silent_(fmt::format("shard '{}' has no leader", shard.name)),
       timer_(world.scheduler.make_timer([this] { ask_all(); })) {
-  for (const Address& address : replicas_) connect(address);
+  for (const Address& address : replicas_) connect(address, spread);
 }
 
 void LeaderLine::ask(Question question, Done done) {
@@ -54,13 +55,13 @@ void LeaderLine::ask_all() {
   for (std::size_t i = 0; i < links_.size(); ++i) ask_at(*links_[i]);
 }
 
-void LeaderLine::connect(const Address& address) {
+void LeaderLine::connect(const Address& address, std::chrono::milliseconds spread) {
   const bool is_there = std::any_of(links_.begin(), links_.end(),
                                     [&address](const auto& link) { return link->address() == address; });
   if (is_there || links_.size() >= 2 * limits::kReplicasMax) return;
   PeerLinkHandler& handler = *this;
-  links_.push_back(
-      std::make_unique<PeerLink>(world_, PeerLinkOptions{address, "data server"}, topology_, handler));
+  PeerLinkOptions options{.address = address, .name = "data server", .spread = spread};
+  links_.push_back(std::make_unique<PeerLink>(world_, std::move(options), topology_, handler));
 }
 
 // A follower knows the leader's address, even if the topology has a wrong one.

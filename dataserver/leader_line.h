@@ -7,6 +7,7 @@
 // It has no timeout: its owner may destroy it at any time, but not in a callback of a link.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,7 +21,9 @@ namespace ringhold {
 
 class LeaderLine final : private PeerLinkHandler {
  public:
-  LeaderLine(const World& world, TopologyHolder& topology, const Shard& shard);
+  // `spread`: see PeerLinkOptions.
+  LeaderLine(const World& world, TopologyHolder& topology, const Shard& shard,
+             std::chrono::milliseconds spread);
 
   struct Question {
     EditAsk ask = EditAsk::kHandOver;
@@ -52,7 +55,7 @@ class LeaderLine final : private PeerLinkHandler {
   void on_link_edit_result(PeerLink& link, const EditResultMessage& result) override;
   void note_silence(const PeerLink& link);
   void ask_all();
-  void connect(const Address& address);
+  void connect(const Address& address, std::chrono::milliseconds spread = {});
   void ask_at(PeerLink& link);
 
   World world_;

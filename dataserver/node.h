@@ -159,6 +159,8 @@ struct Node {
   FunctionLibraries cache_functions;
   // The topology lists it for a shard that it cannot serve: see control::trouble_of.
   bool is_misplaced = false;
+  // Clients keep it or its leader so busy that they would notice bursts of other work: see Housekeeping.
+  bool is_under_load = false;
   Id128 replica_id;  // of a server with a data directory, once it is durable
   LoggedEviction logged_eviction{store};
   LongWork work{world};

@@ -51,6 +51,7 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
   while (!packer_.is_full() && !is_walked()) walk_some(log_time);
   if (is_walked()) pack_changed(piece, log_time);
   if (!packer_.empty()) piece.keys = packer_.take();
+  left_before_ = std::exchange(left_, changed_.size());
   return piece;
 }
 
@@ -86,6 +87,12 @@ bool SlotCopy::is_nearly_done() const {
     if (const Entry* entry = peek(key); entry != nullptr) bytes += entry->bytes();
   }
   return bytes <= limits::kMoveChangedBytesMax;
+}
+
+std::optional<std::size_t> SlotCopy::pieces_to_catch_up() const {
+  if (left_ <= limits::kMoveChangedMax) return 0;
+  if (left_ >= left_before_) return std::nullopt;
+  return (left_ - limits::kMoveChangedMax - 1) / (left_before_ - left_) + 1;
 }
 
 }  // namespace ringhold

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,9 @@ class SlotCopy final : private KeyWatcher {
   bool is_walked() const { return position_.at_end(); }
   // What is left takes a moment only.
   bool is_nearly_done() const;
+  // How many more pieces it takes until few keys are left, if each gains as much on the writes as the last
+  // one; none: that one has gained nothing. Precondition: is_walked()
+  std::optional<std::size_t> pieces_to_catch_up() const;
 
  private:
   void on_change(const HashedKey& key) override;
@@ -50,8 +54,10 @@ class SlotCopy final : private KeyWatcher {
 
   Store& store_;
   SlotSet slots_;
-  ScanPosition position_;       // keys from here on have not been sent yet
-  std::set<NamedKey> changed_;  // of those before it
+  ScanPosition position_;        // keys from here on have not been sent yet
+  std::set<NamedKey> changed_;   // of those before it
+  std::size_t left_before_ = 0;  // the size of changed_ after the piece before the last
+  std::size_t left_ = 0;         // ... and after the last
   KeyPacker packer_;
   bool begins_again_ = false;
 };

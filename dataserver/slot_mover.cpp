@@ -21,6 +21,8 @@ namespace {
 constexpr std::chrono::seconds kSlowAnswer{1};
 // The others hear of a new topology from a proxy. If there is none, this server tells them after this time.
 constexpr std::chrono::milliseconds kProxiesTell{10};
+// All shards begin a move at the same moment. Under load, their TLS handshakes are spread over this time.
+constexpr std::chrono::milliseconds kLinesSpread{800};
 
 }  // namespace
 
@@ -177,9 +179,12 @@ void SlotMover::sync_lines() {
   });
   if (!is_needed || topology == nullptr) return;
   const Shard* target = core_.set() == nullptr ? nullptr : topology->find_shard(core_.set()->to);
+  // Not while commands wait for the answer.
+  const bool may_spread = node_.is_under_load && !is_handing_over() && has_heard_;
+  const auto spread = may_spread ? kLinesSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
     if (shard == nullptr || shard->id == node_.served_shard() || lines_.contains(shard->id)) continue;
-    lines_.emplace(shard->id, std::make_unique<LeaderLine>(node_.world, node_.topology, *shard));
+    lines_.emplace(shard->id, std::make_unique<LeaderLine>(node_.world, node_.topology, *shard, spread));
   }
 }
 
@@ -268,15 +273,24 @@ void SlotMover::send(MoveStep step, const std::function<std::string(Arrival&)>& 
       });
 }
 
-// Where clients are served, they have three quarters of the time, also of the shard that gets the slots,
-// which others may send theirs. Nobody waits for slots that are served. But what clients keep changing has to
-// be sent faster than it changes.
+// Where clients are served, they have two thirds of the time, also of the shard that gets the slots, which
+// others may send theirs. Nobody waits for slots that are served.
 void SlotMover::rest_for_clients() {
   const std::uint64_t commands = node_.stats.traffic().client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
-  if (!has_clients || is_handing_over() || walked_at_) return;
+  if (!has_clients || is_handing_over()) return;
+  const auto took = node_.world.clock.turn_time() - asked_since_;
+  const auto rest = 2 * static_cast<std::int64_t>(core_.set()->givers) * took;
+  if (walked_at_ && !catches_up(took + rest)) return;
   is_resting_ = true;
-  rest_->start(3 * core_.set()->givers * (node_.world.clock.turn_time() - asked_since_));
+  rest_->start(rest);
+}
+
+// What clients keep changing has to be sent faster than it changes, and well within limits::kMovePatience.
+bool SlotMover::catches_up(std::chrono::microseconds per_piece) const {
+  const auto pieces = static_cast<std::int64_t>(copy_->pieces_to_catch_up().value_or(0));
+  const MonoTime done_at = node_.world.clock.turn_time() + pieces * per_piece;
+  return pieces > 0 && done_at - *walked_at_ <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
 }
 
 void SlotMover::fence() {

@@ -4,6 +4,7 @@
 // Part of a Node, on its loop.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -55,6 +56,8 @@ class SlotMover {
   // `say` adds to what all steps have in common.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& say);
   void rest_for_clients();
+  // Whether changed keys are left, and can be sent in time at this pace. Precondition: walked_at_
+  bool catches_up(std::chrono::microseconds per_piece) const;
   void fence();
   void settle(control::MoveStep step);
   // To the leader of that shard. `then` hears the answer, unless the line is dropped before.

@@ -27,6 +27,7 @@ struct ProxyOptions {
   std::optional<Address> one_redis;
   std::string servers_file = "cluster/servers.json";
   std::uint32_t conns = 10;  // connections per data server, distributed over the workers
+  std::chrono::milliseconds spare_links_within{2000};  // see ShardUpstream
   std::chrono::milliseconds deadline{2000};
   std::uint32_t connections_max = limits::kConnectionsMax;
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;

@@ -21,10 +21,17 @@ PeerLink::PeerLink(World world, PeerLinkOptions options, TopologyHolder& topolog
       link_(world.rng.next()),
       down_since_(world.clock.turn_time()),
       reconnect_delay_(limits::kReconnectDelayMin) {
-  connect();
+  const auto spread = static_cast<std::uint64_t>(options_.spread.count());
+  spread > 0 ? timer_->start(std::chrono::milliseconds(world_.rng.next() % spread)) : connect();
 }
 
 PeerLink::~PeerLink() = default;
+
+void PeerLink::connect_now() {
+  INVARIANT(is_delayed());
+  timer_->stop();
+  connect();
+}
 
 void PeerLink::connect() {
   retired_.reset();
@@ -51,7 +58,7 @@ void PeerLink::on_timer() {
   const MonoTime now = world_.clock.turn_time();
   // This process or its machine was paused: messages from the server may be waiting to be read.
   if (now - std::exchange(looked_at_, now) > limits::kPeerSilenceMax / 2) heard_at_ = now;
-  if (state_ == State::kDown) {
+  if (state_ == State::kDown || is_delayed()) {
     connect();
     return;
   }

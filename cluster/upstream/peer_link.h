@@ -47,6 +47,9 @@ struct PeerLinkOptions {
   std::string name;            // this process's name in the server's log
   std::optional<Address> via;  // another replica of its shard, which relays the connection
   std::chrono::milliseconds ping_interval{limits::kPingInterval};
+  // The first attempt to connect is made at a random moment within this time: a TLS handshake takes as much
+  // CPU time as a hundred commands, and many at once would hold up clients.
+  std::chrono::milliseconds spread{0};
 };
 
 class PeerLink final : private StreamHandler {
@@ -58,6 +61,10 @@ class PeerLink final : private StreamHandler {
   bool up() const { return state_ == State::kUp; }
   // Why the link is not up; "connecting" until the first attempt has ended.
   const std::string& down_reason() const { return down_reason_; }
+  // Whether the first attempt to connect has not begun: see PeerLinkOptions::spread.
+  bool is_delayed() const { return state_ == State::kDelayed; }
+  // Precondition: is_delayed()
+  void connect_now();
   // Whether at least one attempt to connect has ended, with or without success.
   bool has_failed() const { return down_reason_ != kConnecting; }
   // Since when it has not been up (from construction on).
@@ -109,7 +116,7 @@ class PeerLink final : private StreamHandler {
 
  private:
   static constexpr std::string_view kConnecting = "connecting";
-  enum class State { kConnecting, kGreeting, kUp, kDown, kRetired };
+  enum class State { kDelayed, kConnecting, kGreeting, kUp, kDown, kRetired };
 
   void connect();
   void on_connected() override;
@@ -134,7 +141,7 @@ class PeerLink final : private StreamHandler {
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Stream> stream_;
   std::unique_ptr<Stream> retired_;  // closed inside its own callback; freed with the next attempt
-  State state_ = State::kConnecting;
+  State state_ = State::kDelayed;
   FrameParser parser_;
   std::uint64_t link_;
   std::uint64_t generation_ = 0;

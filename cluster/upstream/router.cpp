@@ -92,6 +92,8 @@ void Router::sync_upstreams() {
 std::unique_ptr<ShardUpstream> Router::make_upstream(const Shard& shard) {
   ShardUpstreamOptions options{shard.name,        shard.id,        shard.replicas,  options_.conns,
                                options_.deadline, options_.caller, options_.scripts};
+  options.spare_links_within = options_.spare_links_within;
+  options.has_clients = figures_.requests > 0;
   ShardUpstreamHandler& handler = *this;
   return std::make_unique<ShardUpstream>(world_, std::move(options), topology_, stamps_for(shard.name),
                                          handler);

@@ -28,6 +28,7 @@ struct RouterOptions {
   std::string caller;                        // this process's name in the servers' logs
   bool lazy = false;                         // connect to a shard only at the first request for it
   ScriptTexts* scripts = nullptr;            // outlives the router; null: scripts are not sent to servers
+  std::chrono::milliseconds spare_links_within{0};  // see ShardUpstream
 };
 
 struct RouterFigures {

@@ -31,18 +31,36 @@ ShardUpstream::ShardUpstream(World world, ShardUpstreamOptions options, Topology
   INVARIANT(options_.conns > 0);
   lanes_.resize(options_.conns);
   for (Lane& lane : lanes_) {
-    lane.link = make_link(leader_);
+    lane.link = make_link(lane);
     lane.closed_since = world_.clock.turn_time();
   }
-  watch_replicas();
+  watch_replicas(options_.has_clients ? options_.spare_links_within : std::chrono::milliseconds(0));
 }
 
 ShardUpstream::~ShardUpstream() = default;
 
-std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::optional<Address> via) {
+std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::optional<Address> via,
+                                                   std::chrono::milliseconds spread) {
   PeerLinkHandler& handler = *this;
-  return std::make_unique<PeerLink>(world_, PeerLinkOptions{address, options_.caller, std::move(via)},
-                                    topology_, handler);
+  PeerLinkOptions options{
+      .address = address, .name = options_.caller, .via = std::move(via), .spread = spread};
+  return std::make_unique<PeerLink>(world_, std::move(options), topology_, handler);
+}
+
+// The first lane is never delayed: it stands for the shard's health.
+std::unique_ptr<PeerLink> ShardUpstream::make_link(const Lane& lane) {
+  const bool is_spare = options_.has_clients && !lane.is_used && &lane != &lanes_.front();
+  return is_spare ? make_link(leader_, via_, options_.spare_links_within) : make_link(leader_, via_);
+}
+
+void ShardUpstream::note_use(Lane& lane) {
+  lane.is_used = options_.has_clients = true;
+  for (const auto& watcher : watchers_) {
+    if (watcher->is_delayed()) watcher->connect_now();
+  }
+  if (!lane.link->is_delayed()) return;
+  lane.closed_since = world_.clock.turn_time();
+  lane.link->connect_now();
 }
 
 // It may be on the stack.
@@ -129,6 +147,7 @@ void ShardUpstream::note_long_scripts(const Lane& lane) const {
 
 void ShardUpstream::send(UpstreamRequest& request) {
   Lane& lane = lane_of(request);
+  if (!lane.is_used) note_use(lane);
   if (!understands(lane, request)) return handler_.on_request_refused(*this, request, kTooOld);
   if (const char* why = why_held_back(lane, request))
     return handler_.on_script_held_back(*this, request, why);

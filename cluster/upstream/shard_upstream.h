@@ -7,6 +7,9 @@
 // All lanes are connected to the leader. For a shard of several replicas there is also a watcher for each, a
 // link without requests: it reports a new leader at once, and the lanes are moved there. If this process
 // cannot reach the leader but another replica can, that replica relays the lanes.
+//
+// While clients are served, spare links connect one by one, or when a request needs them. Those are the lanes
+// that no client has used yet, and the watchers of a new shard.
 #pragma once
 
 #include <cstdint>
@@ -95,6 +98,8 @@ struct ShardUpstreamOptions {
   std::chrono::milliseconds deadline{2000};
   std::string caller;  // PeerLinkOptions::name
   ScriptTexts* scripts = nullptr;
+  std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
+  bool has_clients = false;                         // the loop has sent requests to other shards
 };
 
 class ShardUpstream final : private PeerLinkHandler {
@@ -153,12 +158,16 @@ class ShardUpstream final : private PeerLinkHandler {
     std::size_t patient = 0;  // how many at the front refuse_if_long_closed has left there
     MonoTime closed_since{};  // if the lane is not open: since when
     bool was_open = false;
+    bool is_used = false;
     std::set<std::string, std::less<>> scripts;  // scripts that were sent on this connection
     std::uint64_t scripts_generation = 0;        // ScriptTexts::generation() at that time
     bool refusing = false;                       // parked ones are being refused, which may bring new ones
   };
 
-  std::unique_ptr<PeerLink> make_link(const Address& address, std::optional<Address> via = {});
+  std::unique_ptr<PeerLink> make_link(const Address& address, std::optional<Address> via = {},
+                                      std::chrono::milliseconds spread = {});
+  std::unique_ptr<PeerLink> make_link(const Lane& lane);
+  void note_use(Lane& lane);
   Lane& lane_of(const UpstreamRequest& request);
   Lane* lane_of(const PeerLink& link);  // null: a watcher
   // Whether it is connected to the leader.
@@ -183,7 +192,8 @@ class ShardUpstream final : private PeerLinkHandler {
   void return_parked(Lane& lane);
   // Returns all requests in flight as lost.
   void lose(Lane& lane, bool unexecuted, const std::string& reason);
-  void watch_replicas();
+  // New watchers connect at random moments within `spread`.
+  void watch_replicas(std::chrono::milliseconds spread = {});
   void hear_leader(const LeaderMessage& leadership);
   void move_to(const Address& leader);
   void connect_lanes(std::optional<Address> via, const std::string& reason);

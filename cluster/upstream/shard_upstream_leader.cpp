@@ -17,7 +17,7 @@ void ShardUpstream::set_shard(const Shard& shard) {
 }
 
 // The only one there is says itself whether it leads.
-void ShardUpstream::watch_replicas() {
+void ShardUpstream::watch_replicas(std::chrono::milliseconds spread) {
   const std::vector<Address>& replicas = options_.replicas;
   auto before = std::exchange(watchers_, {});
   if (replicas.size() > 1 || leader_ != replicas.front()) {
@@ -25,7 +25,7 @@ void ShardUpstream::watch_replicas() {
       const auto had = std::find_if(before.begin(), before.end(), [&address](const auto& link) {
         return link != nullptr && link->address() == address;
       });
-      watchers_.push_back(had == before.end() ? make_link(address) : std::move(*had));
+      watchers_.push_back(had == before.end() ? make_link(address, {}, spread) : std::move(*had));
     }
   }
   for (auto& link : before) {
@@ -80,7 +80,7 @@ void ShardUpstream::connect_lanes(std::optional<Address> via, const std::string&
     // A leader that hangs keeps its links.
     if (!lane.in_flight.empty() && lane.in_flight.front() != nullptr)
       note_silence(lane.in_flight.front()->sent_at);
-    retire(std::exchange(lane.link, make_link(leader_, via_)));
+    retire(std::exchange(lane.link, make_link(lane)));
     note_open(lane);
   }
   for (Lane& lane : lanes_) lose(lane, /*unexecuted=*/false, reason);

@@ -133,6 +133,7 @@ bool SimCluster::start(SimProxy& proxy) {
       options.addr = proxy.address;
       options.servers_file = kServersFile;
       options.conns = plan_.conns;
+      if (!plan_.delays_spare_links) options.spare_links_within = {};
       proxy.program = std::make_unique<Proxy>(control.world(), std::move(workers), options);
       ok = proxy.program->start().ok();
     });

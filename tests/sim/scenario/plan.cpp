@@ -83,6 +83,7 @@ Plan make_plan(std::uint64_t seed) {
   }
   plan.workers = static_cast<std::uint32_t>(rng.between(1, 3));
   plan.conns = static_cast<std::uint32_t>(rng.between(1, 4));
+  plan.delays_spare_links = seed % 5 == 4;
   plan.clients = static_cast<std::uint32_t>(rng.between(2, 8));
   plan.short_form = rng.one_in(4);
   plan.duration_ms = rng.one_in(10) ? rng.between(10000, 30000) : rng.between(1000, 8000);

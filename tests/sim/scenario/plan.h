@@ -50,6 +50,7 @@ struct Plan {
   std::uint32_t proxies = 1;             // none: one shard that no topology governs
   std::uint32_t workers = 1;             // of each proxy
   std::uint32_t conns = 3;               // connections per data server, of each proxy
+  bool delays_spare_links = false;       // as a proxy does by default; else all connect at once
   std::uint32_t clients = 4;
   std::uint64_t direct_percent = 20;  // clients that use data servers directly
   bool short_form = false;

@@ -154,6 +154,31 @@ TEST_CASE("slot copy: what arrives is what there is, however it changes meanwhil
   }
 }
 
+TEST_CASE("slot copy: it knows how many pieces it takes to catch up with the writes, or that it does not") {
+  Hand hand;
+  SlotCopy copy(hand.source, SlotSet().set());
+  while (!copy.is_walked()) copy.next(kNow);
+  int written = 0;
+  const auto write = [&](int keys) {
+    const std::vector<std::string> value = {std::string(100, 'v')};
+    for (int i = 0; i < keys; ++i)
+      REQUIRE(add_items(hand.source, ValueType::kString, fmt::format("{:08}", ++written), value, kNow).ok());
+  };
+  write(10'000);
+  copy.next(kNow);
+  write(1000);  // more than a piece holds
+  copy.next(kNow);
+  CHECK(!copy.pieces_to_catch_up());
+
+  copy.next(kNow);
+  const std::size_t expected = copy.pieces_to_catch_up().value_or(0);
+  CHECK(expected > 20);
+  std::size_t pieces = 0;
+  for (; !copy.is_nearly_done(); ++pieces) copy.next(kNow);
+  CHECK(pieces == expected);
+  CHECK(copy.pieces_to_catch_up() == 0);
+}
+
 TEST_CASE("slot moves: a snapshot in the middle has the keys that have come, and where it goes on") {
   Hand hand;
   for (int i = 0; i < 1000; ++i) hand.change_something();

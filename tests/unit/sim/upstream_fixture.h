@@ -112,6 +112,8 @@ class Replies final : public ReplySink {
 // The router's process, the shard's, and the network between them. All slots are the shard's.
 struct RouterWorld : AcceptHandler {
   explicit RouterWorld(milliseconds deadline = milliseconds(200), bool shard_is_up = true)
+      : RouterWorld({.deadline = deadline, .caller = "test"}, shard_is_up) {}
+  explicit RouterWorld(const RouterOptions& options, bool shard_is_up = true)
       : sim(1),
         shard_process(sim.add_process({.name = "a", .host = "10.0.1.1", .role = Role::kNode})),
         proxy_process(sim.add_process({.name = "p", .host = "10.0.2.1", .role = Role::kNode})),
@@ -124,10 +126,7 @@ struct RouterWorld : AcceptHandler {
     value->authority = std::string("a");
     topology.offer(TopologyPtr(value));
     if (shard_is_up) start_shard();
-    on_router([&] {
-      router = std::make_unique<Router>(
-          proxy_loop.world(), RouterOptions{.conns = 1, .deadline = deadline, .caller = "test"}, topology);
-    });
+    on_router([&] { router = std::make_unique<Router>(proxy_loop.world(), options, topology); });
     if (shard_is_up) pass(milliseconds(10));
   }
 

@@ -1,0 +1,61 @@
+// Links that no client needs yet do not all connect at the moment when a shard has a new leader.
+#include <doctest/doctest.h>
+
+#include <memory>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "tests/unit/sim/upstream_fixture.h"
+
+namespace ringhold::sim {
+namespace {
+
+constexpr std::uint32_t kLanes = 4;
+constexpr auto kSpread = seconds(10);
+constexpr auto kMoment = milliseconds(10);
+
+// A router with one client that has been served, just after the shard has named another leader.
+struct AfterFailover : RouterWorld {
+  AfterFailover()
+      : RouterWorld({.conns = kLanes, .deadline = milliseconds(200), .spare_links_within = kSpread}) {
+    REQUIRE(peers.size() == kLanes);  // nobody is served yet, so nothing is delayed
+    submit(*first, {"GET", "k"}, 1);
+    pass(kMoment);
+    const Address next{"10.0.1.1", 9502};
+    leadership.term = 2;
+    leadership.leader = next.text();
+    sim.run_on(shard_loop, [&] {
+      auto listening = shard_loop.world().network.listen(next, {}, *this);
+      REQUIRE(listening.ok());
+      listener = std::move(*listening);
+      peers.front()->say_leader(leadership);
+    });
+    pass(kMoment);
+  }
+  std::size_t links_to_new_leader() const { return peers.size() - kLanes; }
+
+  std::unique_ptr<ClientChannel> first = new_client();
+};
+
+TEST_CASE("spare links: the lane in use moves to a new leader at once, and the others in time") {
+  AfterFailover w;
+  CHECK(w.links_to_new_leader() == 1);
+  w.pass(kSpread);
+  CHECK(w.links_to_new_leader() == kLanes);
+}
+
+TEST_CASE("spare links: a request does not wait for the turn of its lane, nor fail because it was closed") {
+  AfterFailover w;
+  w.pass(milliseconds(300));
+  REQUIRE(w.links_to_new_leader() == 1);
+  std::vector<std::unique_ptr<ClientChannel>> more(limits::kClientsPerLink);
+  for (auto& client : more) client = w.new_client();
+  w.submit(*more.back(), {"GET", "on the second lane"}, 2);
+  w.pass(kMoment);
+  REQUIRE(w.links_to_new_leader() == 2);
+  REQUIRE(w.shard().commands.size() == 1);
+  CHECK(w.shard().commands.front().last_argument == "on the second lane");
+}
+
+}  // namespace
+}  // namespace ringhold::sim
