@@ -66,6 +66,8 @@ void Router::on_topology_changed() {
 void Router::sync_upstreams() {
   by_index_.clear();
   if (topology() == nullptr) return;
+  // Before the first topology, clients only wait.
+  const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
   for (const Shard& shard : topology()->shards) {
     const auto key = std::pair(shard.name, shard.replicas.front());
@@ -75,7 +77,7 @@ void Router::sync_upstreams() {
       upstreams_.erase(had);
       upstream->set_shard(shard);
     } else if (!options_.lazy) {
-      upstream = make_upstream(shard);
+      upstream = make_upstream(shard, has_clients);
     }
     by_index_.push_back(upstream.get());
     if (upstream != nullptr) wanted.emplace(key, std::move(upstream));
@@ -89,11 +91,11 @@ void Router::sync_upstreams() {
   if (!retired_.empty()) arm_deadline_timer();
 }
 
-std::unique_ptr<ShardUpstream> Router::make_upstream(const Shard& shard) {
+std::unique_ptr<ShardUpstream> Router::make_upstream(const Shard& shard, bool has_clients) {
   ShardUpstreamOptions options{shard.name,        shard.id,        shard.replicas,  options_.conns,
                                options_.deadline, options_.caller, options_.scripts};
   options.spare_links_within = options_.spare_links_within;
-  options.has_clients = figures_.requests > 0;
+  options.has_clients = has_clients;
   ShardUpstreamHandler& handler = *this;
   return std::make_unique<ShardUpstream>(world_, std::move(options), topology_, stamps_for(shard.name),
                                          handler);

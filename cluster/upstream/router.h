@@ -141,7 +141,7 @@ class Router final : private ShardUpstreamHandler {
   bool is_patient(const UpstreamRequest& request) const;
   void free_request(UpstreamRequest& request);
   ShardUpstream& upstream_at(std::size_t index);
-  std::unique_ptr<ShardUpstream> make_upstream(const Shard& shard);
+  std::unique_ptr<ShardUpstream> make_upstream(const Shard& shard, bool has_clients = false);
   void sync_upstreams();
   void drop_idle_retired();
   void arm_deadline_timer();

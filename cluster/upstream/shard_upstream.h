@@ -99,7 +99,7 @@ struct ShardUpstreamOptions {
   std::string caller;  // PeerLinkOptions::name
   ScriptTexts* scripts = nullptr;
   std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
-  bool has_clients = false;                         // the loop has sent requests to other shards
+  bool has_clients = false;                         // the loop is serving clients already
 };
 
 class ShardUpstream final : private PeerLinkHandler {

@@ -1,4 +1,4 @@
-// Links that no client needs yet do not all connect at the moment when a shard has a new leader.
+// Links that no client needs yet do not all connect at the moment when a shard is new, or its leader.
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -55,6 +55,26 @@ TEST_CASE("spare links: a request does not wait for the turn of its lane, nor fa
   REQUIRE(w.links_to_new_leader() == 2);
   REQUIRE(w.shard().commands.size() == 1);
   CHECK(w.shard().commands.front().last_argument == "on the second lane");
+}
+
+TEST_CASE(
+    "spare links: while clients are served, a new shard gets one link at once, and the others in time") {
+  RouterWorld w({.conns = kLanes, .spare_links_within = kSpread});
+  const auto client = w.new_client();
+  w.submit(*client, {"GET", "k"}, 1);
+  w.address.port = 9502;
+  w.start_shard();
+  auto next = std::make_shared<Topology>(*w.topology.current());
+  next->version = {1, Epoch{2}};
+  next->shards.push_back({std::string("b"), {}, 1, {w.address}});
+  w.on_router([&] {
+    w.topology.offer(TopologyPtr(next));
+    w.router->on_topology_changed();
+  });
+  w.pass(kMoment);
+  CHECK(w.peers.size() == kLanes + 1);
+  w.pass(kSpread);
+  CHECK(w.peers.size() == 2 * kLanes);
 }
 
 }  // namespace
