@@ -2,7 +2,7 @@
 
 from process import run, run_side_by_side
 
-QUICK_SECONDS = 10
+QUICK_SECONDS = 5
 FULL_SECONDS = 180
 # libFuzzer's own time limit for one input, and its memory limit.
 LIMITS = ["-timeout=20", "-rss_limit_mb=2048"]

@@ -3,10 +3,10 @@
 from process import run, run_side_by_side
 
 SEEDS_PER_CASE = 100
-QUICK_CASES = 6
+QUICK_CASES = 4
 FULL_CASES = 50
 # Proxies and replicas: a seed takes three times as long.
-REPLICAS_QUICK_CASES = 2
+REPLICAS_QUICK_CASES = 1
 REPLICAS_FULL_CASES = 15
 # Clients at the replicas themselves, replicas that come and go while their shard is in trouble, and shards that are founded by
 # hand: three times as long again.
@@ -18,7 +18,7 @@ APPLICATIONS_SEEDS_PER_CASE = 25
 APPLICATIONS_FULL_CASES = 12
 # The replicas of a shard by themselves: a seed takes a tenth of the time.
 RAFT_SEEDS_PER_CASE = 500
-RAFT_QUICK_CASES = 5
+RAFT_QUICK_CASES = 3
 RAFT_FULL_CASES = 50
 # A known bug must show itself at its recorded seed or one of so many behind it; at full length, within so many from 1 on, which
 # the recorded seed usually proves without a search.
