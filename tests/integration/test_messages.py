@@ -160,7 +160,9 @@ def check_heard(speakers, listeners):
     heard = Counter((channel, text) for listener in listeners for channel, texts in listener.heard.items() for text in texts)
     said = {what: count for speaker in speakers for what, count in speaker.said.items()}
     too_many = {what: (count, heard[what]) for what, count in said.items() if count is not None and heard[what] > count}
-    assert not too_many, f"more have heard it than PUBLISH said: {too_many}"
+    # PUBLISH returns 0 if the leader fails before it answers: for each speaker, once in a failover at most.
+    unanswered = [what for what, (count, _) in too_many.items() if count == 0]
+    assert len(too_many) == len(unanswered) <= len(speakers) * len(SHARDS), f"more have heard it than PUBLISH said: {too_many}"
     for speaker, listener, channel in itertools.product(speakers, listeners, listeners[0].heard):
         texts = [text for name, text in speaker.said if name == channel]
         heard_texts = [text for text in listener.heard[channel] if text.startswith(speaker.name)]
