@@ -5,6 +5,7 @@ import re
 from harness import workspace
 from harness.case import case
 from harness.cluster import Cluster, standalone
+from harness.resp import encode
 from harness.wait import eventually
 
 
@@ -51,8 +52,9 @@ def of_a_cluster():
 def in_a_loop():
     with standalone() as node:
         with node.connect("admin") as admin:
-            for _ in range(50):
-                admin.command("CLIENT", "KILL", "ID", "123456")
+            # In one write: a period of the log may end between two.
+            admin.send(encode("CLIENT", "KILL", "ID", "123456") * 50)
+            assert [admin.reply() for _ in range(50)] == [0] * 50
             admin.command("SLOWLOG", "RESET")
         eventually(lambda: "40 more CLIENT KILL were left out" in lines_of(node), "the number of the others", 20)
         assert sum(line.startswith("CLIENT KILL ID 123456") for line in lines_of(node)) == 10
