@@ -6,6 +6,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
+#include <thread>
 
 #include "common/base/limits.h"
 
@@ -120,6 +121,9 @@ TEST_CASE("resolver: while a name takes long, its last addresses serve, and othe
   at.server->says(Resolver::Addresses{address("127.0.0.8")});
   at.run_until([&] { return !other.empty(); });
   CHECK(other == "127.0.0.8");
+  // The lookup of "a" ends on a thread of its own, perhaps a moment later.
+  for (int i = 0; i < 500 && at.ask("a") == "127.0.0.7"; ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
   CHECK(at.ask("a") == "127.0.0.8");
 }
 
