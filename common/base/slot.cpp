@@ -4,6 +4,11 @@
 #include <cstddef>
 #include <cstring>
 
+#ifdef __x86_64__
+#include <tmmintrin.h>
+#include <wmmintrin.h>
+#endif
+
 // The CRC without tables. Bits are coefficients of a polynomial over GF(2), sums are XOR, and the CRC of a
 // message M is M·x^16 mod P with P = x^16 + x^12 + x^5 + 1. P has few terms, and squaring over GF(2) only
 // doubles exponents, so both steps below are a handful of shifts:
@@ -83,6 +88,91 @@ Slot slot_of_crc(std::uint16_t crc) {
   return Slot{static_cast<std::uint16_t>(crc % kSlotCount)};
 }
 
+#ifdef __x86_64__
+
+// Where the processor multiplies polynomials, it takes 16 bytes at a time, in a third of the instructions.
+
+constexpr std::uint64_t kLowTermsOfP = 0x1021;
+
+struct Division {
+  std::uint64_t quotient = 0;  // its last 64 bits
+  std::uint64_t remainder = 1;
+};
+
+// x^exponent / P
+constexpr Division divide_power(unsigned exponent) {
+  Division result;
+  for (; exponent > 0; --exponent) {
+    const std::uint64_t carry = result.remainder >> 15U;
+    result.quotient = result.quotient << 1U | carry;
+    result.remainder = (result.remainder << 1U & 0xFFFFU) ^ carry * kLowTermsOfP;
+  }
+  return result;
+}
+
+template <unsigned Exponent>
+constexpr Division kPower = divide_power(Exponent);
+
+__m128i halves(std::uint64_t high, std::uint64_t low) {
+  return _mm_set_epi64x(static_cast<long long>(high), static_cast<long long>(low));
+}
+
+__m128i load(const void* bytes) {
+  return _mm_loadu_si128(static_cast<const __m128i*>(bytes));
+}
+
+// The first `count` of 16 bytes as a number, the first one highest.
+[[gnu::target("ssse3")]] __m128i load_first(const char* bytes, std::size_t count) {
+  static constexpr std::int8_t kOrder[] = {15, 14, 13, 12, 11, 10, 9,  8,  7,  6,  5,  4,  3,  2,  1,  0,
+                                           -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1};
+  return _mm_shuffle_epi8(load(bytes), load(kOrder + sizeof(__m128i) - count));
+}
+
+// The same where there are only so many, fewer than 16.
+__m128i load_short(std::string_view bytes) {
+  if (bytes.size() < kBlock) return halves(0, load_few(bytes));
+  const std::size_t above = bytes.size() - kBlock;
+  const std::uint64_t high = load_block(bytes.data()) >> 8U >> (8 * (kBlock - 1 - above));
+  return halves(high, load_block(bytes.data() + above));
+}
+
+[[gnu::target("pclmul,ssse3")]] Slot slot_by_products(std::string_view key) {
+  constexpr std::size_t kWide = sizeof(__m128i);
+  constexpr int kLows = 0x00;
+  constexpr int kHighByLow = 0x01;
+  constexpr int kHighs = 0x11;
+
+  std::size_t at = (key.size() - 1) % kWide + 1;
+  __m128i state = key.size() < kWide ? load_short(key) : load_first(key.data(), at);
+  __m128i braces = _mm_cmpeq_epi8(state, _mm_set1_epi8('{'));
+  for (; at < key.size(); at += kWide) {
+    const __m128i block = load_first(key.data() + at, kWide);
+    const __m128i powers = halves(kPower<192>.remainder, kPower<128>.remainder);
+    state = _mm_clmulepi64_si128(state, powers, kHighs) ^ _mm_clmulepi64_si128(state, powers, kLows) ^ block;
+    braces |= _mm_cmpeq_epi8(block, _mm_set1_epi8('{'));
+  }
+  if (_mm_movemask_epi8(braces) != 0) [[unlikely]]
+    return slot_of_crc(crc16(hash_tag(key)));
+
+  // state·x^16 is folded into the top 80 bits, and divided by Barrett's method: the quotient is a product.
+  const __m128i fold = halves(0, kPower<80>.remainder << 48U);
+  const __m128i divide = halves(kLowTermsOfP << 48U, kPower<80>.quotient);
+  const __m128i dividend = _mm_clmulepi64_si128(state, fold, kHighByLow) ^ _mm_slli_si128(state, 8);
+  const __m128i quotient = _mm_clmulepi64_si128(dividend, divide, kHighByLow) ^ dividend;
+  const __m128i remainder = _mm_clmulepi64_si128(quotient, divide, kHighs) ^ dividend;
+  return slot_of_crc(static_cast<std::uint16_t>(_mm_extract_epi16(remainder, 3)));
+}
+
+bool has_products() noexcept {
+  __builtin_cpu_init();
+  return __builtin_cpu_supports("pclmul") && __builtin_cpu_supports("ssse3");
+}
+
+// False until static variables are initialised: the portable code answers meanwhile.
+const bool kHasProducts = has_products();
+
+#endif
+
 }  // namespace
 
 std::uint16_t crc16(std::string_view bytes) {
@@ -98,11 +188,18 @@ std::string_view hash_tag(std::string_view key) {
 }
 
 // Every command does this, and most keys have no tag.
-Slot slot_of(std::string_view key) {
+[[gnu::noinline]] Slot portable_slot_of(std::string_view key) {
   const Pass pass = pass_over(key);
   if (pass.braces != 0) [[unlikely]]
     return slot_of_crc(crc16(hash_tag(key)));
   return slot_of_crc(finish(pass.state));
+}
+
+Slot slot_of(std::string_view key) {
+#ifdef __x86_64__
+  if (kHasProducts) return slot_by_products(key);
+#endif
+  return portable_slot_of(key);
 }
 
 }  // namespace ringhold

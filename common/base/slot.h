@@ -17,6 +17,8 @@ std::uint16_t crc16(std::string_view bytes);
 std::string_view hash_tag(std::string_view key);
 
 Slot slot_of(std::string_view key);
+// What that does on processors without carry-less multiplication.
+Slot portable_slot_of(std::string_view key);
 
 // --- whole databases ---
 //

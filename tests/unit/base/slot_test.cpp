@@ -36,17 +36,34 @@ TEST_CASE("slot_of: known slots of Redis Cluster") {
   CHECK(slot_of("somekey").value == 11058);
 }
 
-// slot_of looks for the tag while it computes the CRC, eight bytes at a time.
+void check_slot(const std::string& key, std::string_view hashed) {
+  CAPTURE(key);
+  CHECK(slot_of(key).value == crc16_by_bits(hashed) % kSlotCount);
+  CHECK(portable_slot_of(key).value == crc16_by_bits(hashed) % kSlotCount);
+}
+
+// The CRC is linear, so keys with a single bit stand for all others.
+TEST_CASE("slot_of: agrees with the definition for every bit of every length") {
+  for (std::size_t size = 1; size < 70; ++size) {
+    for (std::size_t bit = 0; bit < 8 * size; ++bit) {
+      std::string key(size, '\0');
+      key[bit / 8] = static_cast<char>(1U << bit % 8);
+      check_slot(key, key);
+    }
+  }
+}
+
+// slot_of looks for the tag while it computes the CRC, 8 or 16 bytes at a time.
 TEST_CASE("slot_of: is the CRC of the hash tag, wherever a tag stands") {
   for (std::size_t size = 1; size < 40; ++size) {
     for (std::size_t open = 0; open < size; ++open) {
       for (const char filler : {'z', '|', '\0', '\xFB'}) {
         std::string key(size, filler);
         key[open] = '{';
-        CHECK(slot_of(key).value == crc16_by_bits(key) % kSlotCount);
+        check_slot(key, key);
         if (open + 3 > size) continue;
         key[size - 1] = '}';
-        CHECK(slot_of(key).value == crc16_by_bits(key.substr(open + 1, size - open - 2)) % kSlotCount);
+        check_slot(key, key.substr(open + 1, size - open - 2));
       }
     }
   }
