@@ -87,7 +87,7 @@ bool StreamReader::read(std::size_t bytes_max, const std::function<void(std::str
     std::string text(1, part.kind);
     const bool has_more = part.items && part.items->read(bytes_max - given, [&](const StringValue& item) {
       text.resize(1);
-      give(text.append(item.bytes));
+      give(text.append(item.bytes()));
     });
     if (!has_more) parts_.pop_front();
   }

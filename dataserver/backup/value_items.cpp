@@ -167,7 +167,7 @@ void visit_items(const Entry& entry, const VisitItem& visit) {
 
 Result<void> add_items(Store& store, ValueType type, std::string_view key,
                        const std::vector<std::string>& items, UnixMs now) {
-  const Place place = store.find(store.hash(key), now, Use::kWrite);
+  const Place place = store.find(key, now, Use::kWrite);
   if (place && place.entry->type() != type) return Error{"a key has values of two types"};
   switch (type) {
     case ValueType::kString:

@@ -47,7 +47,7 @@ enum class TimeUnit : std::uint8_t { kSeconds, kMilliseconds };
 enum class TimeBase : std::uint8_t { kNow, kEpoch };
 
 inline Place find(CommandContext& context, std::string_view key, Use use) {
-  return context.store.find(context.store.hash(key), context.now, use);
+  return context.store.find(key, context.now, use);
 }
 
 }  // namespace ringhold

@@ -41,12 +41,12 @@ std::optional<sets::Result> combine(CommandContext& context, std::span<const std
 void sort_integers(std::vector<StringValue>& members, std::size_t integers_max) {
   if (members.size() > integers_max) return;
   for (StringValue& member : members) {
-    if (!member.is_integer) member = StringValue::encode(member.bytes);
+    if (!member.is_integer()) member = StringValue::encode(member.bytes());
   }
-  const auto is_integer = [](const StringValue& member) { return member.is_integer; };
+  const auto is_integer = [](const StringValue& member) { return member.is_integer(); };
   if (!std::all_of(members.begin(), members.end(), is_integer)) return;
   std::sort(members.begin(), members.end(),
-            [](const StringValue& a, const StringValue& b) { return a.integer < b.integer; });
+            [](const StringValue& a, const StringValue& b) { return a.integer() < b.integer(); });
 }
 
 void reply_combined(CommandContext& context, SetOperation operation) {

@@ -33,8 +33,8 @@ StringValue StringValue::encode_number(std::string_view bytes) {
   return integer ? number(*integer) : raw(bytes);
 }
 
-std::string_view StringValue::integer_text(IntText& scratch) const {
-  return write_integer(integer, scratch);
+std::string_view StringValue::integer_text(std::int64_t value, IntText& scratch) {
+  return write_integer(value, scratch);
 }
 
 // --- reading ---
@@ -78,8 +78,8 @@ char* Entry::edit_text(std::size_t first, std::size_t count) {
   return mutable_text() + first;
 }
 
-char* Entry::mutable_text() {
-  return payload() == Payload::kHeap ? heap_ref().data : base() + payload_at();
+void Entry::put_integer(std::int64_t value) {
+  std::memcpy(base() + payload_at(), &value, sizeof(value));
 }
 
 std::size_t Entry::Shape::payload_bytes() const {
@@ -138,12 +138,12 @@ void Entry::set_shape(const Shape& shape) {
 
 Entry::Shape Entry::shape_for(const StringValue& value, UnixMs deadline) {
   Shape shape{.deadline = deadline != kNoDeadline};
-  if (value.is_integer) {
+  if (value.is_integer()) {
     shape.payload = Payload::kInt;
-  } else if (value.bytes.size() > limits::kInlineValueBytesMax) {
+  } else if (value.bytes().size() > limits::kInlineValueBytesMax) {
     shape.payload = Payload::kHeap;
   } else {
-    shape.value_size = static_cast<std::uint16_t>(value.bytes.size());
+    shape.value_size = static_cast<std::uint16_t>(value.bytes().size());
   }
   return shape;
 }
@@ -205,16 +205,16 @@ Entry* Entry::reshape(CountedHeap& heap, Entry* entry, const Shape& shape, UnixM
 // --- making and ending ---
 
 Entry* Entry::create_string(CountedHeap& heap, const Head& head, const StringValue& value) {
-  if (!value.is_integer && value.bytes.size() >= limits::kLargeBytesMin) {
-    return create_large_string(heap, head, LargeString::create(heap, LargeBytes::copy_of(value.bytes)));
+  if (!value.is_integer() && value.bytes().size() >= limits::kLargeBytesMin) {
+    return create_large_string(heap, head, LargeString::create(heap, LargeBytes::copy_of(value.bytes())));
   }
   const Shape shape = shape_for(value, head.deadline);
   Entry* entry = allocate(heap, head, shape);
-  if (shape.payload == Payload::kHeap) entry->put_heap_ref(new_buffer(heap, value.bytes.size()));
-  if (value.is_integer) {
-    std::memcpy(entry->base() + entry->payload_at(), &value.integer, sizeof(value.integer));
+  if (shape.payload == Payload::kHeap) entry->put_heap_ref(new_buffer(heap, value.bytes().size()));
+  if (value.is_integer()) {
+    entry->put_integer(value.integer());
   } else {
-    copy_bytes(entry->mutable_text(), value.bytes);
+    copy_bytes(entry->mutable_text(), value.bytes());
   }
   return entry;
 }
@@ -268,18 +268,18 @@ Entry* Entry::assign_string(CountedHeap& heap, Entry* entry, const StringValue& 
   const Shape shape = shape_for(value, deadline);
   HeapRef buffer{};
   if (entry->payload() == Payload::kHeap) buffer = entry->heap_ref();
-  const std::size_t wanted = shape.payload == Payload::kHeap ? size_class(value.bytes.size()) : 0;
+  const std::size_t wanted = shape.payload == Payload::kHeap ? size_class(value.bytes().size()) : 0;
   if (wanted != buffer.capacity) {
     if (buffer.data != nullptr) heap.release(buffer.data, buffer.capacity);
     buffer = {wanted != 0 ? static_cast<char*>(heap.allocate(wanted)) : nullptr, 0, to_u32(wanted)};
   }
-  if (wanted != 0) buffer.size = to_u32(value.bytes.size());
+  if (wanted != 0) buffer.size = to_u32(value.bytes().size());
   entry = reshape(heap, entry, shape, deadline, 0);
   if (shape.payload == Payload::kHeap) entry->put_heap_ref(buffer);
-  if (value.is_integer) {
-    std::memcpy(entry->base() + entry->payload_at(), &value.integer, sizeof(value.integer));
+  if (value.is_integer()) {
+    entry->put_integer(value.integer());
   } else {
-    copy_bytes(entry->mutable_text(), value.bytes);
+    copy_bytes(entry->mutable_text(), value.bytes());
   }
   return entry;
 }

@@ -61,31 +61,42 @@ struct IntText {
   char bytes[24];
 };
 
-// A string value on its way into the store: the bytes, and whether they are an integer's exact text.
-struct StringValue {
-  std::string_view bytes;  // valid only if !is_integer
-  std::int64_t integer = 0;
-  bool is_integer = false;
-
+// A string value on its way into or out of the store: bytes, which are somebody else's, or the integer whose
+// exact text they are. It has two words, so that it is returned in registers.
+class StringValue {
+ public:
+  StringValue() = default;  // the empty string
   // As SET stores it: text that is exactly an int64 becomes one.
   static StringValue encode(std::string_view bytes) {
     // Most text is told from a number by its first character.
     const bool maybe_integer = !bytes.empty() && bytes[0] <= '9';
     return maybe_integer ? encode_number(bytes) : raw(bytes);
   }
-  static StringValue raw(std::string_view bytes) { return {.bytes = bytes}; }
-  static StringValue number(std::int64_t value) { return {.integer = value, .is_integer = true}; }
+  static StringValue raw(std::string_view bytes) {
+    return {bytes.data() != nullptr ? bytes.data() : "", static_cast<std::int64_t>(bytes.size())};
+  }
+  static StringValue number(std::int64_t value) { return {nullptr, value}; }
+
+  bool is_integer() const { return data_ == nullptr; }
+  std::int64_t integer() const { return word_; }  // precondition: is_integer()
+  // An integer has none.
+  std::string_view bytes() const { return {data_, is_integer() ? 0 : static_cast<std::size_t>(word_)}; }
   // An integer is written into `scratch`.
-  std::string_view text(IntText& scratch) const { return is_integer ? integer_text(scratch) : bytes; }
+  std::string_view text(IntText& scratch) const {
+    return is_integer() ? integer_text(word_, scratch) : bytes();
+  }
   // Both values must be encoded, so that no text is both an integer and raw.
   bool operator==(const StringValue& other) const {
-    if (is_integer != other.is_integer) return false;
-    return is_integer ? integer == other.integer : bytes == other.bytes;
+    return word_ == other.word_ && is_integer() == other.is_integer() && bytes() == other.bytes();
   }
 
  private:
+  StringValue(const char* data, std::int64_t word) : data_(data), word_(word) {}
   static StringValue encode_number(std::string_view bytes);
-  std::string_view integer_text(IntText& scratch) const;
+  static std::string_view integer_text(std::int64_t value, IntText& scratch);
+
+  const char* data_ = "";  // null: an integer
+  std::int64_t word_ = 0;  // the integer, or the number of bytes
 };
 
 class Entry {
@@ -266,7 +277,8 @@ class Entry {
   }
   void put_heap_ref(const HeapRef& ref);
   void put_collection(Collection* collection);
-  char* mutable_text();
+  void put_integer(std::int64_t value);
+  char* mutable_text() { return payload() == Payload::kHeap ? heap_ref().data : base() + payload_at(); }
   const LargeString& large_string() const;
   static Entry* resize_large(CountedHeap& heap, Entry* entry, std::uint32_t size);
   static Entry* copy_collection(CountedHeap& heap, const Head& head, const Entry& from);

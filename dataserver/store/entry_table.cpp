@@ -1,21 +1,6 @@
 #include "dataserver/store/entry_table.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
-#include "common/base/same_bytes.h"
-
 namespace ringhold {
-
-HashOrder HashOrder::of(std::string_view key, std::uint64_t seed) {
-  return {XXH3_64bits_withSeed(key.data(), key.size(), seed) >> (64 - kBits)};
-}
-
-EntryTable::Bucket* EntryTable::find(HashOrder order, std::string_view key) const {
-  return table_.find(order.tag(), [key](const void* item) {
-    return same_bytes(static_cast<const Entry*>(item)->key(), key);
-  });
-}
 
 EntryTable::Bucket* EntryTable::insert(CountedHeap& heap, HashOrder order, Entry* entry, std::uint64_t seed) {
   return table_.insert(heap, order.tag(), entry, [order, seed, key = entry->key()](const void* item) {

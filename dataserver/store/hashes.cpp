@@ -15,13 +15,8 @@ MemberTable& table_of(const Entry& entry) {
   return static_cast<MemberCollection*>(entry.collection())->members();
 }
 
-// The position of a field among packed items, or their end.
-std::size_t find_field(const PackedItems& items, std::string_view field) {
-  return items.find(StringValue::encode(field), 2);
-}
-
-void put_in_table(CountedHeap& heap, MemberTable& table, std::string_view field, std::string_view value,
-                  bool& is_new) {
+void put_member(CountedHeap& heap, MemberTable& table, std::string_view field, std::string_view value,
+                bool& is_new) {
   const std::uint64_t hash = table.hash(field);
   MemberTable::Place place = table.find(field, hash);
   is_new = !place;
@@ -36,31 +31,28 @@ void put_in_table(CountedHeap& heap, MemberTable& table, std::string_view field,
 class HashEditor {
  public:
   HashEditor(Store& store, std::string_view key, UnixMs now)
-      : store_(store), key_(store.hash(key)), place_(store.find(key_, now, Use::kWrite)), now_(now) {}
+      : store_(store), place_(store.find(key, now, Use::kWrite, key_)), now_(now) {}
 
   bool is_other_type() const { return place_ && place_.entry->type() != ValueType::kHash; }
   Fields fields() const { return place_ ? Fields(*place_.entry) : Fields(); }
 
-  // Makes a table of it, if it is packed, before anything too long for the packed form comes.
-  void make_room(std::span<const std::string_view> texts) {
-    const std::size_t longest = store_.options().encoding.hash_value_bytes;
-    const auto is_long = [longest](std::string_view text) { return text.size() > longest; };
-    if (is_table() || std::none_of(texts.begin(), texts.end(), is_long)) return;
-    if (!place_) create();
-    unpack();
-  }
   // Returns whether the field is new.
-  bool put(std::string_view field, std::string_view value);
+  bool put(std::string_view field, std::string_view value) {
+    if (!place_) create();
+    const bool is_short = std::max(field.size(), value.size()) <= store_.options().encoding.hash_value_bytes;
+    return is_short && !is_table() ? put_packed(field, value) : put_in_table(field, value);
+  }
   // Returns whether it was there. The hash is gone with its last field.
   bool remove(std::string_view field);
 
  private:
-  bool is_table() const { return place_ && !place_.entry->is_packed(); }
+  bool is_table() const { return !place_.entry->is_packed(); }  // precondition: it exists
   void create() {
     Packed::put_count(store_.create_packed(key_, place_, ValueType::kHash, Packed::kHeaderBytes, now_), 0);
   }
   void unpack();
   bool put_packed(std::string_view field, std::string_view value);
+  bool put_in_table(std::string_view field, std::string_view value);
   void append(const StringValue& field, const StringValue& value);
   bool remove_packed(std::string_view field);
   bool remove_from_table(std::string_view field);
@@ -78,26 +70,23 @@ void HashEditor::unpack() {
       IntText field_text;
       IntText value_text;
       bool unused = false;
-      put_in_table(heap, collection->members(), field.text(field_text), value.text(value_text), unused);
+      put_member(heap, collection->members(), field.text(field_text), value.text(value_text), unused);
     });
     return collection;
   });
 }
 
-bool HashEditor::put(std::string_view field, std::string_view value) {
-  const std::string_view texts[] = {field, value};
-  make_room(texts);
-  if (!place_) create();
-  if (!is_table()) return put_packed(field, value);
+bool HashEditor::put_in_table(std::string_view field, std::string_view value) {
+  if (!is_table()) unpack();
   bool is_new = false;
   store_.edit(key_,
-              [&](CountedHeap& heap) { put_in_table(heap, table_of(*place_.entry), field, value, is_new); });
+              [&](CountedHeap& heap) { put_member(heap, table_of(*place_.entry), field, value, is_new); });
   return is_new;
 }
 
 bool HashEditor::put_packed(std::string_view field, std::string_view value) {
   const StringValue packed_value = StringValue::encode(value);
-  const PackedItems items = fields().items();
+  const PackedItems items = Packed(place_.entry->packed()).items();
   const std::size_t field_at = find_field(items, field);
   if (field_at == items.size()) {
     append(StringValue::encode(field), packed_value);
@@ -155,29 +144,15 @@ bool HashEditor::remove_from_table(std::string_view field) {
 
 }  // namespace
 
-std::optional<StringValue> Fields::find(std::string_view field) const {
-  if (table_ != nullptr) {
-    const MemberTable::Place place = table_->find(field);
-    if (!place) return std::nullopt;
-    return StringValue::raw(place.element->value());
-  }
-  const PackedItems items = this->items();
-  const std::size_t at = find_field(items, field);
-  if (at == items.size()) return std::nullopt;
-  return items.at(items.next(at));
-}
-
-std::optional<Fields> read(Store& store, std::string_view key, UnixMs now, Use use) {
-  const Place place = store.find(store.hash(key), now, use);
-  if (!place) return Fields();
-  if (place.entry->type() != ValueType::kHash) return std::nullopt;
-  return Fields(*place.entry);
+std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
+  const MemberTable::Place place = table_->find(field);
+  if (!place) return std::nullopt;
+  return StringValue::raw(place.element->value());
 }
 
 CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs, UnixMs now) {
   HashEditor hash(store, key, now);
   if (hash.is_other_type()) return {Status::kWrongType};
-  hash.make_room(pairs);
   CountResult result{Status::kOk};
   MembersAhead ahead(store, key, pairs, 2);
   for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
@@ -214,7 +189,7 @@ IntegerResult increment(Store& store, std::string_view key, std::string_view fie
   if (hash.is_other_type()) return {Status::kWrongType};
   std::int64_t value = 0;
   if (const auto old = hash.fields().find(field)) {
-    const auto integer = old->is_integer ? std::optional(old->integer) : parse_int64(old->bytes);
+    const auto integer = old->is_integer() ? std::optional(old->integer()) : parse_int64(old->bytes());
     if (!integer) return {Status::kNotInteger};
     value = *integer;
   }

@@ -30,6 +30,11 @@ enum class Status : std::uint8_t {
   kNotFinite,  // the sum would be infinite or not a number
 };
 
+// The position of a field among packed items, or their end.
+[[gnu::always_inline]] inline std::size_t find_field(const PackedItems& items, std::string_view field) {
+  return items.find(StringValue::encode(field), 2);
+}
+
 // The fields of a hash with their values, for reading.
 class Fields {
  public:
@@ -45,7 +50,13 @@ class Fields {
   std::size_t size() const { return table_ != nullptr ? table_->size() : Packed(packed_).count() / 2; }
   bool empty() const { return size() == 0; }
   // The value of a field.
-  std::optional<StringValue> find(std::string_view field) const;
+  std::optional<StringValue> find(std::string_view field) const {
+    if (table_ != nullptr) return find_in_table(field);
+    const PackedItems items = this->items();
+    const std::size_t at = find_field(items, field);
+    if (at == items.size()) return std::nullopt;
+    return items.at(items.next(at));
+  }
   // Visits all (const StringValue& field, const StringValue& value): packed ones as they were set first,
   // those of a table in hash order.
   template <typename Visit>
@@ -56,13 +67,20 @@ class Fields {
   PackedItems items() const { return Packed(packed_).items(); }
 
  private:
+  std::optional<StringValue> find_in_table(std::string_view field) const;
+
   static constexpr std::string_view kNoItems{"\0", Packed::kHeaderBytes};
   MemberTable* table_ = nullptr;
   std::string_view packed_ = kNoItems;
 };
 
 // Nothing if the key holds another type.
-std::optional<Fields> read(Store& store, std::string_view key, UnixMs now, Use use = Use::kRead);
+inline std::optional<Fields> read(Store& store, std::string_view key, UnixMs now, Use use = Use::kRead) {
+  const Place place = store.find(key, now, use);
+  if (!place) return Fields();
+  if (place.entry->type() != ValueType::kHash) return std::nullopt;
+  return Fields(*place.entry);
+}
 
 struct CountResult {
   Status status;

@@ -7,7 +7,7 @@
 namespace ringhold {
 
 ItemById ItemsById::read(const StringValue& item) {
-  WireReader in(item.bytes);
+  WireReader in(item.bytes());
   const std::uint64_t ms = in.varint();
   const std::uint64_t number = in.varint();
   return {{ms, number}, in.rest()};

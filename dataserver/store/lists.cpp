@@ -6,9 +6,6 @@
 
 namespace ringhold::lists {
 
-List::List(Store& store, std::string_view key, UnixMs now, Use use)
-    : store_(store), key_(store.hash(key)), now_(now), place_(store.find(key_, now, use)) {}
-
 // --- reading ---
 
 std::size_t size_of(const Entry& list) {
@@ -18,11 +15,6 @@ std::size_t size_of(const Entry& list) {
 
 std::size_t List::size() const {
   return place_ ? size_of(*place_.entry) : 0;
-}
-
-StringValue List::at(std::size_t index) const {
-  if (!is_packed()) return chunked().at(index);
-  return packed().items().at(packed().position(index));
 }
 
 // --- changing ---

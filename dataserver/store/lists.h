@@ -25,14 +25,19 @@ class List {
  public:
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 
-  List(Store& store, std::string_view key, UnixMs now, Use use);
+  List(Store& store, std::string_view key, UnixMs now, Use use)
+      : store_(store), now_(now), place_(store.find(key, now, use, key_)) {}
   // Whether the key holds another type; if so, no other method may be called.
   bool is_wrong_type() const { return place_ && place_.entry->type() != ValueType::kList; }
 
   std::size_t size() const;
   bool empty() const { return !place_; }
   // Views are valid until the store changes. Precondition, here and below: index < size().
-  StringValue at(std::size_t index) const;
+  StringValue at(std::size_t index) const {
+    if (!is_packed()) return chunked().at(index);
+    const Packed list = packed();
+    return list.items().at(list.position(index));
+  }
   // Null if it is packed, or empty.
   ChunkedList* chunks() const {
     return place_ && !is_packed() ? static_cast<ChunkedList*>(place_.entry->collection()) : nullptr;

@@ -18,17 +18,37 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
+#include "common/base/same_bytes.h"
 #include "dataserver/store/entry.h"
 
 namespace ringhold {
 
+// The two shortest forms are most of what is met, and are handled without a call.
+inline constexpr unsigned kTagString6 = 0x80;
+inline constexpr unsigned kTagInteger13 = 0xC0;
+inline bool is_short_string(const StringValue& value) {
+  return !value.is_integer() && value.bytes().size() < kTagInteger13 - kTagString6;
+}
+std::size_t packed_size_in_any_form(StringValue value);
+char* pack_in_any_form(char* at, StringValue value);
+
 // Bytes that `value` takes as an item.
-std::size_t packed_size(const StringValue& value);
+inline std::size_t packed_size(const StringValue& value) {
+  return is_short_string(value) ? value.bytes().size() + 2 : packed_size_in_any_form(value);
+}
 // Writes it, and returns where it ends. `at` has room for packed_size() bytes.
-char* pack(char* at, const StringValue& value);
+inline char* pack(char* at, const StringValue& value) {
+  if (!is_short_string(value)) return pack_in_any_form(at, value);
+  const std::size_t size = value.bytes().size();
+  at[0] = static_cast<char>(kTagString6 + size);
+  at[size + 1] = static_cast<char>(size + 1);
+  std::memcpy(at + 1, value.bytes().data(), size);
+  return at + size + 2;
+}
 
 // A view of a run of items; the bytes are the caller's, and well-formed.
 class PackedItems {
@@ -53,21 +73,38 @@ class PackedItems {
   }
   bool equals(std::size_t position, const StringValue& value) const;
   // The first that equals `value` among every `step`th item, or the end.
-  std::size_t find(const StringValue& value, std::size_t step) const;
+  std::size_t find(const StringValue& value, std::size_t step) const {
+    if (!is_short_string(value)) return find_long(value, step);
+    const std::string_view text = value.bytes();
+    const std::size_t tag = kTagString6 + text.size();
+    return find_if(step, [&](std::size_t position) {
+      return tag_at(position) == tag && same_bytes(bytes_.data() + position + 1, text.data(), text.size());
+    });
+  }
   // The item before `position`, which may be the end. Precondition: position > 0.
   std::size_t previous(std::size_t position) const;
   // The item with `index` items before it, or the end if there are not so many.
-  std::size_t nth(std::size_t index) const;
+  std::size_t nth(std::size_t index) const {
+    std::size_t position = 0;
+    for (; index > 0 && position < size(); --index) position = next(position);
+    return position;
+  }
   // The item with `index` items after it. Precondition: there are more than `index` items.
   std::size_t nth_last(std::size_t index) const;
 
  private:
-  // The two shortest forms are most of what is met, and read without a call.
-  static constexpr unsigned kTagString6 = 0x80;
-  static constexpr unsigned kTagInteger13 = 0xC0;
   unsigned tag_at(std::size_t position) const { return static_cast<unsigned char>(bytes_[position]); }
   StringValue long_at(std::size_t position) const;
   std::size_t next_of_long(std::size_t position) const;
+  std::size_t find_long(StringValue value, std::size_t step) const;
+  template <typename IsAt>
+  std::size_t find_if(std::size_t step, IsAt&& is_at) const {
+    std::size_t position = 0;
+    while (position < size() && !is_at(position)) {
+      for (std::size_t i = 0; i < step; ++i) position = next(position);
+    }
+    return position;
+  }
 
   std::string_view bytes_;
 };
@@ -98,9 +135,14 @@ class Packed {
     return static_cast<unsigned char>(payload_[0]) | std::size_t{static_cast<unsigned char>(payload_[1])}
                                                          << 8U;
   }
-  PackedItems items() const { return PackedItems(payload_.substr(kHeaderBytes)); }
+  PackedItems items() const {
+    return PackedItems({payload_.data() + kHeaderBytes, payload_.size() - kHeaderBytes});
+  }
   // Where item number `index` is, or the end: a position in items(). Looked for from the nearer end.
-  std::size_t position(std::size_t index) const;
+  std::size_t position(std::size_t index) const {
+    if (index == count()) return items().size();
+    return index <= count() / 2 ? items().nth(index) : items().nth_last(count() - 1 - index);
+  }
   static void put_count(char* payload, std::size_t count) {
     payload[0] = static_cast<char>(count & 0xFFU);
     payload[1] = static_cast<char>(count >> 8U);

@@ -15,9 +15,9 @@ StringValue score_item(double score, ScoreBytes& scratch) {
 }
 
 double item_score(const StringValue& item) {
-  if (item.is_integer) return static_cast<double>(item.integer);
+  if (item.is_integer()) return static_cast<double>(item.integer());
   double score = 0;
-  std::memcpy(&score, item.bytes.data(), sizeof(score));
+  std::memcpy(&score, item.bytes().data(), sizeof(score));
   return score;
 }
 

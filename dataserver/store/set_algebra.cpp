@@ -95,7 +95,7 @@ void merge(std::span<const SetMembers> sets, Visit&& visit) {
 }
 
 bool is_integer(const StringValue& member) {
-  return member.is_integer || StringValue::encode(member.bytes).is_integer;
+  return member.is_integer() || StringValue::encode(member.bytes()).is_integer();
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ bool SetMembers::contains(const StringValue& member) const {
 bool SetMembers::contains(std::string_view member) const {
   if (form_ == Form::kTable) return static_cast<bool>(table_->find(member));
   const StringValue wanted = StringValue::encode(member);
-  if (form_ == Form::kIntegers) return wanted.is_integer && integers().contains(wanted.integer);
+  if (form_ == Form::kIntegers) return wanted.is_integer() && integers().contains(wanted.integer());
   const PackedItems items = strings().items();
   return items.find(wanted, 1) < items.size();
 }

@@ -57,7 +57,7 @@ std::vector<StringValue> all_members(const SetMembers& set) {
 class SetEditor {
  public:
   SetEditor(Store& store, std::string_view key, UnixMs now)
-      : store_(store), key_(store.hash(key)), place_(store.find(key_, now, Use::kWrite)), now_(now) {}
+      : store_(store), place_(store.find(key, now, Use::kWrite, key_)), now_(now) {}
 
   bool is_missing() const { return !place_; }
   bool is_other_type() const { return place_ && !is_set(place_); }
@@ -91,8 +91,7 @@ class SetEditor {
 };
 
 void SetEditor::create(const StringValue& first) {
-  const std::string payload =
-      first.is_integer ? PackedIntegers::pack(std::span(&first.integer, 0)) : pack_strings({});
+  const std::string payload = first.is_integer() ? PackedIntegers::pack({}) : pack_strings({});
   char* bytes = store_.create_packed(key_, place_, ValueType::kSet, payload.size(), now_);
   payload.copy(bytes, payload.size());
 }
@@ -112,7 +111,7 @@ void SetEditor::unpack() {
 bool SetEditor::add(std::string_view member) {
   const StringValue value = StringValue::encode(member);
   if (!place_) create(value);
-  if (members().form() == Form::kIntegers && value.is_integer) return add_integer(value.integer);
+  if (members().form() == Form::kIntegers && value.is_integer()) return add_integer(value.integer());
   if (members().form() != Form::kTable) {
     if (members().contains(member)) return false;
     make_room(member);
@@ -189,8 +188,8 @@ bool SetEditor::remove(std::string_view member) {
 
 bool SetEditor::remove_integer(const StringValue& member) {
   const PackedIntegers integers = members().integers();
-  if (!member.is_integer || !integers.contains(member.integer)) return false;
-  const std::size_t at = integers.position(integers.lower_bound(member.integer));
+  if (!member.is_integer() || !integers.contains(member.integer())) return false;
+  const std::size_t at = integers.position(integers.lower_bound(member.integer()));
   store_.splice_packed(key_, place_, {.at = at, .removed = integers.width(), .added = 0});
   return true;
 }
@@ -217,16 +216,16 @@ bool SetEditor::remove_from_table(std::string_view member) {
 // The payload of a new set; empty if it has to be a table.
 std::string packed_payload(const EncodingLimits& limits, const NewSet& set,
                            std::span<const StringValue> encoded) {
-  const auto is_integer = [](const StringValue& member) { return member.is_integer; };
+  const auto is_integer = [](const StringValue& member) { return member.is_integer(); };
   if (set.may_be_integers && encoded.size() <= limits.set_integers &&
       std::all_of(encoded.begin(), encoded.end(), is_integer)) {
     std::vector<std::int64_t> integers;
-    for (const StringValue& member : encoded) integers.push_back(member.integer);
+    for (const StringValue& member : encoded) integers.push_back(member.integer());
     std::sort(integers.begin(), integers.end());
     return PackedIntegers::pack(integers);
   }
   const auto is_short = [&limits](const StringValue& member) {
-    return member.is_integer || member.bytes.size() <= limits.set_value_bytes;
+    return member.is_integer() || member.bytes().size() <= limits.set_value_bytes;
   };
   if (!fits_strings(limits, encoded.size()) || !std::all_of(encoded.begin(), encoded.end(), is_short)) {
     return {};
@@ -237,7 +236,7 @@ std::string packed_payload(const EncodingLimits& limits, const NewSet& set,
 }  // namespace
 
 std::optional<SetMembers> read(Store& store, std::string_view key, UnixMs now, Use use) {
-  const Place place = store.find(store.hash(key), now, use);
+  const Place place = store.find(key, now, use);
   if (!place) return SetMembers();
   if (!is_set(place)) return std::nullopt;
   return SetMembers(*place.entry, store.options().seed);
@@ -288,7 +287,7 @@ void replace(Store& store, std::string_view key, const NewSet& set, UnixMs now) 
   std::vector<StringValue> encoded;
   encoded.reserve(set.members.size());
   for (const StringValue& member : set.members) {
-    encoded.push_back(member.is_integer ? member : StringValue::encode(member.bytes));
+    encoded.push_back(member.is_integer() ? member : StringValue::encode(member.bytes()));
   }
   // The new value is made before the old one, of which it may be a part, goes.
   const std::string payload = packed_payload(store.options().encoding, set, encoded);

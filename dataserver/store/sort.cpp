@@ -162,7 +162,7 @@ std::vector<std::string> cut(std::vector<std::string> elements, const Window& wi
 }  // namespace
 
 SortResult sort(Store& store, std::string_view key, const SortOptions& given, UnixMs now) {
-  const Place place = store.find(store.hash(key), now, Use::kRead);
+  const Place place = store.find(key, now, Use::kRead);
   if (!place) return {Status::kOk, {}};
   const ValueType type = place.entry->type();
   if (!type_row(type).can_be_sorted) return {Status::kWrongType, {}};
@@ -216,7 +216,7 @@ std::optional<std::string> Lookups::find(std::string_view pattern, std::string_v
     const auto value = fields ? fields->find(field) : std::nullopt;
     return value ? std::optional(owned(*value)) : std::nullopt;
   }
-  const Place place = store_.find(store_.hash(key), now_, Use::kRead);
+  const Place place = store_.find(key, now_, Use::kRead);
   if (!place || place.entry->type() != ValueType::kString) return std::nullopt;
   IntText scratch;
   return std::string(place.entry->text(scratch));

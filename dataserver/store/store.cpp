@@ -93,8 +93,8 @@ Entry* Store::take_out(const HashedKey& key, Place place) {
 
 void Store::set_string(const HashedKey& key, Place& place, const StringValue& value, UnixMs deadline,
                        UnixMs now) {
-  const bool is_large = !value.is_integer && value.bytes.size() >= limits::kLargeBytesMin;
-  if (is_large) return set_large_string(key, place, LargeBytes::copy_of(value.bytes), deadline, now);
+  const bool is_large = !value.is_integer() && value.bytes().size() >= limits::kLargeBytesMin;
+  if (is_large) return set_large_string(key, place, LargeBytes::copy_of(value.bytes()), deadline, now);
   if (place && (place.entry->type() != ValueType::kString || place.entry->is_large_string())) {
     erase(key, place, KeyEvent::kNone);
     place = {};
@@ -132,12 +132,10 @@ char* Store::create_packed(const HashedKey& key, Place& place, ValueType type, s
   return place.entry->mutable_packed();
 }
 
-char* Store::splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice) {
-  before_change(key, *place.entry);
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+void Store::resize_packed(Slot slot, Place& place, const Entry::Splice& splice) {
+  const GrowthCount bytes(heap_, slots_[slot.value].bytes);
   place.entry = Entry::splice_packed(heap_, place.entry, splice);
   EntryTable::replace(place.bucket, place.entry);
-  return place.entry->mutable_packed();
 }
 
 char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size, const TextPart& part,

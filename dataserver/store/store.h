@@ -190,6 +190,9 @@ class Store {
     return known != nullptr ? known->slot : slot_of(key, database);
   }
   Place find(const HashedKey& key, UnixMs now, Use use);
+  // Faster than hash() and that. The second is for a key that may be changed next.
+  Place find(std::string_view key, UnixMs now, Use use);
+  Place find(std::string_view key, UnixMs now, Use use, HashedKey& hashed);
   // Whatever its time says, and without being used; null: there is none.
   const Entry* peek(const HashedKey& key) const;
   // Loads what commands on up to kKeysAhead keys will look at into the processor's caches, so that they wait
@@ -218,7 +221,11 @@ class Store {
   char* create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size, UnixMs now);
   // Changes its bytes: see Entry::Splice. Returns the whole payload, in which the caller fills what was
   // added.
-  char* splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice);
+  char* splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice) {
+    before_change(key, *place.entry);
+    if (splice.added != splice.removed) resize_packed(key.slot, place, splice);
+    return place.entry->mutable_packed();
+  }
   // Makes a collection of the packed value: `make(heap)` returns it, whose owner is the entry from then on.
   template <typename Make>
   void unpack(const HashedKey& key, Place& place, Make&& make);
@@ -410,6 +417,7 @@ class Store {
     const Slot slot = slot_of(key, database);
     return {key, slot, HashOrder::of(key, seed(slot))};
   }
+  void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
   void before_edit(const HashedKey& key);
   void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);

@@ -14,7 +14,7 @@ namespace ringhold::streams {
 class Stream {
  public:
   Stream(Store& store, std::string_view key, UnixMs now, Use use)
-      : store_(store), key_(store.hash(key)), now_(now), place_(store.find(key_, now, use)) {}
+      : store_(store), now_(now), place_(store.find(key, now, use, key_)) {}
 
   bool exists() const { return static_cast<bool>(place_); }
   // Then nothing else may be asked.

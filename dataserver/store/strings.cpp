@@ -22,7 +22,7 @@ bool too_long(const Store& store, std::size_t size) {
 }  // namespace
 
 ReadResult get(Store& store, std::string_view key, UnixMs now, IntText& scratch) {
-  const Place place = store.find(store.hash(key), now, Use::kRead);
+  const Place place = store.find(key, now, Use::kRead);
   if (!place) return {Status::kMissing, {}};
   if (!is_string(place)) return {Status::kWrongType, {}};
   return {Status::kOk, place.entry->text(scratch)};
@@ -43,7 +43,7 @@ ReadResult get_range(Store& store, std::string_view key, std::int64_t first, std
 }
 
 LengthResult length(Store& store, std::string_view key, UnixMs now) {
-  const Place place = store.find(store.hash(key), now, Use::kRead);
+  const Place place = store.find(key, now, Use::kRead);
   if (!place) return {Status::kMissing};
   if (!is_string(place)) return {Status::kWrongType};
   return {Status::kOk, place.entry->text_size()};

@@ -39,7 +39,7 @@ struct AddResult {
 class Zset {
  public:
   Zset(Store& store, std::string_view key, UnixMs now)
-      : store_(store), key_(store.hash(key)), place_(store.find(key_, now, Use::kWrite)), now_(now) {}
+      : store_(store), place_(store.find(key, now, Use::kWrite, key_)), now_(now) {}
 
   bool exists() const { return static_cast<bool>(place_); }
   bool is_wrong_type() const { return place_ && place_.entry->type() != ValueType::kZset; }
