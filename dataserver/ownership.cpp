@@ -24,22 +24,15 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   // Only the first replica of a cache serves clients, because caches are not replicated.
   if (shard != nullptr && !shard->is_durable() && shard->replicas.front() != self) shard = nullptr;
   shard_ = shard == nullptr ? "" : shard->name;
-  count_ = 0;
   known_ = topology.version;
-  const SlotSet had = owned_ | awaited_;
-  for (std::uint32_t i = 0; i < kUnitCount; ++i) {
-    const bool before = owned_[i];
-    const bool is_ours =
-        shard != nullptr && i < topology.units() && &topology.shards[topology.owner_of_unit(i)] == shard;
-    owned_[i] = is_ours && ready[i];
-    awaited_[i] = is_ours && !ready[i];
-    if (owned_[i]) {
-      count_ += i < kSlotCount ? 1 : 0;
-      // Without a topology, this server owned everything, so no command can have been sent elsewhere.
-      if (!before) since_[i] = latest_ = std::max(latest_, topology.version);
-    }
-  }
-  if ((owned_ | awaited_) != had) changed_ = known_;
+  const SlotSet ours = topology.units_of(shard);
+  if (ours != (owned_ | awaited_)) changed_ = known_;
+  // Without a topology, this server owned everything, so no command can have been sent elsewhere.
+  for_each_unit(ours & ready & ~owned_,
+                [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });
+  owned_ = ours & ready;
+  awaited_ = ours & ~ready;
+  count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());  // the databases are shifted out
 }
 
 }  // namespace ringhold

@@ -203,9 +203,9 @@ void SlotMover::carry_out(MoveStep step) {
       return send(step, [this, set = *set](Arrival& open) {
         open.number = set.number;
         open.slots = set.slots;
-        for (std::uint32_t unit = 0; unit < kUnitCount; ++unit) {
-          if (set.slots[unit]) open.seeds.push_back(node_.store.seed(first_slot_of(unit)));
-        }
+        for_each_unit(set.slots, [&](std::uint32_t unit) {
+          open.seeds.push_back(node_.store.seed(first_slot_of(unit)));
+        });
         return encode_payload(open);
       });
     }

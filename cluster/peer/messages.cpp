@@ -500,21 +500,20 @@ bool read_message(std::string_view body, EditResultMessage& message) {
 void write_slots(WireWriter& out, const SlotSet& slots) {
   std::array<char, kUnitCount / 8> bits{};
   bool has_databases = false;
-  for (std::size_t unit = 0; unit < kUnitCount; ++unit) {
-    if (!slots[unit]) continue;
+  for_each_unit(slots, [&](std::uint32_t unit) {
     bits[unit / 8] = static_cast<char>(bits[unit / 8] | 1 << unit % 8);
     has_databases = has_databases || unit >= kSlotCount;
-  }
+  });
   // Without databases, earlier releases can read it.
   out.bytes({bits.data(), has_databases ? bits.size() : kSlotCount / 8});
 }
 
 SlotSet read_slots(WireReader& in) {
   const std::string_view bits = in.bytes();
-  SlotSet slots;
-  for (std::size_t unit = 0; unit < std::min<std::size_t>(bits.size() * 8, kUnitCount); ++unit)
-    slots[unit] = (static_cast<unsigned char>(bits[unit / 8]) >> unit % 8 & 1) != 0;
-  return slots;
+  const auto end = static_cast<std::uint32_t>(std::min<std::size_t>(bits.size() * 8, kUnitCount));
+  return units_where(end, [bits](std::uint32_t unit) {
+    return (static_cast<unsigned char>(bits[unit / 8]) >> unit % 8 & 1) != 0;
+  });
 }
 
 std::string encode_hand_over(const HandOver& hand_over) {

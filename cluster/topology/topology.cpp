@@ -97,6 +97,12 @@ std::uint32_t Topology::slots_of(std::string_view name) const {
   return static_cast<std::uint32_t>(std::count(slots.begin(), slots.end(), index));
 }
 
+SlotSet Topology::units_of(const Shard* shard) const {
+  if (shard == nullptr) return {};
+  const auto index = shard - shards.data();
+  return units_where(units(), [&](std::uint32_t unit) { return owner_of_unit(unit) == index; });
+}
+
 std::vector<ShardSpec> Topology::specs() const {
   std::vector<ShardSpec> specs;
   for (const Shard& shard : shards) {

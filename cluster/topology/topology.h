@@ -4,7 +4,6 @@
 // over peer connections, and shared within a process as shared_ptr<const Topology>.
 #pragma once
 
-#include <bitset>
 #include <compare>
 #include <cstdint>
 #include <memory>
@@ -15,6 +14,7 @@
 
 #include "cluster/ring/ring.h"
 #include "cluster/topology/servers_file.h"
+#include "cluster/topology/slot_set.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/base/slot.h"
@@ -86,6 +86,8 @@ struct Topology {
   std::uint16_t wanted_of_unit(std::uint32_t unit) const {
     return wanted.empty() ? owner_of_unit(unit) : wanted[unit];
   }
+  // Precondition: it is one of `shards`, or null, which owns nothing.
+  SlotSet units_of(const Shard* shard) const;
   bool has_owner(Slot slot) const { return unit_of(slot) < units(); }
   // As an index into `shards`. Precondition: it has one.
   std::uint16_t owner_index(Slot slot) const { return owner_of_unit(unit_of(slot)); }
@@ -142,9 +144,6 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
                                bool new_generation, const ShardNews& news = {});
 
 // --- slots that move with their keys: cluster/control/README.md ---
-
-// Slots and whole databases, by their numbers as units (slot.h).
-using SlotSet = std::bitset<kUnitCount>;
 
 // An attempt of a shard to hand over slots. Later attempts are greater.
 struct MoveAttempt {

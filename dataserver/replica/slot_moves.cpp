@@ -19,14 +19,6 @@ namespace {
 // them by limits::kSameClockMax, but entries of earlier releases are applied by this, so it never changes.
 constexpr UnixMs kSameClockMs = 40;
 
-// Calls visit(std::uint32_t) for each unit.
-template <typename Visit>
-void for_each_unit(const SlotSet& units, Visit&& visit) {
-  for (std::uint32_t unit = 0; unit < kUnitCount; ++unit) {
-    if (units[unit]) visit(unit);
-  }
-}
-
 // Calls visit(Slot) for each slot of them.
 template <typename Visit>
 void for_each_slot(const SlotSet& units, Visit&& visit) {
@@ -74,10 +66,7 @@ Store& SlotMoves::hidden() {
 
 void SlotMoves::note_owned(const Id128& own) {
   own_ = topology_ == nullptr ? nullptr : topology_->find_shard(own);
-  owned_.reset();
-  if (topology_ == nullptr) owned_.set();
-  for (std::uint32_t unit = 0; own_ != nullptr && unit < topology_->units(); ++unit)
-    owned_[unit] = &topology_->shards[topology_->owner_of_unit(unit)] == own_;
+  owned_ = topology_ == nullptr ? ~SlotSet() : topology_->units_of(own_);
 }
 
 void SlotMoves::apply_topology(TopologyPtr topology, const Id128& own, bool keys_move) {
