@@ -3,9 +3,9 @@
 // are measured alike.
 //
 // Connections send DEPTH requests in one write and wait for all the replies before the next ones; with a
-// RATE, also until their turn has come. Latencies then count from that moment, late or not. It ends early
-// when a STOP_FILE appears. All keys exist and all values are the same, so each reply is known, and is
-// compared with what arrives.
+// RATE, also until their turn has come. Latencies then count from that moment, late or not; the longest
+// reply time counts from the write. It ends early when a STOP_FILE appears. All keys exist and all values are
+// the same, so each reply is known, and is compared with what arrives.
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -28,6 +28,7 @@
 namespace {
 
 using Clock = std::chrono::steady_clock;
+using Milliseconds = std::chrono::duration<double, std::milli>;
 
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWritesInMix = 20;  // per cent
@@ -85,7 +86,8 @@ struct Connection {
   SSL* ssl = nullptr;
   std::string expected;    // the replies to its batch
   size_t reply_bytes = 0;  // of those, so far
-  Clock::time_point sent;  // with a rate: when it was due
+  Clock::time_point due;
+  Clock::time_point sent;  // later than due if the batch before it was answered late
   bool is_resting = false;
 };
 
@@ -101,7 +103,7 @@ class Load {
   void run() {
     const auto started = Clock::now();
     for (size_t i = 0; i < connections_.size(); ++i) {
-      connections_[i]->sent = started + interval() * i / connections_.size();
+      connections_[i]->due = started + interval() * i / connections_.size();
       rest_or_send(*connections_[i]);
     }
     epoll_event events[256];
@@ -145,7 +147,7 @@ class Load {
     Clock::duration least = std::chrono::seconds(1);
     for (const auto& connection : connections_) {
       if (connection->is_resting) {
-        least = std::min(least, connection->sent - Clock::now());
+        least = std::min(least, connection->due - Clock::now());
       }
     }
     const auto ns = std::max<long>(0, std::chrono::nanoseconds(least).count());
@@ -153,7 +155,7 @@ class Load {
   }
 
   void rest_or_send(Connection& connection) {
-    connection.is_resting = plan_.rate > 0 && Clock::now() < connection.sent;
+    connection.is_resting = plan_.rate > 0 && Clock::now() < connection.due;
     if (!connection.is_resting) {
       send(connection);
     }
@@ -196,8 +198,9 @@ class Load {
       request_ += make_request(plan_, key, writes);
       connection.expected += expected_reply(plan_, key, writes);
     }
+    connection.sent = Clock::now();
     if (plan_.rate == 0) {
-      connection.sent = Clock::now();
+      connection.due = connection.sent;
     }
     connection.reply_bytes = 0;
     // The sockets block; a batch (64 values of 4 KB at most) fits into the socket's buffers, so nobody waits
@@ -224,8 +227,10 @@ class Load {
       connection.reply_bytes += got.size();
     } while (SSL_pending(connection.ssl) > 0);
     if (connection.reply_bytes == connection.expected.size()) {
-      latencies_.push_back(std::chrono::duration<double, std::milli>(Clock::now() - connection.sent).count());
-      connection.sent += interval();
+      const auto now = Clock::now();
+      latencies_.push_back(Milliseconds(now - connection.due).count());
+      longest_reply_ = std::max<Milliseconds>(longest_reply_, now - connection.sent);
+      connection.due += interval();
       rest_or_send(connection);
     }
   }
@@ -236,15 +241,18 @@ class Load {
       return latencies_[std::min(latencies_.size() - 1,
                                  static_cast<size_t>(share * static_cast<double>(latencies_.size())))];
     };
-    std::printf("{\"rps\": %.1f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"longest_ms\": %.3f}\n",
-                static_cast<double>(latencies_.size() * plan_.depth) / seconds, percentile(0.5),
-                percentile(0.99), latencies_.back());
+    std::printf(
+        "{\"rps\": %.1f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"longest_ms\": %.3f, \"longest_reply_ms\": "
+        "%.3f}\n",
+        static_cast<double>(latencies_.size() * plan_.depth) / seconds, percentile(0.5), percentile(0.99),
+        latencies_.back(), longest_reply_.count());
   }
 
   Plan plan_;
   int epoll_;
   std::vector<std::unique_ptr<Connection>> connections_;
   std::vector<double> latencies_;
+  Milliseconds longest_reply_{0};
   size_t batches_sent_ = 0;
   Clock::time_point next_look_;  // for the stop file
   std::string request_;

@@ -22,6 +22,8 @@ METRICS = {
     "p99_ms": Metric("p99 ms", 3),
     "quiet_p99_ms": Metric("p99 ms without", 3),
     "longest_ms": Metric("longest ms", 1),
+    "longest_reply_ms": Metric("longest reply ms", 1),
+    "quiet_longest_reply_ms": Metric("longest reply ms without", 1),
     "share_left": Metric("% of the throughput without", 0, lower_is_better=False),
     "fsync_p50_ms": Metric("fdatasync p50 ms", 3),
     "bytes_per_key": Metric("bytes/key (own count)", 1),

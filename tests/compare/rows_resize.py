@@ -83,8 +83,15 @@ def under_half_load(bench, cluster):
     rate = throughput(cluster.load_during(lambda: time.sleep(PEAK_SECONDS))) / 2
     quiet = cluster.load_during(lambda: time.sleep(CONTROL_SECONDS), rate)
     seconds, seen = cluster.grow_under(rate)
-    longest = max(one["longest_ms"] for one in seen)
-    return {"p99_ms": p99(seen), "quiet_p99_ms": p99(quiet), "longest_ms": longest, "seconds": seconds, "ops_per_s": throughput(seen)}
+    return {
+        "p99_ms": worst(seen, "p99_ms"),
+        "quiet_p99_ms": worst(quiet, "p99_ms"),
+        "longest_ms": worst(seen, "longest_ms"),
+        "longest_reply_ms": worst(seen, "longest_reply_ms"),
+        "quiet_longest_reply_ms": worst(quiet, "longest_reply_ms"),
+        "seconds": seconds,
+        "ops_per_s": throughput(seen),
+    }
 
 
 def under_full_load(bench, cluster):
@@ -97,8 +104,8 @@ def throughput(seen):
     return sum(one["rps"] for one in seen)
 
 
-def p99(seen):
-    return max(one["p99_ms"] for one in seen)
+def worst(seen, figure):
+    return max(one[figure] for one in seen)
 
 
 class Caches(Ringhold):
