@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "cluster/raft_io/file_names.h"
@@ -18,6 +19,8 @@ namespace {
 constexpr std::size_t kHeaderBytesMax = 128;
 // On average. Writing zeros ahead saves each write about 0.1 ms, and takes the disk as long for so many.
 constexpr std::uint64_t kLargeWriteBytes = 128 * limits::kKiB;
+// A segment that lasts so long leaves time to make the next one slowly, which takes about a third of it.
+constexpr std::chrono::seconds kLongSegment{1};
 
 }  // namespace
 
@@ -140,7 +143,10 @@ void SegmentWriter::begun() {
 Zeros SegmentWriter::zeros_for_next() {
   const std::uint64_t writes = syncs_ - std::exchange(syncs_before_, syncs_);
   const std::uint64_t bytes = bytes_written_ - std::exchange(bytes_before_, bytes_written_);
-  return bytes / writes < kLargeWriteBytes ? Zeros::kWritten : Zeros::kImplied;
+  const MonoTime now = world_.clock.turn_time();
+  const std::optional<MonoTime> last_begun = std::exchange(begun_at_, now);
+  if (bytes / writes >= kLargeWriteBytes) return Zeros::kImplied;
+  return last_begun && now - *last_begun < kLongSegment ? Zeros::kWritten : Zeros::kWrittenSlowly;
 }
 
 void SegmentWriter::failed_to_begin(const std::string& why) {

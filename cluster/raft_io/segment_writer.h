@@ -104,6 +104,7 @@ class SegmentWriter {
   // Counters at the time when the current segment was started.
   std::uint64_t syncs_before_ = 0;
   std::uint64_t bytes_before_ = 0;
+  std::optional<MonoTime> begun_at_;  // of the current segment
   Guard guard_;
 };
 

@@ -6,7 +6,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdint>
+#include <thread>
 #include <utility>
 
 #include "common/base/large_bytes.h"
@@ -19,6 +21,9 @@ namespace ringhold {
 namespace {
 
 constexpr std::size_t kZerosBytes = limits::kMiB;
+// Zeros::kWrittenSlowly: at most 64 MB a second.
+constexpr std::size_t kSlowZerosBytes = 256 * limits::kKiB;
+constexpr std::chrono::milliseconds kSlowZerosPause{4};
 
 bool is_whole_blocks(std::uint64_t offset, std::string_view bytes) {
   return (offset | bytes.size() | reinterpret_cast<std::uintptr_t>(bytes.data())) % kBlockBytes == 0;
@@ -29,10 +34,14 @@ struct FilePart {
   std::uint64_t end = 0;
 };
 
-Result<void> fill_with_zeros(const std::string& path, int descriptor, const FilePart& part) {
+template <typename IsSlow>
+Result<void> fill_with_zeros(const std::string& path, int descriptor, const FilePart& part,
+                             IsSlow&& is_slow) {
   static const LargeBytes zeros(kZerosBytes);
   for (std::uint64_t at = part.begin; at < part.end;) {
-    const std::uint64_t length = std::min<std::uint64_t>(part.end - at, zeros.size());
+    const bool pauses = is_slow();
+    if (pauses && at > part.begin) std::this_thread::sleep_for(kSlowZerosPause);
+    const auto length = std::min<std::uint64_t>(part.end - at, pauses ? kSlowZerosBytes : kZerosBytes);
     const auto piece = zeros.view().substr(0, static_cast<std::size_t>(length));
     if (auto written = write_at(path, descriptor, at, piece); !written.ok()) return written;
     at += length;
@@ -93,7 +102,8 @@ Result<void> write_and_sync(const std::string& path, int descriptor, std::uint64
   return synced(path, ::fdatasync(descriptor));
 }
 
-Result<void> allocate_and_sync(const std::string& path, int descriptor, std::uint64_t size, Zeros zeros) {
+Result<void> allocate_and_sync(const std::string& path, int descriptor, std::uint64_t size, Zeros zeros,
+                               const std::atomic<bool>& is_hurried) {
   const auto before = size_of(path, descriptor);
   if (!before.ok()) return before.error();
   if (size == 0) return {};
@@ -108,8 +118,9 @@ Result<void> allocate_and_sync(const std::string& path, int descriptor, std::uin
     give_back(descriptor, *before);
     return file_error(path, "allocated", code);
   }
-  if (zeros == Zeros::kWritten || code == EOPNOTSUPP) {
-    if (auto filled = fill_with_zeros(path, descriptor, {*before, size}); !filled.ok()) {
+  if (zeros != Zeros::kImplied || code == EOPNOTSUPP) {
+    const auto is_slow = [&] { return zeros == Zeros::kWrittenSlowly && !is_hurried; };
+    if (auto filled = fill_with_zeros(path, descriptor, {*before, size}, is_slow); !filled.ok()) {
       give_back(descriptor, *before);
       return filled;
     }

@@ -2,6 +2,7 @@
 // (common/disk/fs_request.h), and use only the descriptor. Errors are for people, and name `path`.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -20,7 +21,9 @@ Result<void> write_at(const std::string& path, int descriptor, std::uint64_t off
 // The operations of WritableFile.
 Result<void> write_and_sync(const std::string& path, int descriptor, std::uint64_t offset,
                             std::string_view bytes);
-Result<void> allocate_and_sync(const std::string& path, int descriptor, std::uint64_t size, Zeros zeros);
+// `is_hurried` ends the pauses of Zeros::kWrittenSlowly.
+Result<void> allocate_and_sync(const std::string& path, int descriptor, std::uint64_t size, Zeros zeros,
+                               const std::atomic<bool>& is_hurried);
 Result<void> truncate_and_sync(const std::string& path, int descriptor, std::uint64_t size);
 
 }  // namespace ringhold

@@ -99,7 +99,7 @@ class UvWritableFile final : public WritableFile {
 
   void allocate(std::uint64_t size, Zeros zeros, DiskDone done) override {
     start_update(std::move(done), [size, zeros](const OpenFile& file) {
-      return allocate_and_sync(file.path, file.descriptor, size, zeros);
+      return allocate_and_sync(file.path, file.descriptor, size, zeros, file.is_left);
     });
   }
 

@@ -44,8 +44,9 @@ class SharedBytes {
 };
 
 // How preallocated space is filled with zeros. kWritten: later synced writes are faster, because the file
-// system need not record that the blocks have content. kImplied: the disk writes each byte only once.
-enum class Zeros : std::uint8_t { kWritten, kImplied };
+// system need not record that the blocks have content. kWrittenSlowly: the same with pauses, in which the
+// synced writes of others get through. kImplied: the disk writes each byte only once.
+enum class Zeros : std::uint8_t { kWritten, kWrittenSlowly, kImplied };
 
 // An open file for writing, either by appending or by changes in place. One operation at a time. Destroying
 // it closes the file; the callback of a running operation is then not called.

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <memory>
 #include <string>
@@ -195,11 +196,14 @@ TEST_CASE("disk update: room is set aside, as zeros, and what is there stays") {
   }
   Zeros zeros = Zeros::kWritten;
   SUBCASE("written") {}
+  SUBCASE("written slowly") {
+    zeros = Zeros::kWrittenSlowly;
+  }
   SUBCASE("implied") {
     zeros = Zeros::kImplied;
   }
   CHECK(d.allocate(*file, 3 * limits::kMiB + 5, zeros) == "ok");
-  const bool had_to_write = zeros == Zeros::kWritten || reserve_calls.error != 0;
+  const bool had_to_write = zeros != Zeros::kImplied || reserve_calls.error != 0;
   CHECK((write_calls.count > 0) == had_to_write);
   CHECK(sync_calls.count == 1);
   CHECK((d.content("log") == "before" + std::string(3 * limits::kMiB + 5 - 6, '\0')));
@@ -207,6 +211,16 @@ TEST_CASE("disk update: room is set aside, as zeros, and what is there stays") {
   CHECK(d.allocate(*file, 100) == "ok");
   CHECK(d.allocate(*file, 0) == "ok");
   CHECK(info_of(d.path("log")).st_size == 3 * limits::kMiB + 5);
+}
+
+TEST_CASE("disk update: zeros that are written slowly come in small pieces, with pauses") {
+  OnDisk d;
+  auto file = d.file("log");
+  const Kernel kernel;
+  const auto started = std::chrono::steady_clock::now();
+  CHECK(d.allocate(*file, 4 * limits::kMiB, Zeros::kWrittenSlowly) == "ok");
+  CHECK(write_calls.count >= 16);
+  CHECK(std::chrono::steady_clock::now() - started >= std::chrono::milliseconds(60));
 }
 
 TEST_CASE("disk update: without room, the reason is told, and the file is as long as before") {
