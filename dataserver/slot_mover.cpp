@@ -165,7 +165,8 @@ void SlotMover::end_step() {
 // To the shard that decides, and to the one that gets slots now. One that has got some must still hear of it.
 void SlotMover::sync_lines() {
   const Topology* topology = node_.moves() == nullptr ? nullptr : node_.moves()->topology().get();
-  const bool is_needed = core_.set() != nullptr || is_handing_over() || !has_heard_;
+  // Followers see the fence, too, but have nothing to ask.
+  const bool is_needed = core_.set() != nullptr || (is_handing_over() && term() != 0) || !has_heard_;
   const auto is_wanted = [&](const Id128& id, const LeaderLine& line) {
     const Shard* shard = !is_needed || topology == nullptr ? nullptr : topology->find_shard(id);
     return shard != nullptr && line.leads_to(*shard) &&

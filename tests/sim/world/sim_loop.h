@@ -33,6 +33,7 @@ class SimLoop final : public Clock, public Scheduler {
   World world();
   SimWorld& sim() { return sim_; }
   SimProcess& process() { return process_; }
+  const SimProcess& process() const { return process_; }
   std::uint32_t number() const { return number_; }
   const std::string& name() const { return name_; }
   SimRng& chaos() { return chaos_; }  // for what the world does to this loop; never seen by the program

@@ -1,6 +1,7 @@
 // Edits of servers.json by which slots move, with their keys.
 #include <doctest/doctest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,28 @@ std::vector<std::vector<std::string>> writes() {
   commands.reserve(kKeysOfAll);
   for (int i = 0; i < kKeysOfAll; ++i) commands.push_back({"SET", key(i), "v"});
   return commands;
+}
+
+// Their handshakes would come just when commands wait for the authority.
+TEST_CASE("regression: the followers of a shard that hands over slots do not call the authority") {
+  ClusterWorld w(Plan{.servers = 2, .replicas = 3, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  REQUIRE(w.ask_all(w.connect(), writes()) == "+OK\r\n");
+  w.sim.run_for(seconds(1));
+  std::set<std::string> callers;
+  w.sim.fabric().on_peer_output = [&](const SimProcess& to, std::string_view /*bytes*/) {
+    const SimLoop* from = w.sim.current_loop();
+    for (const SimServer& server : w.cluster.servers()) {
+      const bool is_sender = from != nullptr && server.process == &from->process();
+      if (is_sender && server.shard == "s1" && &to == w.server(0).process) callers.insert(server.name);
+    }
+  };
+  w.listed.front().weight = 5;
+  w.save();
+  w.sim.run_for(seconds(3));
+  w.sim.fabric().on_peer_output = nullptr;
+  REQUIRE(w.topology()->slots_of("s1") < kSlotCount / 4);
+  CHECK(callers == std::set{leader_of(w, "s1").name});
 }
 
 TEST_CASE("regression: an edit that takes slots does not lose the first writes") {
