@@ -86,7 +86,7 @@ void DataSession::prepare(std::span<const Args> requests) {
 }
 
 bool DataSession::must_wait(const CommandRow& row) {
-  if (node_.must_wait(row)) return true;
+  if (node_.must_wait(row, client().database_of(row))) return true;
   if (row.routing == Routing::kScatter && !row.is_read_only() && node_.awaits_hand_over()) return true;
   // Commands that the replica returns are sent to another leader with the client's present settings, so these
   // must not change before.

@@ -240,17 +240,24 @@ bool Node::is_too_busy_for(const CommandRow& row) const {
   return work.is_busy() && is_about_keys(row) && row.id != CommandId::kScriptKill;
 }
 
-bool Node::must_wait(const CommandRow& row) {
-  const bool wait = (is_too_busy_for(row) && !work.is_long()) || (disk_is_behind() && row.is_write()) ||
-                    (memory_is_over() && row.has(kDenyOom)) ||
-                    (replica != nullptr && row.is_write() && replica->must_wait()) ||
-                    (is_about_keys(row) && (awaits_log() || awaits_topology()));
+bool Node::must_wait(const CommandRow& row, Database database) {
+  const bool wait =
+      (is_too_busy_for(row) && !work.is_long()) || (disk_is_behind() && row.is_write()) ||
+      (memory_is_over() && row.has(kDenyOom)) ||
+      (replica != nullptr && row.is_write() && replica->must_wait()) ||
+      (is_about_keys(row) && (awaits_log() || awaits_topology() || awaits_level(row, database)));
   somebody_waits_ = somebody_waits_ || wait;
   return wait;
 }
 
 bool Node::awaits_log() const {
   return replica != nullptr && replica->leads() && !replica->leads_with_all();
+}
+
+bool Node::awaits_level(const CommandRow& row, Database database) const {
+  if (replica == nullptr) return false;
+  const ReleaseLevel needed = database.is_whole() ? std::max(row.level, kLevelOfDatabases) : row.level;
+  return needed > log_level() && needed <= replica->coming_level();
 }
 
 bool Node::awaits_topology() const {

@@ -107,8 +107,8 @@ struct Node {
   // Another slice of eviction, while memory is above its bound; true if there is more to do.
   bool evict_slice();
   // Whether the command, and all later ones of its client, must wait for on_room, because the disk or
-  // eviction has to catch up first.
-  bool must_wait(const CommandRow& row);
+  // eviction has to catch up first, or the log.
+  bool must_wait(const CommandRow& row, Database database);
   // Whether the command is refused because it would have to wait for a script that has been running for too
   // long.
   bool is_too_busy_for(const CommandRow& row) const;
@@ -117,7 +117,7 @@ struct Node {
   // Whether must_wait() can be true for any command. A cheap check before a command is decoded.
   bool somebody_may_wait() {
     return work.is_busy() || disk_is_behind() || memory_is_over() || awaits_log() || awaits_topology() ||
-           (replica != nullptr && replica->is_loaded());
+           (replica != nullptr && (replica->is_loaded() || replica->coming_level() > log_level()));
   }
   // Whether a write on all keys must wait because slots are being handed over.
   bool awaits_hand_over();
@@ -202,6 +202,8 @@ struct Node {
   // Whether it leads its shard but has not yet applied all entries of earlier leaders, and so does not know
   // which slots are served.
   bool awaits_log() const;
+  // Whether the command is too new for the log now, but will not be in a moment.
+  bool awaits_level(const CommandRow& row, Database database) const;
   // Whether a topology that is being written to the log changes this shard's slots, so that keys are about to
   // come or go.
   bool awaits_topology() const;

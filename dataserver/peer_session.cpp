@@ -158,7 +158,7 @@ bool PeerSession::must_wait(const Frame& frame) {
   if (!read_message(frame.body, message) || !decode_arguments(message.arguments, args_)) return false;
   const CommandLookup found = find_command(args_);
   if (found.row == nullptr) return false;
-  if (node_.must_wait(*found.row)) return true;
+  if (node_.must_wait(*found.row, message.database)) return true;
   return reads_wait && found.row->is_read_only() &&
          !reads_.open(*node_.replica, timer_.read_at(), consumed_, consumed_ + stream_->input().size());
 }

@@ -210,7 +210,7 @@ void Waiters::execute(std::uint64_t id, const std::vector<std::string_view>& arg
 }
 
 bool Waiters::reads_here(const Call& call, std::uint64_t sender) {
-  return !Executor(node_).goes_by_log(call, sender) && !node_.must_wait(*call.row) &&
+  return !Executor(node_).goes_by_log(call, sender) && !node_.must_wait(*call.row, call.database) &&
          node_.replica->may_read(node_.world.clock.now());
 }
 

@@ -133,6 +133,12 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // The level that all replicas of the shard support. Check it before writing anything that older releases do
   // not know.
   ReleaseLevel log_level() const { return state_.log_level(); }
+  // The level that the log will have in a moment, if this replica leads: after a founding or an upgrade it is
+  // higher.
+  ReleaseLevel coming_level() const {
+    const bool may_rise = log_level() < options_.driver.level && leads_with_all() && !is_running_ahead();
+    return may_rise ? std::max(log_level(), driver_.least_level()) : log_level();
+  }
   // The level that a server must support to join.
   ReleaseLevel level_to_join() const { return std::max(state_.log_level(), raising_to_); }
 

@@ -79,6 +79,35 @@ TEST_CASE("upgrade: an older server cannot join any more, until it is upgraded")
   CHECK(w.sim.violations().empty());
 }
 
+// The first replies may say that there is no cluster yet.
+std::string first_answer(ClusterWorld& w, RespClient& client,
+                         const std::vector<std::vector<std::string>>& commands) {
+  std::string reply;
+  for (int attempt = 0; attempt < 1000; ++attempt) {
+    reply = w.ask_all(client, commands);
+    if (!reply.starts_with("-CLUSTERDOWN") && !reply.starts_with("-TRYAGAIN")) break;
+    w.sim.run_for(milliseconds(2));
+  }
+  return reply;
+}
+
+TEST_CASE("regression: a shard that has just been founded asks for no upgrade") {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    CAPTURE(seed);
+    const Plan plan{.seed = seed, .servers = 1, .replicas = seed % 2 == 0 ? 3U : 1U, .spares = 0};
+    ClusterWorld w(plan, ClusterWorld::NothingRuns{});
+    for (SimServer& server : w.cluster.servers()) w.cluster.start(server);
+    w.sim.run_for(milliseconds(5));
+    REQUIRE(w.cluster.start(w.cluster.proxies().front()));
+    RespClient& client = w.connect();
+    if (seed <= 3) {
+      CHECK(first_answer(w, client, {{"XADD", "stream", "1-1", "field", "value"}}) == "$3\r\n1-1\r\n");
+    } else {
+      CHECK(first_answer(w, client, {{"SELECT", "1"}, {"SET", "key", "value"}}) == "+OK\r\n");
+    }
+  }
+}
+
 TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
   SimWorld sim(1);
   SimLoop& loop = sim.add_process({.name = "d0", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
