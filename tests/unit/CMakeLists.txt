@@ -9,8 +9,8 @@ function(ringhold_unit_test name)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_test.cpp)
   add_executable(unit-${name} ${sources})
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
-  # Test code runs once for each time that it is compiled.
-  target_compile_options(unit-${name} PRIVATE -O1)
+  # Test code runs once for each time that it is compiled; -O0 could not use the precompiled headers.
+  target_compile_options(unit-${name} PRIVATE -Og)
   ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
   add_test(NAME unit-${name} COMMAND unit-${name})
 endfunction()
