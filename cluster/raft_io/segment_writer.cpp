@@ -36,7 +36,7 @@ SegmentWriter::SegmentWriter(const World& world, std::string directory, const Id
 
 void SegmentWriter::continue_behind(const LogEnd& end) {
   end_ = {end.segment, end.sectors, end.sectors, end.checksum};
-  spare_.make(Zeros::kWritten);
+  spare_.make(Zeros::kImplied);  // the first write waits for it
 }
 
 void SegmentWriter::write(LogWrite write, std::function<void(Written)> done) {
