@@ -401,6 +401,8 @@ void Replica::raise_log_level() {
     if (end != raft_io::ProposalEnd::kApplied) return;
     log::info("all replicas of this shard support level {}: replicas of older releases can no longer join",
               known);
+    // Commands that have waited for this level must not be overtaken by new ones.
+    world_.scheduler.defer(guard_.wrap([this] { owner_.on_replica_room(); }));
   });
 }
 

@@ -2,7 +2,9 @@
 #include <doctest/doctest.h>
 
 #include <string>
+#include <vector>
 
+#include "common/base/limits.h"
 #include "dataserver/executor.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
@@ -106,6 +108,18 @@ TEST_CASE("regression: a shard that has just been founded asks for no upgrade") 
       CHECK(first_answer(w, client, {{"SELECT", "1"}, {"SET", "key", "value"}}) == "+OK\r\n");
     }
   }
+}
+
+TEST_CASE("regression: a command that waits for the level goes on as soon as the log has it") {
+  ClusterWorld w(Plan{.servers = 1, .replicas = 1, .spares = 0});
+  const auto level = [&w] { return w.server(0).program->replica().log_level; };
+  RespClient& client = w.connect();
+  w.send(client, {"XADD", "stream", "1-1", "field", "value"});
+  w.sim.run_for(milliseconds(10));
+  REQUIRE(level() == kFirstLevel);
+  REQUIRE(w.sim.run_until([&] { return level() == kOwnLevel; }, seconds(1)));
+  w.sim.run_for(limits::kHousekeepingInterval / 2);
+  CHECK(client.replies == std::vector<std::string>{"$3\r\n1-1\r\n"});
 }
 
 TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
