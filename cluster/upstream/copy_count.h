@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "cluster/upstream/client_channel.h"
 
@@ -26,12 +27,15 @@ class CopyCount final : private ReplySink {
   void end();
 
  private:
+  void ask_all_shards();
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
   Router& router_;
   ClientChannel channel_;
   Done done_;
-  std::uint64_t shards_ = 0;  // tags: 1 to this
+  std::uint64_t wanted_ = 0;
+  bool is_ending_ = false;
+  std::vector<std::string> asked_;  // the shard of each request, by its tag - 1
   std::uint64_t answers_ = 0;
   std::uint64_t least_ = UINT64_MAX;
 };

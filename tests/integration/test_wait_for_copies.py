@@ -57,6 +57,23 @@ def failover_meanwhile():
         assert client.reply() == 2
 
 
+@case(timeout=90)
+def shard_leaves_meanwhile():
+    """It is removed and stopped before it has answered: the shards that have its keys now are asked."""
+    with ReplicatedCluster(3, 2) as cluster, cluster.proxy.connect() as client:
+        cluster.wait_whole()
+        leaving = [cluster.leader("b"), *cluster.followers("b")]
+        leaving.pop().kill()
+        for number in range(20):
+            assert client.command("SET", f"key:{number}", number) == "OK"
+        client.send_command("WAIT", 2, 0)
+        cluster.write(cluster.entries("a1", "a2", "a3"))
+        eventually(lambda: list(cluster.slots()) == ["a"], "shard b has left", 40 * SLOWER, 0.1)
+        for server in leaving:
+            server.kill()
+        assert client.reply() == 2
+
+
 @case(timeout=60)
 def shard_that_is_down():
     """Nobody has a copy there that counts, and the client's time is over when it says."""
