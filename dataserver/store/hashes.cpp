@@ -76,7 +76,7 @@ void HashEditor::unpack() {
   });
 }
 
-bool HashEditor::put_in_table(std::string_view field, std::string_view value) {
+[[gnu::noinline]] bool HashEditor::put_in_table(std::string_view field, std::string_view value) {
   if (!is_table()) unpack();
   bool is_new = false;
   store_.edit(key_,
@@ -87,12 +87,11 @@ bool HashEditor::put_in_table(std::string_view field, std::string_view value) {
 bool HashEditor::put_packed(std::string_view field, std::string_view value) {
   const StringValue packed_value = StringValue::encode(value);
   const PackedItems items = Packed(place_.entry->packed()).items();
-  const std::size_t field_at = find_field(items, field);
-  if (field_at == items.size()) {
+  const std::size_t value_at = find_value(items, field);
+  if (value_at == items.size()) {
     append(StringValue::encode(field), packed_value);
     return true;
   }
-  const std::size_t value_at = items.next(field_at);
   const std::size_t at = Packed::kHeaderBytes + value_at;
   char* payload = store_.splice_packed(
       key_, place_,
@@ -101,7 +100,7 @@ bool HashEditor::put_packed(std::string_view field, std::string_view value) {
   return false;
 }
 
-void HashEditor::append(const StringValue& field, const StringValue& value) {
+[[gnu::noinline]] void HashEditor::append(const StringValue& field, const StringValue& value) {
   const std::size_t count = fields().size();
   const std::size_t end = place_.entry->packed().size();
   char* payload = store_.splice_packed(
@@ -150,7 +149,9 @@ std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
   return StringValue::raw(place.element->value());
 }
 
-CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs, UnixMs now) {
+// Flat, but for new fields and tables.
+[[gnu::flatten]] CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs,
+                                 UnixMs now) {
   HashEditor hash(store, key, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   CountResult result{Status::kOk};

@@ -35,6 +35,13 @@ enum class Status : std::uint8_t {
   return items.find(StringValue::encode(field), 2);
 }
 
+// The same for its value. The field's size is known, so it is not read from the items.
+[[gnu::always_inline]] inline std::size_t find_value(const PackedItems& items, std::string_view field) {
+  const StringValue wanted = StringValue::encode(field);
+  const std::size_t at = items.find(wanted, 2);
+  return at == items.size() ? at : at + packed_size(wanted);
+}
+
 // The fields of a hash with their values, for reading.
 class Fields {
  public:
@@ -50,12 +57,12 @@ class Fields {
   std::size_t size() const { return table_ != nullptr ? table_->size() : Packed(packed_).count() / 2; }
   bool empty() const { return size() == 0; }
   // The value of a field.
-  std::optional<StringValue> find(std::string_view field) const {
+  [[gnu::always_inline]] std::optional<StringValue> find(std::string_view field) const {
     if (table_ != nullptr) return find_in_table(field);
     const PackedItems items = this->items();
-    const std::size_t at = find_field(items, field);
+    const std::size_t at = find_value(items, field);
     if (at == items.size()) return std::nullopt;
-    return items.at(items.next(at));
+    return items.at(at);
   }
   // Visits all (const StringValue& field, const StringValue& value): packed ones as they were set first,
   // those of a table in hash order.
