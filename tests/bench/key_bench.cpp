@@ -1,6 +1,7 @@
 // Operations on small values: by the store's own calls, and as commands; on one key, and on a million.
 #include <benchmark/benchmark.h>
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -18,13 +19,26 @@ namespace ringhold::bench {
 
 namespace {
 
-// --- the store's own calls: the value is copied into `out` ---
+// --- the store's own calls ---
 
 using StoreCall = void (*)(Store& store, std::string_view key, std::string& out);
 
+// A value that is read is copied into `out`, or stays the view that the store returns.
+enum class Result : std::uint8_t { kCopy, kView };
+
+template <Result As>
+void deliver(std::string_view value, std::string& out) {
+  if constexpr (As == Result::kCopy) {
+    out = value;
+  } else {
+    benchmark::DoNotOptimize(value);
+  }
+}
+
+template <Result As>
 void get(Store& store, std::string_view key, std::string& out) {
   IntText scratch;
-  out = strings::get(store, key, kNow, scratch).value;
+  deliver<As>(strings::get(store, key, kNow, scratch).value, out);
 }
 
 void set(Store& store, std::string_view key, std::string&) {
@@ -40,17 +54,11 @@ void lpush(Store& store, std::string_view key, std::string&) {
   lists::List(store, key, kNow, Use::kWrite).push(ListEnd::kFront, {&item, 1});
 }
 
-void item_at(Store& store, std::string_view key, std::size_t index, std::string& out) {
+template <Result As, std::size_t Index>
+void lget(Store& store, std::string_view key, std::string& out) {
   const lists::List list(store, key, kNow, Use::kRead);
   IntText scratch;
-  out = list.at(index).text(scratch);
-}
-
-void lget_first(Store& store, std::string_view key, std::string& out) {
-  item_at(store, key, 0, out);
-}
-void lget_middle(Store& store, std::string_view key, std::string& out) {
-  item_at(store, key, 8, out);
+  deliver<As>(list.at(Index).text(scratch), out);
 }
 
 void hset(Store& store, std::string_view key, std::string&) {
@@ -58,10 +66,11 @@ void hset(Store& store, std::string_view key, std::string&) {
   benchmark::DoNotOptimize(hashes::set(store, key, pair, kNow));
 }
 
+template <Result As>
 void hget(Store& store, std::string_view key, std::string& out) {
   IntText scratch;
   const auto fields = hashes::read(store, key, kNow);
-  if (const auto value = fields->find("field:5")) out = value->text(scratch);
+  if (const auto value = fields->find("field:5")) deliver<As>(value->text(scratch), out);
 }
 
 void sismember(Store& store, std::string_view key, std::string&) {
@@ -77,6 +86,7 @@ struct Operation {
   StoreCall call;
   CommandId command;
   Words rest;  // arguments after the key
+  StoreCall call_for_view = nullptr;
 };
 
 const Words kFields{"field:1", "value:1", "field:2", "value:2", "field:3", "value:3", "field:4", "value:4",
@@ -85,14 +95,14 @@ const Words kItems(16, "list:item:__9");
 const Words kMembers{"member:1", "member:2", "member:3", "member:4",
                      "member:5", "member:6", "member:7", "member:8"};
 
-void measure_call(benchmark::State& state, const Operation& operation, std::size_t keys) {
+void measure_call(benchmark::State& state, const Operation& operation, StoreCall call, std::size_t keys) {
   BenchStore bench;
   bench.fill(keys, operation.made_by, operation.made_of);
   const RandomKeys chosen(keys);
   std::string out;
   std::size_t i = 0;
   for ([[maybe_unused]] auto _ : state) {
-    operation.call(bench.store(), chosen[i++], out);
+    call(bench.store(), chosen[i++], out);
     benchmark::DoNotOptimize(out.data());
   }
 }
@@ -124,17 +134,24 @@ void measure_map(benchmark::State& state, std::size_t keys) {
 }
 
 std::vector<Operation> operations() {
+  using enum Result;
   return {
-      {"GET", CommandId::kSet, {kValue}, get, CommandId::kGet, {}},
+      {"GET", CommandId::kSet, {kValue}, get<kCopy>, CommandId::kGet, {}, get<kView>},
       {"SET", CommandId::kSet, {kValue}, set, CommandId::kSet, {kValue}},
       {"INCR", CommandId::kSet, {"12345678"}, increment, CommandId::kIncr, {}},
       {"LPUSH", CommandId::kRpush, {"a short item"}, lpush, CommandId::kLpush, {"a short item"}},
-      {"LGET", CommandId::kRpush, kItems, lget_first, CommandId::kLindex, {"0"}},
-      {"LGET middle of 16", CommandId::kRpush, kItems, lget_middle, CommandId::kLindex, {"8"}},
+      {"LGET", CommandId::kRpush, kItems, lget<kCopy, 0>, CommandId::kLindex, {"0"}, lget<kView, 0>},
+      {"LGET middle of 16", CommandId::kRpush, kItems, lget<kCopy, 8>, CommandId::kLindex, {"8"}},
       {"HSET", CommandId::kHset, {"field:5", "value:5"}, hset, CommandId::kHset, {"field:5", "value:9"}},
       {"HSET of 8", CommandId::kHset, kFields, hset, CommandId::kHset, {"field:5", "value:9"}},
-      {"HGET", CommandId::kHset, {"field:5", "value:5"}, hget, CommandId::kHget, {"field:5"}},
-      {"HGET of 8", CommandId::kHset, kFields, hget, CommandId::kHget, {"field:5"}},
+      {"HGET",
+       CommandId::kHset,
+       {"field:5", "value:5"},
+       hget<kCopy>,
+       CommandId::kHget,
+       {"field:5"},
+       hget<kView>},
+      {"HGET of 8", CommandId::kHset, kFields, hget<kCopy>, CommandId::kHget, {"field:5"}},
       {"SISMEMBER", CommandId::kSadd, kMembers, sismember, CommandId::kSismember, {"member:5"}},
   };
 }
@@ -151,8 +168,14 @@ void register_key_benches() {
     const std::size_t count = keys;
     add("map", [count](benchmark::State& state) { measure_map(state, count); });
     for (const Operation& operation : operations()) {
-      add("store/" + operation.name,
-          [operation, count](benchmark::State& state) { measure_call(state, operation, count); });
+      add("store/" + operation.name, [operation, count](benchmark::State& state) {
+        measure_call(state, operation, operation.call, count);
+      });
+      if (operation.call_for_view != nullptr) {
+        add("view/" + operation.name, [operation, count](benchmark::State& state) {
+          measure_call(state, operation, operation.call_for_view, count);
+        });
+      }
       add("command/" + operation.name,
           [operation, count](benchmark::State& state) { measure_command(state, operation, count); });
     }

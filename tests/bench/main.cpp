@@ -1,9 +1,10 @@
 // ringhold-bench: what the store costs inside the process, without a network, in time and in memory.
 //
-// Names say where and what: one_key/store/GET is the store's own call on one key, million_keys/command/GET
-// the command with its reply on 1,000,000 keys in random order, memory/... the bytes of a workload,
-// append/... a message between replicas with so many entries. one_key/map and million_keys/map are the
-// yardstick of the same run: a look-up in a std::unordered_map that copies the value out.
+// Names say where and what: one_key/store/GET is the store's own call on one key with a copy of the value,
+// one_key/view/GET the same without the copy, million_keys/command/GET the command with its reply on
+// 1,000,000 keys in random order, memory/... the bytes of a workload, append/... a message between replicas
+// with so many entries. one_key/map and million_keys/map are the yardstick of the same run: a look-up in a
+// std::unordered_map that copies the value out.
 #include <benchmark/benchmark.h>
 
 #include "tests/bench/bench_store.h"
