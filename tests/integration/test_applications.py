@@ -47,6 +47,7 @@ RATE_LIMITS = {
     "blocked_for_two_hours": True,
     "forgiven": True,
 }
+# Of each language, and of each kind: locks, jobs, messages, sessions.
 APPLICATIONS = {
     "redis_py": Application("locks.py", {
         "transfers": 160,
@@ -57,38 +58,7 @@ APPLICATIONS = {
         "one_holder_at_a_time": True,
         "locked": 0,
     }),
-    "django": Application("django_site.py", {
-        "baskets": [40, 40, 40, 40],
-        "sold": 160,
-        "each_sale_counted_once": True,
-        "stock": 840,
-        "prices": [499],
-        "pages": 8,
-        "pages_left": 0,
-    }),
-    "limits": Application("limits_of_calls.py", {
-        "fixed": 100,
-        "moving": 100,
-        "each_alone": 160,
-        "left": [0, 0],
-        "left_alone": [60, 60, 60, 60],
-    }),
     "celery": Application("celery_tasks.py", {"right": True, "workers": 1, "ended_with": 0}),
-    "rq": Application("rq_jobs.py", {"right": True, "workers": 2, "ended_with": [0, 0], "finished": 48, "left": 0}),
-    "redlock": Application("redlock.cjs", {"alone": 80, "balance": 400, "locked": 0}),
-    "rate_limiter_flexible_ioredis": Application("rate_limits.cjs", RATE_LIMITS, ("ioredis",)),
-    "rate_limiter_flexible_node_redis": Application("rate_limits.cjs", RATE_LIMITS, ("node-redis",)),
-    "express_session": Application("express_sessions.cjs", {
-        "growing": True,
-        "sessions": [50, 50, 50, 50],
-        "after_leaving": [1, 51],
-    }),
-    "bull": Application("bull.cjs", {
-        "finished": 80,
-        "sent": 80,
-        "each": 80,
-        "now": {"waiting": 0, "active": 0, "completed": 80, "failed": 0, "delayed": 0, "paused": 0},
-    }),
     "bullmq": Application("bullmq.cjs", {
         "finished": 80,
         "sent": 96,
@@ -108,6 +78,40 @@ APPLICATIONS = {
     }),
     "socket_io": Application("chat.cjs", {"heard": [80, 80, 80, 80], "rooms": [True, True, True, True], "people": 4}),
     "php_sessions": Application("php_sessions.php", {"together": 80, "alone": [20, 20, 20, 20], "sessions": 5}, ("php:secret",)),
+}  # fmt: skip
+# Only at full length, for which alone tests/run installs their packages.
+MORE_APPLICATIONS = {
+    "django": Application("django_site.py", {
+        "baskets": [40, 40, 40, 40],
+        "sold": 160,
+        "each_sale_counted_once": True,
+        "stock": 840,
+        "prices": [499],
+        "pages": 8,
+        "pages_left": 0,
+    }),
+    "limits": Application("limits_of_calls.py", {
+        "fixed": 100,
+        "moving": 100,
+        "each_alone": 160,
+        "left": [0, 0],
+        "left_alone": [60, 60, 60, 60],
+    }),
+    "rq": Application("rq_jobs.py", {"right": True, "workers": 2, "ended_with": [0, 0], "finished": 48, "left": 0}),
+    "redlock": Application("redlock.cjs", {"alone": 80, "balance": 400, "locked": 0}),
+    "rate_limiter_flexible_ioredis": Application("rate_limits.cjs", RATE_LIMITS, ("ioredis",)),
+    "rate_limiter_flexible_node_redis": Application("rate_limits.cjs", RATE_LIMITS, ("node-redis",)),
+    "express_session": Application("express_sessions.cjs", {
+        "growing": True,
+        "sessions": [50, 50, 50, 50],
+        "after_leaving": [1, 51],
+    }),
+    "bull": Application("bull.cjs", {
+        "finished": 80,
+        "sent": 80,
+        "each": 80,
+        "now": {"waiting": 0, "active": 0, "completed": 80, "failed": 0, "delayed": 0, "paused": 0},
+    }),
     "symfony_lock": Application("symfony_lock.php", {
         "stock": 80,
         "refused": 80,
@@ -115,13 +119,10 @@ APPLICATIONS = {
         "kept": True,
         "readers": [True, True, False],
     }),
-}  # fmt: skip
-# Only at full length, for which alone tests/run installs their packages.
-MORE_APPLICATIONS = {
     "celery_events": Application("celery_events.py", {"alive": True, "each_event_once": 40, "right": True, "ended_with": 0}),
     "action_cable": Application("action_cable.rb", {"heard_from_the_other": [40, 40, 40, 40], "speakers": [[0, 1], [0, 1], [2, 3], [2, 3]]}),
     "redlock_php": Application("redlock.php", {"alone": 80, "balance": 400, "locked": 0}),
-}
+}  # fmt: skip
 
 
 # The packages may have to be fetched first.

@@ -134,7 +134,7 @@ def bad_usage():
 TURNS = 40 if FULL else 12
 
 
-@case(timeout=180)
+@case(timeout=180, full_only=True)
 def interrupted_at_any_moment():
     """Killed wherever it may stand, with --force over an old set: the next run leaves one whole set that fits together."""
     folder = workspace.new_folder("interrupted")

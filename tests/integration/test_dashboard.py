@@ -263,7 +263,7 @@ def metrics_are_understood():
         assert page.evaluate("since({bounds: [1], counts: [2]}, {bounds: [1], counts: [5]}).counts") == [0], "a counter that began anew"
 
 
-@case()
+@case(full_only=True)
 def figures_are_of_the_last_seconds():
     with made_up(names_of(3)) as (page, mock):
         with mock.state.lock:
@@ -323,7 +323,7 @@ def axes_are_round():
         assert ticks(2, 0.93) == [0, 0.25, 0.5, 0.75, 1] and ticks(3, 2.5 * 2**20) == [0, 2**20, 2 * 2**20, 3 * 2**20]
 
 
-@case()
+@case(full_only=True)
 def what_is_kept_is_bounded():
     with made_up(names_of(3)) as (page, _):
         page.wait("history.length > 2", "samples")
@@ -347,7 +347,7 @@ def reload(page, mock):
     wait_live(page)
 
 
-@case()
+@case(full_only=True)
 def charts_outlive_a_reload():
     with made_up(names_of(3)) as (page, mock):
         page.wait("history.length > 3", "samples")
@@ -394,7 +394,7 @@ def choose(page, label):
     page.evaluate(f"[...document.querySelectorAll('#views button')].find(button => button.textContent === {json.dumps(label)}).click()")
 
 
-@case(timeout=90)
+@case(timeout=90, full_only=True)
 def a_closer_look():
     with made_up(names_of(3)) as (page, mock):
         shows = lambda text: page.wait(f"document.querySelector('#closer').innerText.includes({json.dumps(text)})", text)  # noqa: E731
@@ -475,7 +475,7 @@ def refusals_are_told():
         page.wait("!document.querySelector('.alert')", "all is well again")
 
 
-@case()
+@case(full_only=True)
 def rests_while_nobody_looks():
     with made_up(names_of(3)) as (page, mock):
         asked = lambda: sum(address.endswith("/cluster") for address in page.requests)  # noqa: E731

@@ -328,7 +328,7 @@ def garbage_on_the_peer_protocol(place):
             connection.close()
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, full_only=True)
 def connections_come_and_go(place):
     """Connecting and dropping in every state leaks neither descriptors nor memory."""
     with place() as target:

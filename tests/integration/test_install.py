@@ -40,7 +40,7 @@ def what_programs_load_is_found():
 OURS_ALONE = ("CLI11", "cereal", "doctest", "fmt", "nlohmann_json", "spdlog")
 
 
-@case(timeout=240)
+@case(timeout=240, full_only=True)
 def another_project_takes_in_the_library():
     """FetchContent from a repository: the library and OpenSSL, and no program, test or other library of this project."""
     if run(["git", "-c", f"safe.directory={workspace.ROOT}", "-C", workspace.ROOT, "rev-parse", "HEAD"]).returncode != 0:

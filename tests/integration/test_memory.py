@@ -44,7 +44,7 @@ def more_is_written_than_fits():
         assert old == 0 and young == 1000, (old, young)
 
 
-@case(timeout=60)
+@case(timeout=60, full_only=True)
 def large_values_after_small_ones():
     """Room for one large value is made of thousands of small ones, and others are served meanwhile."""
     with standalone("--max-memory", "32mb") as server:

@@ -147,7 +147,7 @@ def share_of_a_core(nodes, seconds, step=None):
     return {node: (cpu_ns(node) - before[node]) / 1e9 / (time.monotonic() - started) for node in nodes}
 
 
-@case(timeout=240, alone=True)
+@case(timeout=240, alone=True, full_only=True)
 def scraping_is_cheap():
     """Ten times a second, over one connection each, of servers that have every metric to tell."""
     if SANITIZED:

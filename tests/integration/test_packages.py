@@ -51,7 +51,7 @@ class Rate:
             note(f"{self.what}: {self.count:,} in {seconds:.1f} s, {self.count / seconds:,.0f}/s")
 
 
-@case(timeout=400)
+@case(timeout=400, full_only=True)
 def package_index():
     packages = load_index()
     pairs = {f"pkg:{name}:{field}": value for name, fields in packages.items() for field, value in fields.items()}

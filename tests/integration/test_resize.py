@@ -273,7 +273,7 @@ def new_shard_is_not_there_yet():
         cluster["c1"].start()
 
 
-@case(timeout=120)
+@case(timeout=120, full_only=True)
 def large_database_moves_under_writes():
     """All its keys move at once, and take longer than anybody waits: clients notice nothing."""
     with ReplicatedCluster(3, 2) as cluster, cluster.proxy.redis(db=1) as client:
