@@ -40,16 +40,19 @@ void SlotCopy::on_change(const HashedKey& key) {
 // There may be keys left in other databases.
 void SlotCopy::on_flush() {
   packer_.clear();
+  skipped_.clear();
   changed_.clear();
   go_to_slot(0);
+  packs_changed_ = false;
   begins_again_ = true;
 }
 
 SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
   Piece piece;
   piece.begins_again = std::exchange(begins_again_, false);
-  while (!packer_.is_full() && !is_walked()) walk_some(log_time);
-  if (is_walked()) pack_changed(piece, log_time);
+  while (!packer_.is_full() && !has_packed_all())
+    skipped_.empty() ? walk_some(log_time) : pack_skipped(log_time);
+  if (!packer_.is_full()) pack_changed(piece, log_time);
   if (!packer_.empty()) piece.keys = packer_.take();
   left_before_ = std::exchange(left_, changed_.size());
   return piece;
@@ -59,15 +62,23 @@ void SlotCopy::walk_some(UnixMs log_time) {
   const std::uint32_t slot = position_.slot;
   const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
   const auto pack = [&](const Entry& entry) {
-    // A large value fills the piece: the others have their turn as if they had changed.
-    packer_.is_full() ? void(changed_.insert({database, std::string(entry.key())}))
+    packer_.is_full() ? skipped_.push_back({database, std::string(entry.key())})
                       : packer_.add(entry, database, log_time);
   };
   position_ = store_.scan(position_, kStep, pack, slot + 1);
   if (position_.slot != slot) go_to_slot(slot + 1);
 }
 
+// It was never sent, so it does not matter whether it has changed or gone.
+void SlotCopy::pack_skipped(UnixMs log_time) {
+  const NamedKey& key = skipped_.back();
+  changed_.erase(key);
+  if (const Entry* entry = peek(key); entry != nullptr) packer_.add(*entry, key.database, log_time);
+  skipped_.pop_back();
+}
+
 void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
+  packs_changed_ = true;
   std::size_t bytes = 0;
   while (!packer_.is_full() && !changed_.empty() && bytes < limits::kMovePieceBytes) {
     const NamedKey key = std::move(changed_.extract(changed_.begin()).value());

@@ -37,7 +37,7 @@ class SlotCopy final : private KeyWatcher {
   Piece next(UnixMs log_time);
   bool is_done() const { return !begins_again_ && is_walked() && changed_.empty() && packer_.empty(); }
   // Every key has been sent once; what is left has changed since.
-  bool is_walked() const { return position_.at_end(); }
+  bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
   // What is left takes a moment only.
   bool is_nearly_done() const;
   // How many more pieces it takes until few keys are left, if each gains as much on the writes as the last
@@ -48,17 +48,21 @@ class SlotCopy final : private KeyWatcher {
   void on_change(const HashedKey& key) override;
   void on_flush() override;
   const Entry* peek(const NamedKey& key) const { return store_.peek(store_.hash(key.name, key.database)); }
+  bool has_packed_all() const { return position_.at_end() && skipped_.empty(); }
   void go_to_slot(std::uint32_t from);
   void walk_some(UnixMs log_time);
+  void pack_skipped(UnixMs log_time);
   void pack_changed(Piece& piece, UnixMs log_time);
 
   Store& store_;
   SlotSet slots_;
-  ScanPosition position_;        // keys from here on have not been sent yet
-  std::set<NamedKey> changed_;   // of those before it
-  std::size_t left_before_ = 0;  // the size of changed_ after the piece before the last
-  std::size_t left_ = 0;         // ... and after the last
+  ScanPosition position_;          // keys from here on have not been sent yet
+  std::vector<NamedKey> skipped_;  // nor have these: the walk passed them when its piece was full
+  std::set<NamedKey> changed_;     // of those before position_
+  std::size_t left_before_ = 0;    // the size of changed_ after the piece before the last
+  std::size_t left_ = 0;           // ... and after the last
   KeyPacker packer_;
+  bool packs_changed_ = false;  // what the walk has put into packer_ is on its way
   bool begins_again_ = false;
 };
 

@@ -6,6 +6,8 @@ import random
 import threading
 import time
 
+import redis
+
 from harness.case import FULL, case, note
 from harness.cluster import proxy
 from harness.replicas import SLOWER, Counting, ReplicatedCluster
@@ -281,12 +283,15 @@ def large_database_moves_under_writes():
         for first in range(0, 9000, 300):
             assert client.mset({f"large:{number}": value for number in range(first, first + 300)})
         home = next(shard for shard in "ab" if cluster.leader(shard).redis(db=1).dbsize())
-        longest, writes, stopping = [0.0], [0], threading.Event()
+        longest, writes, errors, stopping = [0.0], [0], [], threading.Event()
 
         def write():
-            while not stopping.is_set():
+            while not stopping.is_set() and not errors:
                 since = time.monotonic()
-                assert client.set(f"counter:{writes[0] % 20}", writes[0])
+                try:
+                    client.set(f"counter:{writes[0] % 20}", writes[0])
+                except redis.RedisError as error:
+                    errors.append(f"{time.strftime('%H:%M:%S')} {error}")
                 longest[0] = max(longest[0], time.monotonic() - since)
                 writes[0] += 1
                 time.sleep(0.005)
@@ -301,7 +306,7 @@ def large_database_moves_under_writes():
         eventually(lambda: writes[0] > written + 20 or not writer.is_alive(), "writes go on")
         stopping.set()
         writer.join()
-        assert writes[0] > written + 20, "a write has failed"
+        assert not errors and writes[0] > written + 20, errors
         note(f"{writes[0]} writes, the longest took {longest[0]:.2f} s")
         assert longest[0] < 1.5 * SLOWER
         with cluster.proxy.redis(db=1) as reader:

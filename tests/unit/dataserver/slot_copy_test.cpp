@@ -179,6 +179,57 @@ TEST_CASE("slot copy: it knows how many pieces it takes to catch up with the wri
   CHECK(copy.pieces_to_catch_up() == 0);
 }
 
+TEST_CASE("slot copy: without writes, nothing is left when every key has been sent once") {
+  Store source({.seed = 1});
+  const auto add = [&source](ValueType type, const std::string& key, const std::vector<std::string>& items) {
+    REQUIRE(add_items(source, type, key, items, kNow).ok());
+  };
+  SUBCASE("a slot of many pieces") {
+    for (int i = 0; i < 200; ++i)
+      add(ValueType::kString, fmt::format("{{tag}}{}", i), {std::string(10'000, 'x')});
+  }
+  SUBCASE("a last key of many pieces") {
+    add(ValueType::kList, "{tag}", std::vector(2000, std::string(1000, 'x')));
+  }
+  SlotSet slots;
+  slots.set(source.hash("{tag}").slot.value);
+  SlotCopy copy(source, slots);
+  std::size_t bytes = 0;
+  for (int pieces = 0; pieces < 200 && !copy.is_walked(); ++pieces) {
+    const SlotCopy::Piece piece = copy.next(kNow);
+    bytes += piece.keys.entries.size() + piece.keys.part.size();
+  }
+  CHECK(bytes > 2'000'000);
+  CHECK(copy.is_done());
+}
+
+TEST_CASE("slot copy: keys that did not fit into a piece arrive as they are when their turn comes") {
+  Hand hand;
+  const auto set = [&hand](const std::string& key, char letter) {
+    const HashedKey hashed = hand.source.hash(key);
+    Place place = hand.source.find(hashed, kNow, Use::kWrite);
+    if (letter != 0)
+      return hand.source.set_string(hashed, place, StringValue::raw(std::string(10'000, letter)), kNoDeadline,
+                                    kNow);
+    if (place) hand.source.erase(hashed, place);
+  };
+  int tag = 0;
+  while (!hand.slots[slot_of(std::to_string(tag)).value]) ++tag;
+  const auto name = [tag](unsigned number) { return fmt::format("{{{}}}{}", tag, number); };
+  for (unsigned i = 0; i < 100; ++i) set(name(i), 'a');
+  REQUIRE(hand.open());
+  SlotCopy copy(hand.source, hand.slots);
+  for (int piece = 0; piece < 200 && !copy.is_done(); ++piece) {
+    REQUIRE(hand.copy_some(copy));
+    for (int i = 0; i < 4 && piece < 20; ++i)
+      set(name(static_cast<unsigned>(hand.random() % 100)), i == 0 ? '\0' : static_cast<char>('b' + piece));
+  }
+  REQUIRE(copy.is_done());
+  REQUIRE(hand.end());
+  hand.moves.apply_topology(hand.commit(), hand.to().id, true);
+  CHECK(contents_of(hand.target, hand.slots) == contents_of(hand.source, hand.slots));
+}
+
 TEST_CASE("slot moves: a snapshot in the middle has the keys that have come, and where it goes on") {
   Hand hand;
   for (int i = 0; i < 1000; ++i) hand.change_something();
