@@ -50,7 +50,7 @@ std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::
 // The first lane is never delayed: it stands for the shard's health.
 std::unique_ptr<PeerLink> ShardUpstream::make_link(const Lane& lane) {
   const bool is_spare = options_.has_clients && !lane.is_used && &lane != &lanes_.front();
-  return is_spare ? make_link(leader_, via_, options_.spare_links_within) : make_link(leader_, via_);
+  return make_link(leader_, via_, is_spare ? options_.spare_links_within : std::chrono::milliseconds(0));
 }
 
 void ShardUpstream::note_use(Lane& lane) {
