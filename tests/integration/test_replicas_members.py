@@ -58,6 +58,7 @@ def joining_while_the_leader_writes_all_it_can():
             note(f"three replicas after {cluster.wait_whole(lag_max=NEAR):.1f} s")
             cluster.leader().kill()
             note(f"without the leader, writes flow again after {load.flows():.2f} s")
+            eventually(lambda: all(client.written > 10 for client in load.clients), "each client has written enough to be checked")
             flood.check()
         load.check(cluster.proxy)
 
