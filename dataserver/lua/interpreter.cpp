@@ -72,7 +72,7 @@ Interpreter::Interpreter(std::function<void()> on_slice_end) : on_slice_end_(std
   refill(limits::kScriptSliceSteps);
   open_libraries(lua, budget);
   replace_random(lua, random_);
-  redis_.push(lua);
+  redis_.push(lua, budget);
   lua_setfield(lua, -2, "redis");
   close_sandbox(lua);
   forget_all();

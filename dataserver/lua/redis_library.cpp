@@ -11,10 +11,15 @@
 #include "common/command/command_table.h"
 #include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/resp_to_lua.h"
+#include "dataserver/lua/until_ended.h"
 
 namespace ringhold::lua {
 
 namespace {
+
+// A small command takes about a microsecond; a large one, or a hash, takes time by its bytes.
+constexpr std::uint64_t kStepsPerCommand = 10;
+constexpr std::size_t kBytesPerStep = 32;
 
 struct Number {
   const char* name;
@@ -51,12 +56,6 @@ int status_reply(lua_State* lua) {
   lua_createtable(lua, 0, 1);
   lua_pushvalue(lua, 1);
   lua_setfield(lua, -2, "ok");
-  return 1;
-}
-
-int sha1hex(lua_State* lua) {
-  if (lua_gettop(lua) != 1) return raise(lua, "ERR wrong number of arguments");
-  push_text(lua, sha1_hex(lua_tostring(lua, 1) == nullptr ? std::string_view() : text_at(lua, 1)));
   return 1;
 }
 
@@ -139,15 +138,15 @@ int RedisLibrary::call_member(lua_State* lua) {
 template <int (RedisLibrary::*function)(lua_State*)>
 void RedisLibrary::add(lua_State* lua, const char* name) {
   lua_pushlightuserdata(lua, this);
-  lua_pushcclosure(lua, call_member<function>, 1);
+  lua_pushcclosure(lua, until_ended<call_member<function>>, 1);
   lua_setfield(lua, -2, name);
 }
 
-void RedisLibrary::push(lua_State* lua) {
+void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
+  budget_ = &budget;
   constexpr luaL_Reg kFunctions[] = {{"acl_check_cmd", acl_check_cmd},
                                      {"error_reply", error_reply},
                                      {"status_reply", status_reply},
-                                     {"sha1hex", sha1hex},
                                      {"log", log_text},
                                      {"replicate_commands", replicate_commands},
                                      {"set_repl", set_repl},
@@ -161,6 +160,7 @@ void RedisLibrary::push(lua_State* lua) {
   add<&RedisLibrary::call>(lua, "call");
   add<&RedisLibrary::call_protected>(lua, "pcall");
   add<&RedisLibrary::set_resp>(lua, "setresp");
+  add<&RedisLibrary::sha1hex>(lua, "sha1hex");
   for (const Number& one : kNumbers) {
     lua_pushinteger(lua, one.value);
     lua_setfield(lua, -2, one.name);
@@ -192,6 +192,7 @@ bool RedisLibrary::execute(lua_State* lua) {
     return false;
   }
   args_.clear();
+  std::size_t bytes = 0;
   for (int i = 1; i <= count; ++i) {
     const int type = lua_type(lua, i);
     if (type == LUA_TNUMBER) {
@@ -205,11 +206,13 @@ bool RedisLibrary::execute(lua_State* lua) {
       return false;
     }
     args_.push_back(text_at(lua, i));
+    bytes += args_.back().size();
   }
   reply_.clear();
   ReplyWriter writer(reply_, resp_);
   host_->call(args_, writer);
   const std::string_view reply = reply_.view();
+  bytes += reply.size();
   const bool is_error = reply.starts_with('-');
   if (is_error) {
     push_error(lua, reply.substr(1));
@@ -222,6 +225,7 @@ bool RedisLibrary::execute(lua_State* lua) {
     reply_.clear();
     reply_.release_if_empty();
   }
+  budget_->spend(kStepsPerCommand + bytes / kBytesPerStep);
   return !is_error;
 }
 
@@ -231,6 +235,14 @@ int RedisLibrary::set_resp(lua_State* lua) {
   if (version != 2 && version != 3) return raise(lua, "ERR RESP version must be 2 or 3.");
   resp_ = version == 3 ? RespVersion::k3 : RespVersion::k2;
   return 0;
+}
+
+int RedisLibrary::sha1hex(lua_State* lua) {
+  if (lua_gettop(lua) != 1) return raise(lua, "ERR wrong number of arguments");
+  const std::string_view text = lua_tostring(lua, 1) == nullptr ? std::string_view() : text_at(lua, 1);
+  push_text(lua, sha1_hex(text));
+  budget_->spend(kStepsPerCommand + text.size() / kBytesPerStep);
+  return 1;
 }
 
 }  // namespace ringhold::lua

@@ -9,6 +9,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/resp/reply_writer.h"
 #include "dataserver/lua/lua_api.h"
+#include "dataserver/lua/step_budget.h"
 
 namespace ringhold::lua {
 
@@ -22,8 +23,8 @@ class ScriptHost {
 
 class RedisLibrary {
  public:
-  // Pushes the table. The library outlives the state.
-  void push(lua_State* lua);
+  // Pushes the table. The library and the budget outlive the state.
+  void push(lua_State* lua, StepBudget& budget);
   // Before a script runs.
   void begin(ScriptHost& host);
   // Whether the script has asked for replies of RESP3.
@@ -40,7 +41,9 @@ class RedisLibrary {
   // Pushes the reply; false: it is an error.
   bool execute(lua_State* lua);
   int set_resp(lua_State* lua);
+  int sha1hex(lua_State* lua);
 
+  StepBudget* budget_ = nullptr;
   ScriptHost* host_ = nullptr;
   RespVersion resp_ = RespVersion::k2;
   std::vector<std::string_view> args_;

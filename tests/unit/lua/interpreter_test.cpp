@@ -81,5 +81,21 @@ TEST_CASE("interpreter: an endless script gives others their turn, and can be en
   CHECK(scripts.run("return 1") == ":1\r\n");
 }
 
+TEST_CASE("interpreter: commands and hashes use up a slice, and a script can be killed in them") {
+  for (const std::string loop :
+       {"for i = 1, 60000 do redis.call('echo', 'x') end", "for i = 1, 60000 do redis.pcall('nope') end",
+        "for i = 1, 200 do redis.call('echo', KEYS[1]) end",
+        "for i = 1, 200 do redis.sha1hex(KEYS[1]) end"}) {
+    CAPTURE(loop);
+    const std::string large(100'000, 'x');
+    Scripts scripts;
+    CHECK(scripts.run(loop + " return 1", {large}) == ":1\r\n");
+    CHECK(scripts.slices() >= 5);
+    scripts.kill_at(scripts.slices() + 2);
+    CHECK(scripts.run(loop + " return 1", {large}).find("Script killed") != std::string::npos);
+    CHECK(scripts.run("return redis.call('echo', 'x')") == "$1\r\nx\r\n");
+  }
+}
+
 }  // namespace
 }  // namespace ringhold::lua
