@@ -289,7 +289,7 @@ def large_database_moves_under_writes():
             while not stopping.is_set() and not errors:
                 since = time.monotonic()
                 try:
-                    client.set(f"counter:{writes[0] % 20}", writes[0])
+                    assert client.set(f"counter:{writes[0] % 20}", writes[0])
                 except redis.RedisError as error:
                     errors.append(f"{time.strftime('%H:%M:%S')} {error}")
                 longest[0] = max(longest[0], time.monotonic() - since)
