@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from harness import workspace
-from harness.case import FULL, case
+from harness.case import case
 from harness.processes import run
 
 MAKE_CERTS = workspace.ROOT / "certs" / "make-certs"
@@ -131,7 +131,7 @@ def bad_usage():
     assert result.returncode == 1 and "/proc/nowhere" in result.stderr, result
 
 
-TURNS = 40 if FULL else 12
+TURNS = 40
 
 
 @case(timeout=180, full_only=True)

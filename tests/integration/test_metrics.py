@@ -6,7 +6,7 @@ import statistics
 import time
 
 from harness import aside, prometheus, workspace
-from harness.case import FULL, SANITIZED, Skip, case, note
+from harness.case import SANITIZED, Skip, case, note
 from harness.cluster import Cluster, standalone
 from harness.http import BOTH, connect, curl
 from harness.metric_names import BACKUP, COMMON, DATASERVER, DISK, LEADER, PROXY, REPLICA
@@ -152,7 +152,7 @@ def scraping_is_cheap():
     """Ten times a second, over one connection each, of servers that have every metric to tell."""
     if SANITIZED:
         raise Skip("figures under a sanitizer say nothing")
-    seconds = 10 if FULL else 2
+    seconds = 10
     with Cluster(3) as cluster:
         nodes = [cluster.proxy, cluster["a"]]
         others = [cluster["b"], cluster["c"]]
