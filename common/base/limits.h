@@ -90,6 +90,8 @@ inline constexpr auto kLingerTimeout = std::chrono::milliseconds(500);
 inline constexpr std::size_t kWriteSliceBytes = 256 * kKiB;
 // The most that one stream may read, and write, in one loop turn, so that others are not delayed.
 inline constexpr std::size_t kTurnBytesMax = kMiB;
+// Steps of incoming TLS handshakes in one turn. A handshake has two.
+inline constexpr std::size_t kTurnHandshakeStepsMax = 32;
 // After this time, sessions with more work continue in a later turn (TurnShare).
 inline constexpr auto kTurnTime = std::chrono::milliseconds(2);
 // Over budget (kBufferBytesTotal), streams that hold less than this are left alone.

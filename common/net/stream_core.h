@@ -84,7 +84,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // The owner is being destroyed: closes at once, without callbacks.
   void orphan();
 
-  // For StreamHub.
+  // For StreamHub and its HandshakeQueue.
   void flush_now();
   void resume_turn();
   std::size_t buffered() const { return buffered_; }
@@ -103,6 +103,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void adopt(uv_tcp_t* socket);
   void on_connect(Result<uv_tcp_t*> connected);
   void start_client_handshake();
+  bool waits_for_handshake_step();
   void advance_handshake();
   void established();
   std::string reason_to_refuse() const;
@@ -110,6 +111,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void give_up_session(Error why);
 
   // Bytes: stream_io.cpp.
+  static void lend_buffer(uv_handle_t* socket, std::size_t hint, uv_buf_t* buffer);
   static void on_read(uv_stream_t* socket, ssize_t got, const uv_buf_t* buffer);
   bool has_room() const;
   void update_reading();
@@ -158,7 +160,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::uint64_t turn_ = 0;
   std::size_t turn_bytes_ = 0;  // read in that turn
   bool paused_ = false;         // by the user
-  bool resting_ = false;        // reading stops until the end of the turn, because it has had its share
+  bool resting_ = false;        // until resume_turn(): it has had its share, or is in the HandshakeQueue
   bool reading_ = false;        // whether libuv is reading
   bool dirty_ = false;
   bool was_high_ = false;

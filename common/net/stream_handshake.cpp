@@ -83,6 +83,12 @@ void StreamCore::start_client_handshake() {
   advance_handshake();
 }
 
+bool StreamCore::waits_for_handshake_step() {
+  if (state_ != State::kHandshaking || observer_ == nullptr) return false;
+  resting_ = !hub_.handshakes().admit(*this, session_ != nullptr);
+  return resting_;
+}
+
 void StreamCore::advance_handshake() {
   const TlsSession::Status status = session_->handshake(hub_.scratch());
   send_scratch();

@@ -20,6 +20,7 @@ StreamHub::~StreamHub() {
 
 void StreamHub::remove(StreamCore& core) {
   cores_.erase(&core);
+  handshakes_.remove(core);
   for (auto* list : {&urgent_, &dirty_, &flushing_, &resting_}) {
     std::replace(list->begin(), list->end(), &core, static_cast<StreamCore*>(nullptr));
   }
@@ -27,6 +28,7 @@ void StreamHub::remove(StreamCore& core) {
 
 void StreamHub::flush_all() {
   ++turn_;
+  handshakes_.end_turn();
   for (StreamCore* core : std::exchange(resting_, {})) {
     if (core != nullptr) core->resume_turn();
   }

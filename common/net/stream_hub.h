@@ -1,5 +1,5 @@
 // StreamHub: shared by all streams of a loop: the list of streams to flush in this turn, the buffer for
-// ciphertext, time-outs, and the limit of buffered bytes.
+// ciphertext, time-outs, and the limits of buffered bytes and of handshakes.
 #pragma once
 
 #include <chrono>
@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/loop/loop.h"
 #include "common/loop/process_resources.h"
+#include "common/net/handshake_queue.h"
 #include "common/net/resolver.h"
 #include "common/reactor/network.h"
 
@@ -37,6 +38,7 @@ class StreamHub {
 
   Loop& loop() { return loop_; }
   Resolver& resolver() { return resolver_; }
+  HandshakeQueue& handshakes() { return handshakes_; }
   ProcessResources& resources() const { return *resources_; }
   NetworkFigures& figures() { return figures_; }
   const NetworkFigures& figures() const { return figures_; }
@@ -60,6 +62,7 @@ class StreamHub {
 
   Loop& loop_;
   Resolver resolver_;
+  HandshakeQueue handshakes_;
   std::shared_ptr<ProcessResources> resources_;
   NetTimeouts timeouts_;
   ByteBuffer scratch_;

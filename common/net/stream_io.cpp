@@ -84,15 +84,20 @@ void StreamCore::update_reading() {
     uv_read_stop(socket);
     return;
   }
-  const auto lend_buffer = [](uv_handle_t* handle, std::size_t /*hint*/, uv_buf_t* buffer) {
-    *buffer = Loop::of(handle->loop).read_buffer();
-  };
-  uv_read_start(socket, lend_buffer, &StreamCore::on_read);
+  uv_read_start(socket, &StreamCore::lend_buffer, &StreamCore::on_read);
+}
+
+// With an empty buffer, libuv reads nothing and reports UV_ENOBUFS.
+void StreamCore::lend_buffer(uv_handle_t* socket, std::size_t /*hint*/, uv_buf_t* buffer) {
+  auto* self = static_cast<StreamCore*>(socket->data);
+  const bool waits = self != nullptr && self->waits_for_handshake_step();
+  *buffer = waits ? uv_buf_t{} : Loop::of(socket->loop).read_buffer();
 }
 
 void StreamCore::on_read(uv_stream_t* socket, ssize_t got, const uv_buf_t* buffer) {
   auto* self = static_cast<StreamCore*>(socket->data);
   if (self == nullptr || got == 0) return;
+  if (got == UV_ENOBUFS && self->resting_) return self->update_reading();
   const CallbackScope scope(self->hub_.loop());
   if (got < 0) return self->end_of_input(static_cast<int>(got));
   self->note_read(static_cast<std::size_t>(got));

@@ -160,6 +160,42 @@ TEST_CASE("listener: a handshake that is not made in time ends") {
   CHECK(server.peers.empty());
 }
 
+TEST_CASE("listener: the handshakes of many clients are spread over several turns") {
+  TestWorld world({.connect = milliseconds(10000)});
+  TestServer server(world.world);
+  std::vector<TestPeer> clients(3 * limits::kTurnHandshakeStepsMax);
+  for (TestPeer& client : clients)
+    client.stream = world.world.network.connect(server.address(), Protocol::kRedis, client);
+  std::size_t accepted = 0;
+  const auto run_until_accepted = [&](std::size_t count) {
+    REQUIRE(world.run_until([&] {
+      CHECK(server.peers.size() - accepted <= limits::kTurnHandshakeStepsMax);
+      accepted = server.peers.size();
+      return accepted >= count;
+    }));
+  };
+
+  SUBCASE("all are accepted") {
+    run_until_accepted(clients.size());
+  }
+  SUBCASE("those that leave while they wait hold up nobody") {
+    run_until_accepted(1);
+    clients.clear();
+    REQUIRE(world.run_until([&] { return (*server.listening)->connections() <= server.peers.size(); }));
+    TestPeer late;
+    late.stream = world.world.network.connect(server.address(), Protocol::kRedis, late);
+    CHECK(world.run_until([&] { return late.connected; }));
+  }
+  SUBCASE("the listener goes while they wait") {
+    run_until_accepted(1);
+    server.listening->reset();
+    TestServer next(world.world);
+    TestPeer late;
+    late.stream = world.world.network.connect(next.address(), Protocol::kRedis, late);
+    CHECK(world.run_until([&] { return late.connected; }));
+  }
+}
+
 TEST_CASE("listener: plaintext is closed, and others do not notice") {
   TestWorld world;
   TestServer server(world.world);
