@@ -11,6 +11,7 @@
 #include "common/command/command_table.h"
 #include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/resp_to_lua.h"
+#include "dataserver/lua/spending.h"
 #include "dataserver/lua/until_ended.h"
 
 namespace ringhold::lua {
@@ -225,7 +226,7 @@ bool RedisLibrary::execute(lua_State* lua) {
     reply_.clear();
     reply_.release_if_empty();
   }
-  budget_->spend(kStepsPerCommand + bytes / kBytesPerStep);
+  spend_all(*budget_, kStepsPerCommand + bytes / kBytesPerStep);
   return !is_error;
 }
 
@@ -241,7 +242,7 @@ int RedisLibrary::sha1hex(lua_State* lua) {
   if (lua_gettop(lua) != 1) return raise(lua, "ERR wrong number of arguments");
   const std::string_view text = lua_tostring(lua, 1) == nullptr ? std::string_view() : text_at(lua, 1);
   push_text(lua, sha1_hex(text));
-  budget_->spend(kStepsPerCommand + text.size() / kBytesPerStep);
+  spend_all(*budget_, kStepsPerCommand + text.size() / kBytesPerStep);
   return 1;
 }
 

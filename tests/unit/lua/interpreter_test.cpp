@@ -97,5 +97,15 @@ TEST_CASE("interpreter: commands and hashes use up a slice, and a script can be 
   }
 }
 
+TEST_CASE("interpreter: one large command or hash counts as much as many small ones") {
+  const std::string large(20'000'000, 'x');
+  for (const std::string call : {"redis.call('echo', KEYS[1])", "redis.sha1hex(KEYS[1])"}) {
+    CAPTURE(call);
+    Scripts scripts;
+    CHECK(scripts.run(call + " return 1", {large}) == ":1\r\n");
+    CHECK(scripts.slices() >= 5);
+  }
+}
+
 }  // namespace
 }  // namespace ringhold::lua
