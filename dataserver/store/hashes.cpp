@@ -42,6 +42,8 @@ class HashEditor {
     const bool is_short = std::max(field.size(), value.size()) <= store_.options().encoding.hash_value_bytes;
     return is_short && !is_table() ? put_packed(field, value) : put_in_table(field, value);
   }
+  // Field, value, field, value. Returns how many fields are new.
+  std::size_t put_all(std::span<const std::string_view> pairs);
   // Returns whether it was there. The hash is gone with its last field.
   bool remove(std::string_view field);
 
@@ -62,6 +64,16 @@ class HashEditor {
   Place place_;
   UnixMs now_;
 };
+
+[[gnu::noinline, gnu::flatten]] std::size_t HashEditor::put_all(std::span<const std::string_view> pairs) {
+  std::size_t count = 0;
+  MembersAhead ahead(store_, key_.bytes, pairs, 2);
+  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
+    ahead.step();
+    if (put(pairs[i], pairs[i + 1])) ++count;
+  }
+  return count;
+}
 
 void HashEditor::unpack() {
   store_.unpack(key_, place_, [this](CountedHeap& heap) -> Collection* {
@@ -124,10 +136,11 @@ bool HashEditor::remove(std::string_view field) {
 
 bool HashEditor::remove_packed(std::string_view field) {
   const PackedItems items = fields().items();
-  const std::size_t at = find_field(items, field);
-  if (at == items.size()) return false;
+  const std::size_t value_at = find_value(items, field);
+  if (value_at == items.size()) return false;
   const std::size_t count = fields().size();
-  const std::size_t end = items.next(items.next(at));
+  const std::size_t at = items.previous(value_at);
+  const std::size_t end = items.next(value_at);
   char* payload =
       store_.splice_packed(key_, place_, {.at = Packed::kHeaderBytes + at, .removed = end - at, .added = 0});
   Packed::put_count(payload, 2 * (count - 1));
@@ -149,18 +162,13 @@ std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
   return StringValue::raw(place.element->value());
 }
 
-// Flat, but for new fields and tables.
+// Flat, but for new fields, tables and several fields.
 [[gnu::flatten]] CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs,
                                  UnixMs now) {
   HashEditor hash(store, key, now);
   if (hash.is_other_type()) return {Status::kWrongType};
-  CountResult result{Status::kOk};
-  MembersAhead ahead(store, key, pairs, 2);
-  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
-    ahead.step();
-    if (hash.put(pairs[i], pairs[i + 1])) ++result.count;
-  }
-  return result;
+  if (pairs.size() != 2) return {Status::kOk, hash.put_all(pairs)};
+  return {Status::kOk, hash.put(pairs[0], pairs[1]) ? 1U : 0U};
 }
 
 CountResult set_if_absent(Store& store, std::string_view key, std::string_view field, std::string_view value,

@@ -30,12 +30,8 @@ enum class Status : std::uint8_t {
   kNotFinite,  // the sum would be infinite or not a number
 };
 
-// The position of a field among packed items, or their end.
-[[gnu::always_inline]] inline std::size_t find_field(const PackedItems& items, std::string_view field) {
-  return items.find(StringValue::encode(field), 2);
-}
-
-// The same for its value. The field's size is known, so it is not read from the items.
+// The position of a field's value among packed items, or their end. The field's size is known, so it is not
+// read from the items.
 [[gnu::always_inline]] inline std::size_t find_value(const PackedItems& items, std::string_view field) {
   const StringValue wanted = StringValue::encode(field);
   const std::size_t at = items.find(wanted, 2);

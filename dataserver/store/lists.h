@@ -33,7 +33,7 @@ class List {
   std::size_t size() const;
   bool empty() const { return !place_; }
   // Views are valid until the store changes. Precondition, here and below: index < size().
-  StringValue at(std::size_t index) const {
+  [[gnu::always_inline]] StringValue at(std::size_t index) const {
     if (!is_packed()) return chunked().at(index);
     const Packed list = packed();
     return list.items().at(list.position(index));

@@ -73,7 +73,7 @@ class PackedItems {
   }
   bool equals(std::size_t position, const StringValue& value) const;
   // The first that equals `value` among every `step`th item, or the end.
-  std::size_t find(const StringValue& value, std::size_t step) const {
+  [[gnu::always_inline]] std::size_t find(const StringValue& value, std::size_t step) const {
     if (!is_short_string(value)) return find_long(value, step);
     const std::string_view text = value.bytes();
     const std::size_t tag = kTagString6 + text.size();
