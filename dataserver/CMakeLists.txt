@@ -12,3 +12,4 @@ ringhold_library(rh_dataserver
 
 add_executable(ringhold-dataserver main.cpp)
 target_link_libraries(ringhold-dataserver PRIVATE rh_dataserver rh_net rh_server_cli rh_process_probe ringhold_malloc)
+ringhold_fast_build(ringhold-dataserver)

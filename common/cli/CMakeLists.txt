@@ -1,6 +1,10 @@
+ringhold_library(rh_config_file
+  SOURCES config_file.cpp
+  LINKS rh_base
+  OPTIONS ${RINGHOLD_COLD_CODE})
 ringhold_library(rh_cli
-  SOURCES command_line.cpp config_file.cpp
-  LINKS rh_reactor CLI11::CLI11
+  SOURCES command_line.cpp
+  LINKS rh_config_file rh_reactor CLI11::CLI11
   OPTIONS ${RINGHOLD_COLD_CODE})
 ringhold_library(rh_server_cli
   SOURCES server_flags.cpp

@@ -1,1 +1,1 @@
-ringhold_fuzzer(config_file LINKS rh_cli)
+ringhold_fuzzer(config_file LINKS rh_config_file)
