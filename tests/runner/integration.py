@@ -21,14 +21,14 @@ FILES_PER_CORE = 1.5
 LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
 
 
-def run_suite(plan, report):
+def run_suite(plan, report, meanwhile=lambda: None):
     folder = plan.root / "tests" / "integration"
     files = {}  # path -> prefix of its cases' names
     for path in sorted(folder.glob("test_*.py"), key=lambda path: (path.stem.removeprefix("test_") not in LONGEST_FILES, path)):
         prefix = f"integration.{path.stem.removeprefix('test_')}."
         if report.wants_any_of(prefix):
             files[path] = prefix
-    run_files(plan, report, files)
+    run_files(plan, report, files, meanwhile)
 
 
 class FirstTry:
@@ -53,9 +53,9 @@ def reason_in(output):
     return " ".join([*map(":".join, places[-1:]), *exceptions[:1]] or output.splitlines()[:1])[:300]
 
 
-def run_files(plan, report, files):
-    """Side by side, each in the next lane that is free. What failed there, and what measures, runs by itself when all others
-    have ended."""
+def run_files(plan, report, files, meanwhile):
+    """Side by side, each in the next lane that is free, and beside `meanwhile()`. What failed there, and what measures, runs by
+    itself when all that has ended."""
     first_tries = {path: FirstTry(report) for path in files}
     lanes = 1 if plan.sanitized else max(1, round(FILES_PER_CORE * len(os.sched_getaffinity(0))))
     started = []
@@ -72,7 +72,9 @@ def run_files(plan, report, files):
 
     with ThreadPoolExecutor(lanes) as pool:
         try:
-            list(pool.map(run_in_a_lane, files.items()))
+            ends = pool.map(run_in_a_lane, files.items())
+            meanwhile()
+            list(ends)
         except BaseException:
             pool.shutdown(wait=False, cancel_futures=True)
             for process in started:

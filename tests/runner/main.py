@@ -5,7 +5,7 @@ import os
 import signal
 import sys
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import differential
@@ -33,6 +33,7 @@ class Plan:
     build: Path  # the build tree of the preset
     preset: str
     full: bool  # `all` rather than `quick`
+    background: bool = False  # the suite runs beside another, which goes first
 
     @property
     def bin(self):
@@ -41,6 +42,11 @@ class Plan:
     @property
     def sanitized(self):
         return self.preset in ("asan-ubsan", "tsan")
+
+
+def run_integration_and_sim(plan, report):
+    """Integration cases leave a fifth of the processor idle while they wait, and no delay changes a simulator's result."""
+    integration.run_suite(plan, report, meanwhile=lambda: sim.run_suite(replace(plan, background=True), report))
 
 
 def main():
@@ -54,15 +60,18 @@ def main():
 
     plan = Plan(Path(__file__).resolve().parents[2], arguments.build, arguments.preset, arguments.length == "all")
     report = Report(arguments.only)
+    suites = {name: run for name, run in SUITES.items() if name in arguments.suites and report.wants_any_of(name + ".")}
+    if {"sim", "integration"} <= suites.keys():
+        del suites["sim"]
+        suites["integration"] = run_integration_and_sim
     # A sanitizer's finding ends the program; nothing else may hide it.
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
     # Asked to end, we end what we have started too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(prefix="ringhold-test-shared-") as shared:
         os.environ["RINGHOLD_TEST_SHARED"] = shared  # what processes of tests need not make each for itself
-        for name, run_suite in SUITES.items():
-            if name in arguments.suites and report.wants_any_of(name + "."):
-                run_suite(plan, report)
+        for run_suite in suites.values():
+            run_suite(plan, report)
     return report.finish()
 
 

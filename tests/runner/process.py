@@ -1,11 +1,16 @@
 """Runs programs to their end, or to a time limit, and leaves no process behind."""
 
+import contextlib
 import os
 import signal
 import subprocess
 import tempfile
 import time
 from dataclasses import dataclass
+from pathlib import Path
+
+# A program in the background gets about a fifth of a core.
+BACKGROUND_TIMEOUT_FACTOR = 5
 
 
 @dataclass
@@ -56,8 +61,11 @@ def run(command, timeout, cwd=None, env=None, separate=False):
     )
 
 
-def run_side_by_side(commands, timeout, cwd=None):
-    """Runs as many at a time as there are cores; yields their outcomes in the order of the commands."""
+def run_side_by_side(commands, timeout, cwd=None, background=False):
+    """Runs as many at a time as there are cores; yields their outcomes in the order of the commands. `background`: they get
+    only the processor time that nothing else wants."""
+    if background:
+        timeout *= BACKGROUND_TIMEOUT_FACTOR
     cores = len(os.sched_getaffinity(0))
     running = {}  # number -> (process, its output, when it started)
     outcomes = {}
@@ -76,6 +84,8 @@ def run_side_by_side(commands, timeout, cwd=None):
                 )
                 running[started] = (process, output, time.monotonic())
                 started += 1
+                if background:
+                    lower_priority(process)
             for number, (process, output, since) in list(running.items()):
                 seconds = time.monotonic() - since
                 if process.poll() is None and seconds <= timeout:
@@ -96,6 +106,13 @@ def run_side_by_side(commands, timeout, cwd=None):
     finally:
         for process, _, _ in running.values():
             kill_group(process)
+
+
+def lower_priority(process):
+    """With autogroups (sched(7)), a process's policy counts only within its session, which has a nice value of its own."""
+    with contextlib.suppress(OSError):  # it has ended, or the kernel has no autogroups
+        os.sched_setscheduler(process.pid, os.SCHED_IDLE, os.sched_param(0))
+        Path(f"/proc/{process.pid}/autogroup").write_text("19")
 
 
 def kill_group(process):

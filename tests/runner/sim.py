@@ -44,6 +44,10 @@ def run_suite(plan, report):
     run_canaries(plan, report, broken)
 
 
+def simulate(plan, commands, timeout):
+    return run_side_by_side(commands, timeout, cwd=plan.root, background=plan.background)
+
+
 def run_ranges(plan, report, program):
     """All scenarios in one pool, the slowest first, so that no core waits at the end of each."""
     hasty = (HASTY_FULL_CASES if plan.full else HASTY_QUICK_CASES, HASTY_SEEDS_PER_CASE)
@@ -62,7 +66,7 @@ def run_ranges(plan, report, program):
             last = first + seeds - 1
             if report.wants(name := f"sim.{scenario}.{first}-{last}"):
                 ranges[name] = [program, "--scenario", scenario, "--seeds", f"{first}..{last}"]
-    for name, outcome in zip(ranges, run_side_by_side(list(ranges.values()), timeout=600, cwd=plan.root)):
+    for name, outcome in zip(ranges, simulate(plan, list(ranges.values()), timeout=600)):
         if outcome.ok:
             report.passed(name, outcome.seconds)
         else:
@@ -77,7 +81,7 @@ def run_large(plan, report, program):
     name = f"sim.large.{LARGE_FULL_SHARDS}"
     if not report.wants(name):
         return
-    outcome = run(large_command(program, LARGE_FULL_SHARDS), timeout=900, cwd=plan.root)
+    (outcome,) = simulate(plan, [large_command(program, LARGE_FULL_SHARDS)], timeout=900)
     if outcome.ok:
         report.passed(name, outcome.seconds)
     else:
@@ -88,7 +92,7 @@ def run_replays(plan, report, program):
     replays = {f"sim.replay.{seed}": [program, "--seed", str(seed)] for seed in REPLAYED_SEEDS}
     replays["sim.replay.large"] = large_command(program, LARGE_QUICK_SHARDS)
     replays = {name: command for name, command in replays.items() if report.wants(name)}
-    outcomes = run_side_by_side([command for command in replays.values() for _ in range(2)], timeout=240, cwd=plan.root)
+    outcomes = simulate(plan, [command for command in replays.values() for _ in range(2)], timeout=240)
     for name in replays:
         first, second = next(outcomes), next(outcomes)
         seconds = first.seconds + second.seconds
@@ -129,7 +133,7 @@ def run_canaries(plan, report, broken):
 
     def search(bugs, seeds_of):
         commands = [[broken, "--scenario", recorded[bug][1], "--break", bug, "--seeds", seeds_of(recorded[bug][0])] for bug in bugs]
-        return dict(zip(bugs, run_side_by_side(commands, timeout=900, cwd=plan.root)))
+        return dict(zip(bugs, simulate(plan, commands, timeout=900)))
 
     def is_found(outcome):
         return outcome.status == 1 and not outcome.timed_out
