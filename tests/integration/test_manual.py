@@ -26,7 +26,7 @@ def can_be_read_without_the_internet():
     with Cluster(1) as cluster, Browser(cluster.certs) as page:
         root = f"https://127.0.0.1:{cluster.proxy.port}"
         page.open(f"{root}/")
-        page.evaluate("document.querySelector('.links a').click()")
+        page.open(page.evaluate("document.querySelector('.links a').href"))
         page.wait("document.querySelector('main h1')?.textContent === 'The manual of Ringhold'", "the list of pages")
         names = {path.stem for path in DOCS.glob("*.md")}
         assert {link.rpartition("/")[2] for link in page.evaluate(LINKS)} == names
