@@ -98,7 +98,8 @@ TEST_CASE("interpreter: commands and hashes use up a slice, and a script can be 
 }
 
 TEST_CASE("interpreter: one large command or hash counts as much as many small ones") {
-  const std::string large(20'000'000, 'x');
+  std::string large;
+  large.resize(20'000'000, 'x');
   for (const std::string call : {"redis.call('echo', KEYS[1])", "redis.sha1hex(KEYS[1])"}) {
     CAPTURE(call);
     Scripts scripts;
