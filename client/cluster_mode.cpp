@@ -5,8 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
-#include <iostream>
+#include <cstdio>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "client/move_view.h"
 #include "client/status_fields.h"
 #include "client/terminal.h"
+#include "client/whole_input.h"
 #include "common/base/text.h"
 
 namespace ringhold::client {
@@ -26,11 +26,9 @@ constexpr std::string_view kVerbs[] = {"add", "apply", "forget", "pause", "plan"
 constexpr int kLookPauseMs = 200;
 
 Result<std::string> read_file(const std::string& path) {
-  if (path == "-") return std::string(std::istreambuf_iterator<char>(std::cin), {});
-  std::ifstream file(path, std::ios::binary);
-  std::string text(std::istreambuf_iterator<char>(file), {});
-  if (!file.good() && !file.eof()) return Error{fmt::format("{} cannot be read", path)};
-  if (text.empty()) return Error{fmt::format("{} is empty, or cannot be read", path)};
+  if (path == "-") return read_whole_input(STDIN_FILENO);
+  Result<std::string> text = read_whole_input(path);
+  if (text && text->empty()) return Error{fmt::format("{} is empty", path)};
   return text;
 }
 
@@ -39,15 +37,15 @@ Result<std::string> read_file(const std::string& path) {
 class StandLine {
  public:
   ~StandLine() {
-    if (is_terminal_) std::cerr << "\r\x1b[K" << std::flush;
+    if (is_terminal_) std::fputs("\r\x1b[K", stderr);
   }
   void say(const std::string& progress, const std::string& reason) {
     const std::string text =
         is_terminal_ ? progress + (progress.empty() || reason.empty() ? "" : "; ") + reason : reason;
     looks_ = std::exchange(shown_, text) == text ? looks_ + 1 : 0;
-    if (is_terminal_ && looks_ == 0) std::cerr << "\r\x1b[K" << text << std::flush;
+    if (is_terminal_ && looks_ == 0) std::fputs(("\r\x1b[K" + text).c_str(), stderr);
     if (!is_terminal_ && looks_ == kLooksToTell && !text.empty())
-      std::cerr << "waiting: " << text << std::endl;
+      std::fputs(("waiting: " + text + "\n").c_str(), stderr);
   }
 
  private:
@@ -68,7 +66,7 @@ std::string why_waiting(const Json& status) {
   const Json& migration = field(status, "migration");
   const Json& paused = field(migration, "paused");
   if (paused.is_boolean() && paused.get<bool>()) return "no slot moves until `ringhold cluster resume`";
-  const std::vector<Json> waits = list_of(migration, "waits");
+  const std::vector<Json>& waits = list_of(migration, "waits");
   return waits.empty() || !waits[0].is_string() ? ""
                                                 : printable(waits[0].get<std::string>(), kSentenceBytesMax);
 }
@@ -87,7 +85,7 @@ int wait_for_moves(const Session& session) {
     if (!connection) return report(connection.error());
     const auto reply = (*connection)->call(std::vector<std::string>{"CLUSTER", "STATUS"});
     if (!reply) return report(reply.error());
-    const Json status = Json::parse(reply->text, nullptr, /*allow_exceptions=*/false);
+    const Json status = parse_document(reply->text);
     if (!status.is_object()) return report(Error{"the server's status is not a JSON object"});
     const Json& pending = field(status, "pending");
     if (const std::string error = text_of(pending, "error"); !error.empty()) return report(Error{error});
@@ -125,7 +123,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, bool wai
   if (reply->is_error()) return report(Error{reply->text});
   const bool as_json = session.output.format == OutputFormat::kJson;
   if (plans) {
-    const Json plan = Json::parse(reply->text, nullptr, /*allow_exceptions=*/false);
+    const Json plan = parse_document(reply->text);
     return print(as_json ? reply->text + "\n" : plan_text(plan)) ? kExitOk : kExitFailed;
   }
   if (waits) {

@@ -13,7 +13,7 @@ namespace {
 
 std::string ways_text(const Json& object) {
   TextTable table({{"from"}, {"to"}, {"slots", true}, {"about keys", true}, {"memory", true}});
-  const std::vector<Json> moves = list_of(object, "moves");
+  const std::vector<Json>& moves = list_of(object, "moves");
   if (moves.empty()) return "";
   for (const Json& move : moves) {
     table.add({{dash_if_empty(text_of(move, "from"))},
@@ -23,10 +23,6 @@ std::string ways_text(const Json& object) {
                {bytes_text(number_of(move, "bytes"))}});
   }
   return table.render(/*colours=*/false);
-}
-
-std::vector<Json> items_of(const Json& list) {
-  return list.is_array() ? list.get<std::vector<Json>>() : std::vector<Json>();
 }
 
 std::string replicas_text(const Json& shard) {

@@ -1,6 +1,6 @@
 #include "client/status_fields.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <cmath>
 #include <iterator>
@@ -9,6 +9,10 @@
 #include "common/base/text.h"
 
 namespace ringhold::client {
+
+Json parse_document(std::string_view text) {
+  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
+}
 
 const Json& field(const Json& object, const char* name) {
   static const Json nothing;
@@ -25,9 +29,12 @@ std::optional<double> number_of(const Json& object, const char* name) {
   if (!value.is_number()) return std::nullopt;
   return value.get<double>();
 }
-std::vector<Json> list_of(const Json& object, const char* name) {
-  const Json& value = field(object, name);
-  return value.is_array() ? value.get<std::vector<Json>>() : std::vector<Json>{};
+const std::vector<Json>& items_of(const Json& list) {
+  static const std::vector<Json> none;
+  return list.is_array() ? list.get_ref<const Json::array_t&>() : none;
+}
+const std::vector<Json>& list_of(const Json& object, const char* name) {
+  return items_of(field(object, name));
 }
 
 std::string count_text(std::optional<double> number) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace ringhold::client {
@@ -16,10 +17,13 @@ using Json = nlohmann::json;
 // What a server says in words may be a few sentences long.
 inline constexpr std::size_t kSentenceBytesMax = 500;
 
+Json parse_document(std::string_view text);  // not an object if the text is no JSON
+
 const Json& field(const Json& object, const char* name);    // null if it is not there
 std::string text_of(const Json& object, const char* name);  // printable; empty if it is not there
 std::optional<double> number_of(const Json& object, const char* name);
-std::vector<Json> list_of(const Json& object, const char* name);
+const std::vector<Json>& items_of(const Json& list);  // empty if it is no array
+const std::vector<Json>& list_of(const Json& object, const char* name);
 
 // A replica's "up", "down", "connecting"; a reason may follow: "down: connection refused".
 struct ReplicaState {

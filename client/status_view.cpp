@@ -101,7 +101,7 @@ struct ReplicaCount {
 ReplicaCount count_replicas(const std::vector<Json>& shards) {
   ReplicaCount count;
   for (const Json& shard : shards) {
-    const std::vector<Json> replicas = list_of(shard, "replicas");
+    const std::vector<Json>& replicas = list_of(shard, "replicas");
     count.all += replicas.size();
     for (const Json& replica : replicas) count.up += state_of(replica).word == "up" ? 1 : 0;
   }
@@ -203,9 +203,9 @@ std::string pending_text(const Json& pending, const StatusStyle& style) {
 }  // namespace
 
 Result<std::string> render_status(std::string_view document, const StatusStyle& style) {
-  const Json status = Json::parse(document, nullptr, /*allow_exceptions=*/false);
+  const Json status = parse_document(document);
   if (!status.is_object()) return Error{"the server's status is no JSON object"};
-  const std::vector<Json> shards = list_of(status, "shards");
+  const std::vector<Json>& shards = list_of(status, "shards");
   std::string out = headline(status, shards, count_replicas(shards), style);
   if (!shards.empty()) out += "\n" + render_shards(shards, style);
   out += lacking_text(shards, style.columns);

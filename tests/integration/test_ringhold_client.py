@@ -350,6 +350,15 @@ def last_argument_from_input():
 
 
 @case()
+def regression_cluster_apply_says_why_it_cannot_read_its_file():
+    folder = workspace.new_folder("apply")
+    (folder / "empty.json").touch()
+    for path, told in ((folder, "Is a directory"), (folder / "none.json", "No such file"), (folder / "empty.json", "is empty")):
+        result = run([workspace.CLIENT, *certificates.good().client_flags(), "cluster", "apply", path], input="")
+        assert result.returncode == 1 and str(path) in result.stderr and told in result.stderr, result
+
+
+@case()
 def options_that_do_not_go_together():
     for words, told in (
         (["-x"], "-x needs a COMMAND"), (["-x", "status"], "-x needs a COMMAND"), (["-x", "--scan"], "-x needs a COMMAND"),
