@@ -9,14 +9,6 @@
 
 namespace ringhold::client {
 
-namespace {
-
-bool is(const std::string& arg, std::string_view word) {
-  return equals_ignore_case(arg, word);
-}
-
-}  // namespace
-
 Result<void> LiveConnection::connect() {
   auto opened = Connection::open(session_.tls, session_.connection);
   if (!opened) return opened.error();
@@ -83,26 +75,27 @@ std::optional<LiveConnection::Failure> LiveConnection::ask_about_channels(std::s
 void LiveConnection::note(std::span<const std::string> args, const ReplyValue& reply) {
   if (reply.is_error()) return;
   ConnectionOptions& options = session_.connection;
-  if (is(args[0], "auth") && (args.size() == 2 || args.size() == 3)) {
+  if (equals_ignore_case(args[0], "auth") && (args.size() == 2 || args.size() == 3)) {
     options.credentials =
         Credentials{.user = args.size() == 3 ? args[1] : "default", .password = args.back()};
-  } else if (is(args[0], "hello") && args.size() > 1) {
+  } else if (equals_ignore_case(args[0], "hello") && args.size() > 1) {
     options.version = args[1] == "3" ? RespVersion::k3 : RespVersion::k2;
     for (std::size_t i = 2; i < args.size(); ++i) {
-      if (is(args[i], "auth") && i + 2 < args.size()) {
+      if (equals_ignore_case(args[i], "auth") && i + 2 < args.size()) {
         options.credentials = Credentials{.user = args[i + 1], .password = args[i + 2]};
         i += 2;
-      } else if (is(args[i], "setname") && i + 1 < args.size()) {
+      } else if (equals_ignore_case(args[i], "setname") && i + 1 < args.size()) {
         name_ = args[++i];
       }
     }
-  } else if (is(args[0], "client") && args.size() == 3 && is(args[1], "setname")) {
+  } else if (equals_ignore_case(args[0], "client") && args.size() == 3 &&
+             equals_ignore_case(args[1], "setname")) {
     name_ = args[2];
-  } else if (is(args[0], "select") && args.size() == 2) {
+  } else if (equals_ignore_case(args[0], "select") && args.size() == 2) {
     options.database = static_cast<std::uint32_t>(parse_uint64(args[1]).value_or(0));
-  } else if (is(args[0], "shutdown")) {
+  } else if (equals_ignore_case(args[0], "shutdown")) {
     connection_.reset();
-  } else if (is(args[0], "reset") && args.size() == 1) {
+  } else if (equals_ignore_case(args[0], "reset") && args.size() == 1) {
     options.version = at_start_.version;
     options.credentials = at_start_.credentials;
     options.database = at_start_.database;

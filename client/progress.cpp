@@ -17,7 +17,7 @@ namespace ringhold::client {
 namespace {
 
 constexpr auto kFirstAfter = std::chrono::milliseconds(300);
-constexpr auto kRedrawAfter = std::chrono::milliseconds(100);
+constexpr auto kRedrawProgressAfter = std::chrono::milliseconds(100);
 
 // What is left of a file; 0 for what has no size.
 std::uint64_t bytes_left(int input) {
@@ -78,7 +78,7 @@ Progress::Progress(int input, bool unicode, bool colours)
 void Progress::update(const ProgressFigures& figures) {
   if (!enabled_) return;
   const auto now = std::chrono::steady_clock::now();
-  if (now - begun_ < kFirstAfter || now - drawn_ < kRedrawAfter) return;
+  if (now - begun_ < kFirstAfter || now - drawn_ < kRedrawProgressAfter) return;
   drawn_ = now;
   fmt::print(
       stderr, "\r{}\x1b[K",

@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
 
+#include "client/environment.h"
 #include "common/reactor/address.h"
 
 namespace ringhold::client {
@@ -16,11 +16,6 @@ namespace ringhold::client {
 namespace {
 
 // Empty counts as not set, as it does for $XDG_CONFIG_HOME.
-std::string environment(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
 bool exists(const std::string& path) {
   return access(path.c_str(), F_OK) == 0;
 }

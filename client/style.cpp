@@ -4,19 +4,15 @@
 #include <unistd.h>
 
 #include <clocale>
-#include <cstdlib>
 #include <string_view>
+
+#include "client/environment.h"
 
 namespace ringhold::client {
 
 namespace {
 
 bool g_utf8_locale = false;  // written once, at the start
-
-std::string_view environment(const char* name) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? std::string_view() : value;
-}
 
 bool may_colour(ColourChoice choice, int descriptor) {
   if (choice != ColourChoice::kAuto) return choice == ColourChoice::kAlways;

@@ -18,7 +18,7 @@ namespace ringhold::raft_io {
 
 namespace {
 
-constexpr std::string_view kMagic = "RHIDENT1";
+constexpr std::string_view kIdentityMagic = "RHIDENT1";
 constexpr std::size_t kChecksumBytes = 8;
 constexpr std::size_t kIdentityBytesMax = 128 + limits::kShardNameBytesMax;
 
@@ -26,7 +26,7 @@ constexpr std::size_t kIdentityBytesMax = 128 + limits::kShardNameBytesMax;
 
 std::string encode(const Identity& identity) {
   INVARIANT(identity.shard_name.size() <= limits::kShardNameBytesMax);
-  std::string out(kMagic);
+  std::string out(kIdentityMagic);
   put_id(out, identity.cluster);
   put_id(out, identity.shard);
   put_id(out, identity.replica.value);
@@ -38,12 +38,12 @@ std::string encode(const Identity& identity) {
 }
 
 Result<Identity> decode_identity(std::string_view bytes) {
-  if (!bytes.starts_with(kMagic)) return Error{"it does not begin with RHIDENT1"};
-  if (bytes.size() < kMagic.size() + kChecksumBytes) return Error{"it is too short"};
+  if (!bytes.starts_with(kIdentityMagic)) return Error{"it does not begin with RHIDENT1"};
+  if (bytes.size() < kIdentityMagic.size() + kChecksumBytes) return Error{"it is too short"};
   const std::size_t end = bytes.size() - kChecksumBytes;
   if (checksum(bytes.substr(0, end)) != number_at<std::uint64_t>(bytes, end))
     return Error{"its checksum is wrong"};
-  WireReader reader(bytes.substr(kMagic.size(), end - kMagic.size()));
+  WireReader reader(bytes.substr(kIdentityMagic.size(), end - kIdentityMagic.size()));
   Identity identity;
   identity.cluster = reader.id();
   identity.shard = reader.id();

@@ -19,15 +19,15 @@ namespace ringhold::raft_io {
 
 namespace {
 
-constexpr std::string_view kMagic = "RHVOTE01";
+constexpr std::string_view kVoteMagic = "RHVOTE01";
 constexpr std::uint64_t kSecondCopyAt = 4096;
 constexpr std::size_t kChecksumAt = kSectorBytes - 8;
 
 std::optional<VoteCopy> decode_copy(std::string_view sector) {
   const std::string_view body = sector.substr(0, kChecksumAt);
   if (number_at<std::uint64_t>(sector, kChecksumAt) != checksum(body)) return std::nullopt;
-  if (!body.starts_with(kMagic)) return std::nullopt;
-  WireReader reader(body.substr(kMagic.size()));
+  if (!body.starts_with(kVoteMagic)) return std::nullopt;
+  WireReader reader(body.substr(kVoteMagic.size()));
   VoteCopy copy;
   copy.sequence = reader.u64();
   copy.vote.term = {reader.u64()};
@@ -48,7 +48,7 @@ std::string whole_file(const std::string& copy) {
 }  // namespace
 
 std::string encode(const VoteCopy& copy) {
-  std::string out(kMagic);
+  std::string out(kVoteMagic);
   put(out, copy.sequence);
   put(out, copy.vote.term.value);
   const Id128 candidate = copy.vote.candidate ? copy.vote.candidate->value : Id128{};

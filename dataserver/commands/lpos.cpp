@@ -12,14 +12,14 @@ namespace {
 
 using lists::List;
 
-struct Search {
+struct PositionSearch {
   ListEnd from = ListEnd::kFront;
   std::uint64_t rank = 1;                    // the first match that counts, from 1
   std::optional<std::uint64_t> matches_max;  // COUNT; 0 means all
   std::size_t items_max = List::kAll;        // MAXLEN
 };
 
-bool parse_rank(CommandContext& context, std::string_view text, Search& search) {
+bool parse_rank(CommandContext& context, std::string_view text, PositionSearch& search) {
   const auto rank = integer_argument(context, text);
   if (!rank) return false;
   if (*rank == 0) {
@@ -35,8 +35,8 @@ bool parse_rank(CommandContext& context, std::string_view text, Search& search) 
 }
 
 // Empty after replying with an error.
-std::optional<Search> parse_search(CommandContext& context) {
-  Search search;
+std::optional<PositionSearch> parse_search(CommandContext& context) {
+  PositionSearch search;
   for (std::size_t i = 3; i < context.args.size(); i += 2) {
     const std::string_view word = context.args[i];
     const bool has_value = i + 1 < context.args.size();
@@ -59,7 +59,7 @@ std::optional<Search> parse_search(CommandContext& context) {
 }
 
 // In the order in which they are met.
-std::vector<std::size_t> matches(const List& list, const Search& search, std::string_view value) {
+std::vector<std::size_t> matches(const List& list, const PositionSearch& search, std::string_view value) {
   std::vector<std::size_t> found;
   const std::uint64_t wanted = search.matches_max.value_or(1);
   std::uint64_t seen = 0;

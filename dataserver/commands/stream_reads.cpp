@@ -98,7 +98,7 @@ class ReadParser {
 };
 
 // What one stream has for the client.
-struct Part {
+struct StreamPart {
   std::string_view key;
   Stream stream;
   StreamGroup* group = nullptr;
@@ -122,7 +122,7 @@ void reply_key(CommandContext& context, std::string_view key, std::size_t entrie
   context.reply.array(entries);
 }
 
-void reply_entries(CommandContext& context, BoundedReply& bound, const Part& part) {
+void reply_entries(CommandContext& context, BoundedReply& bound, const StreamPart& part) {
   reply_key(context, part.key, part.count);
   part.stream.value().entries().walk(part.from, ListEnd::kBack, part.count, [&](const ItemById& entry) {
     reply_entry(context, entry);
@@ -132,7 +132,8 @@ void reply_entries(CommandContext& context, BoundedReply& bound, const Part& par
 
 // --- XREADGROUP ---
 
-void reply_history(CommandContext& context, BoundedReply& bound, const Part& part, const ItemsById& pending) {
+void reply_history(CommandContext& context, BoundedReply& bound, const StreamPart& part,
+                   const ItemsById& pending) {
   reply_key(context, part.key, part.count);
   const ItemsById& entries = part.stream.value().entries();
   pending.walk(part.from, ListEnd::kBack, part.count, [&](const ItemById& item) {
@@ -168,7 +169,7 @@ void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id
 }
 
 // What has been replied with has been delivered.
-void note_delivered(CommandContext& context, const ReadArguments& arguments, Part& part) {
+void note_delivered(CommandContext& context, const ReadArguments& arguments, StreamPart& part) {
   part.stream.edit([&](CountedHeap& heap, StreamValue& stream) {
     StreamConsumer* consumer = part.group->consumer(arguments.consumer);
     if (consumer == nullptr) {
@@ -194,10 +195,10 @@ void note_delivered(CommandContext& context, const ReadArguments& arguments, Par
   });
 }
 
-void reply_group(CommandContext& context, const ReadArguments& arguments, std::vector<Part>& parts) {
+void reply_group(CommandContext& context, const ReadArguments& arguments, std::vector<StreamPart>& parts) {
   BoundedReply bound(context.reply);
   reply_head(context, parts.size());
-  for (const Part& part : parts) {
+  for (const StreamPart& part : parts) {
     const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
     if (!part.is_history) {
       reply_entries(context, bound, part);
@@ -208,13 +209,13 @@ void reply_group(CommandContext& context, const ReadArguments& arguments, std::v
     }
     if (bound.is_over()) return;
   }
-  for (Part& part : parts) note_delivered(context, arguments, part);
+  for (StreamPart& part : parts) note_delivered(context, arguments, part);
 }
 
 // What `id` asks for. False after replying with an error.
 bool add_group_part(CommandContext& context, const ReadArguments& arguments, std::string_view key,
-                    std::string_view id, std::vector<Part>& parts) {
-  Part part{.key = key, .stream = Stream(context.store, key, context.now, Use::kWrite)};
+                    std::string_view id, std::vector<StreamPart>& parts) {
+  StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kWrite)};
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
   if (part.group == nullptr) {
@@ -257,10 +258,10 @@ void xread(CommandContext& context) {
   const auto args = context.args;
   const auto arguments = ReadParser(context, /*is_of_group=*/false).parse();
   if (!arguments) return;
-  std::vector<Part> parts;
+  std::vector<StreamPart> parts;
   for (std::size_t i = arguments->keys_at; i < arguments->keys_at + arguments->keys; ++i) {
     const std::string_view id = args[i + arguments->keys];
-    Part part{.key = args[i], .stream = Stream(context.store, args[i], context.now, Use::kRead)};
+    StreamPart part{.key = args[i], .stream = Stream(context.store, args[i], context.now, Use::kRead)};
     if (reply_if_wrong_type(context, part.stream)) return;
     if (id == ">")
       return context.reply.error(
@@ -279,7 +280,7 @@ void xread(CommandContext& context) {
   if (parts.empty()) return context.reply.null_array();
   BoundedReply bound(context.reply);
   reply_head(context, parts.size());
-  for (const Part& part : parts) {
+  for (const StreamPart& part : parts) {
     reply_entries(context, bound, part);
     if (bound.is_over()) return;
   }
@@ -289,7 +290,7 @@ void xreadgroup(CommandContext& context) {
   const auto args = context.args;
   const auto arguments = ReadParser(context, /*is_of_group=*/true).parse();
   if (!arguments) return;
-  std::vector<Part> parts;
+  std::vector<StreamPart> parts;
   for (std::size_t i = arguments->keys_at; i < arguments->keys_at + arguments->keys; ++i) {
     if (!add_group_part(context, *arguments, args[i], args[i + arguments->keys], parts)) return;
   }

@@ -43,7 +43,7 @@ std::optional<WantedId> parse_wanted(std::string_view text) {
   return id ? std::optional(WantedId{id->ms, id->number}) : std::nullopt;
 }
 
-struct AddOptions {
+struct StreamAddOptions {
   Trim trim;
   bool makes_stream = true;
   bool has_limit = false;
@@ -55,7 +55,7 @@ class AddArguments {
   AddArguments(CommandContext& context, bool is_add) : context_(context), is_add_(is_add) {}
 
   // Where the ID is; none after replying with an error.
-  std::optional<std::size_t> read(AddOptions& options) {
+  std::optional<std::size_t> read(StreamAddOptions& options) {
     const auto args = context_.args;
     std::size_t at = 2;
     for (; at < args.size(); ++at) {
@@ -113,7 +113,7 @@ class AddArguments {
     return true;
   }
 
-  bool is_sensible(AddOptions& options) {
+  bool is_sensible(StreamAddOptions& options) {
     Trim& trim = options.trim;
     std::string_view error;
     if (trim.limit > 0 && trim.by == Trim::By::kNothing) {
@@ -197,7 +197,7 @@ void reply_range(CommandContext& context, std::string_view first, std::string_vi
 
 void xadd(CommandContext& context) {
   const auto args = context.args;
-  AddOptions options;
+  StreamAddOptions options;
   const auto id_at = AddArguments(context, /*is_add=*/true).read(options);
   if (!id_at) return;
   const auto fields = args.subspan(std::min(*id_at + 1, args.size()));
@@ -302,7 +302,7 @@ void xsetid(CommandContext& context) {
 }
 
 void xtrim(CommandContext& context) {
-  AddOptions options;
+  StreamAddOptions options;
   if (!AddArguments(context, /*is_add=*/false).read(options)) return;
   Stream stream(context.store, context.args[1], context.now, Use::kWrite);
   if (!stream.exists()) return context.reply.integer(0);

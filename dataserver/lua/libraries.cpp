@@ -17,11 +17,6 @@ constexpr const char* kCallback = "callback";
 constexpr const char* kDescription = "description";
 constexpr const char* kFlags = "flags";
 
-int raise(lua_State* lua, const char* text) {
-  push_error(lua, text);
-  return lua_error(lua);
-}
-
 bool are_flags(lua_State* lua, int index) {
   constexpr std::array<std::string_view, 5> kKnown = {"no-writes", "allow-oom", "allow-stale", "no-cluster",
                                                       "allow-cross-slot-keys"};

@@ -34,11 +34,6 @@ void push_text(lua_State* lua, std::string_view text) {
   lua_pushlstring(lua, text.data(), text.size());
 }
 
-int raise(lua_State* lua, std::string_view text) {
-  push_error(lua, text);
-  return lua_error(lua);
-}
-
 int error_reply(lua_State* lua) {
   if (lua_gettop(lua) != 1 || lua_type(lua, 1) != LUA_TSTRING) {
     push_error(lua, "ERR wrong number or type of arguments");
@@ -129,6 +124,11 @@ void push_error(lua_State* lua, std::string_view text) {
     push_text(lua, text);
   }
   lua_setfield(lua, -2, "err");
+}
+
+int raise(lua_State* lua, std::string_view text) {
+  push_error(lua, text);
+  return lua_error(lua);
 }
 
 template <int (RedisLibrary::*function)(lua_State*)>

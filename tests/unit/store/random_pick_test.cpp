@@ -17,7 +17,7 @@
 namespace ringhold {
 namespace {
 
-constexpr std::uint64_t kSeed = 77;
+constexpr std::uint64_t kPickSeed = 77;
 
 std::string name_of(const Element* element) {
   return std::string(element->name());
@@ -30,7 +30,7 @@ std::string name_of(const HashedItems::Item* item) {
 // The same members as a table and as hashed items.
 class PickTest {
  public:
-  explicit PickTest(std::size_t size) : table_(kSeed), items_(kSeed) {
+  explicit PickTest(std::size_t size) : table_(kPickSeed), items_(kPickSeed) {
     for (std::size_t i = 0; i < size; ++i) {
       names_.push_back(i % 2 == 0 ? std::to_string(i) : "m" + std::to_string(i));
       table_.insert(heap_, names_.back(), 0);
@@ -153,7 +153,7 @@ TEST_CASE("member scan: meets every member once, COUNT at a time, with cursors t
 
 TEST_CASE("member scan: what stays through growth is met, by the same cursor") {
   CountedHeap heap;
-  MemberTable table(kSeed);
+  MemberTable table(kPickSeed);
   for (int i = 0; i < 500; ++i) table.insert(heap, "old:" + std::to_string(i), 0);
   std::set<std::string> met;
   std::uint64_t cursor = 0;

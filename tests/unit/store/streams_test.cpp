@@ -12,7 +12,7 @@
 namespace ringhold {
 namespace {
 
-constexpr UnixMs kNow = 1700000000000;
+constexpr UnixMs kStreamTime = 1700000000000;
 
 std::vector<std::pair<StreamId, std::string>> contents(const ItemsById& items) {
   std::vector<std::pair<StreamId, std::string>> all;
@@ -62,20 +62,20 @@ TEST_CASE("items by ID: as a map has them, however long") {
 
 TEST_CASE("stream: every byte is counted, also of copies and of what is still being freed") {
   Store store({});
-  streams::Stream stream(store, "a", kNow, Use::kWrite);
+  streams::Stream stream(store, "a", kStreamTime, Use::kWrite);
   stream.create();
   const std::string_view fields[] = {"temperature", "21.5"};
   for (std::uint64_t i = 1; i <= 5000; ++i) stream.add({i, 0}, fields);
   stream.edit([](CountedHeap& heap, StreamValue& value) {
     for (const char* name : {"first", "second"}) {
       StreamGroup& group = *value.add_group(heap, name);
-      const std::uint32_t consumer = group.add_consumer(heap, "worker", kNow).number;
+      const std::uint32_t consumer = group.add_consumer(heap, "worker", kStreamTime).number;
       for (std::uint64_t i = 1; i <= 1000; ++i)
-        group.put_pending(heap, {.id = {i, 0}, .consumer = consumer, .delivered_at = kNow});
+        group.put_pending(heap, {.id = {i, 0}, .consumer = consumer, .delivered_at = kStreamTime});
     }
   });
   CHECK(store.used_bytes() == store.recount_bytes());
-  store.copy(store.hash("a"), store.hash("b"), kNow);
+  store.copy(store.hash("a"), store.hash("b"), kStreamTime);
   CHECK(store.used_bytes() == store.recount_bytes());
   stream.cut(4990);
   stream.edit([](CountedHeap& heap, StreamValue& value) {
@@ -83,7 +83,7 @@ TEST_CASE("stream: every byte is counted, also of copies and of what is still be
     value.remove_group(heap, "second");
   });
   CHECK(store.used_bytes() == store.recount_bytes());
-  const streams::Stream copy(store, "b", kNow, Use::kRead);
+  const streams::Stream copy(store, "b", kStreamTime, Use::kRead);
   CHECK(copy.value().size() == 5000);
   CHECK(copy.value().group("second")->pending().size() == 1000);
   free_all(store);
@@ -93,10 +93,10 @@ TEST_CASE("stream: every byte is counted, also of copies and of what is still be
 TEST_CASE("stream group: an entry is with one consumer at a time") {
   CountedHeap heap;
   StreamGroup group(heap);
-  const std::uint32_t alice = group.add_consumer(heap, "alice", kNow).number;
-  const std::uint32_t bob = group.add_consumer(heap, "bob", kNow).number;
-  group.put_pending(heap, {.id = {1, 0}, .consumer = alice, .delivered_at = kNow});
-  group.put_pending(heap, {.id = {1, 0}, .consumer = bob, .delivered_at = kNow + 5, .deliveries = 2});
+  const std::uint32_t alice = group.add_consumer(heap, "alice", kStreamTime).number;
+  const std::uint32_t bob = group.add_consumer(heap, "bob", kStreamTime).number;
+  group.put_pending(heap, {.id = {1, 0}, .consumer = alice, .delivered_at = kStreamTime});
+  group.put_pending(heap, {.id = {1, 0}, .consumer = bob, .delivered_at = kStreamTime + 5, .deliveries = 2});
   CHECK(group.pending().size() == 1);
   CHECK(group.consumer("alice")->pending.empty());
   CHECK(group.consumer("bob")->pending.size() == 1);

@@ -1,0 +1,15 @@
+// The client's environment variables.
+#pragma once
+
+#include <cstdlib>
+#include <string>
+
+namespace ringhold::client {
+
+// Empty if the variable is not set.
+inline std::string environment(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+}  // namespace ringhold::client
