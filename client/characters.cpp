@@ -1,6 +1,6 @@
 #include "client/characters.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <cwchar>

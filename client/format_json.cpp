@@ -1,6 +1,6 @@
 #include "client/format_json.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <cmath>
 #include <set>
@@ -15,8 +15,7 @@ using Kind = ReplyValue::Kind;
 
 void append_double(std::string& out, const ReplyValue& reply) {
   if (std::isfinite(reply.number)) {
-    fmt::format_to(std::back_inserter(out), "{}",
-                   reply.number);  // the shortest text that reads back the same
+    out += fmt::format("{}", reply.number);  // the shortest text that reads back the same
   } else {
     append_json_text(out, reply.text);
   }
@@ -67,7 +66,7 @@ void append_json(std::string& out, const ReplyValue& reply) {
       out += '}';
       return;
     case Kind::kInteger:
-      fmt::format_to(std::back_inserter(out), "{}", reply.integer);
+      out += fmt::format("{}", reply.integer);
       return;
     case Kind::kDouble:
       append_double(out, reply);

@@ -1,6 +1,6 @@
 #include "client/format_redis_cli.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <utility>
@@ -156,7 +156,7 @@ void append_raw(std::string& out, const ReplyValue& reply) {
       out += reply.text + "\n";
       return;
     case Kind::kInteger:
-      fmt::format_to(std::back_inserter(out), "{}", reply.integer);
+      out += fmt::format("{}", reply.integer);
       return;
     case Kind::kBoolean:
       out += reply.integer != 0 ? "(true)" : "(false)";

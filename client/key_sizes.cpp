@@ -1,8 +1,6 @@
 #include "client/key_sizes.h"
 
-#include <fmt/format.h>
-
-#include <iterator>
+#include <fmt/core.h>
 
 #include "client/format_redis_cli.h"
 #include "client/status_fields.h"
@@ -29,9 +27,9 @@ std::string average(std::uint64_t sum, std::uint64_t count) {
 }
 
 void append_key(std::string& out, std::string_view name, std::string_view unit, const SizedKey& key) {
-  fmt::format_to(std::back_inserter(out), R"("{}":{{"key":)", name);
+  out += fmt::format(R"("{}":{{"key":)", name);
   append_json_bytes(out, key.key);
-  fmt::format_to(std::back_inserter(out), R"(,"{}":{}}})", unit, key.size);
+  out += fmt::format(R"(,"{}":{}}})", unit, key.size);
 }
 
 }  // namespace
@@ -88,8 +86,7 @@ std::string render_key_sizes_json(const KeySizes& sizes, bool complete) {
   for (const auto& [type, of] : sizes) {
     if (out.back() != '{') out += ',';
     append_json_bytes(out, type);
-    fmt::format_to(std::back_inserter(out), R"(:{{"keys":{},"length":{},"bytes":{},)", of.keys, of.length,
-                   of.bytes);
+    out += fmt::format(R"(:{{"keys":{},"length":{},"bytes":{},)", of.keys, of.length, of.bytes);
     append_key(out, "longest", "length", of.longest);
     out += ',';
     append_key(out, "largest", "bytes", of.largest);

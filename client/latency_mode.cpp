@@ -4,9 +4,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include <cmath>
-
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -14,13 +11,14 @@
 #include "client/interrupt.h"
 #include "client/latency_histogram.h"
 #include "client/terminal.h"
+#include "common/base/json_text.h"
 
 namespace ringhold::client {
 
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr auto kRedrawAfter = std::chrono::milliseconds(100);
+constexpr auto kRedrawLineAfter = std::chrono::milliseconds(100);
 constexpr std::uint32_t kCountElsewhere = 100;
 
 double ms(LatencyHistogram::Duration duration) {
@@ -34,17 +32,12 @@ std::string describe(const LatencyHistogram& seen) {
 }
 
 std::string as_json(const LatencyHistogram& seen, const std::string& address) {
-  const auto rounded = [](LatencyHistogram::Duration duration) {
-    return std::round(ms(duration) * 1e6) / 1e6;
-  };
-  return nlohmann::ordered_json{{"addr", address},
-                                {"count", seen.count()},
-                                {"min_ms", rounded(seen.min())},
-                                {"avg_ms", rounded(seen.average())},
-                                {"p50_ms", rounded(seen.percentile(0.5))},
-                                {"p99_ms", rounded(seen.percentile(0.99))},
-                                {"max_ms", rounded(seen.max())}}
-      .dump();
+  std::string quoted;
+  append_json_bytes(quoted, address);
+  return fmt::format(R"({{"addr":{},"count":{},"min_ms":{:.6f},"avg_ms":{:.6f},"p50_ms":{:.6f},)"
+                     R"("p99_ms":{:.6f},"max_ms":{:.6f}}})",
+                     quoted, seen.count(), ms(seen.min()), ms(seen.average()), ms(seen.percentile(0.5)),
+                     ms(seen.percentile(0.99)), ms(seen.max()));
 }
 
 // One line that is drawn over itself.
@@ -54,7 +47,7 @@ class Line {
     if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);  // no "^C" within the line
   }
   void draw(const LatencyHistogram& seen, bool last) {
-    if (!live_ || (!last && Clock::now() - drawn_ < kRedrawAfter)) return;
+    if (!live_ || (!last && Clock::now() - drawn_ < kRedrawLineAfter)) return;
     drawn_ = Clock::now();
     const std::string text = describe(seen);
     Terminal::write("\r" + std::string(cut_to_columns(text, Terminal::size().columns - 1)) + "\x1b[K" +

@@ -1,6 +1,6 @@
 #include "client/line_editor.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 #include <signal.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "client/line_view.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <vector>

@@ -21,7 +21,7 @@ namespace {
 
 using Figure = std::optional<std::uint64_t>;  // none: the server does not tell
 
-struct Figures {
+struct InfoFigures {
   Figure keys, memory_bytes, clients, blocked, requests, connections;
 };
 
@@ -40,8 +40,8 @@ std::uint64_t keys_of_database(std::string_view line) {
   return parse_uint64(line.substr(0, line.find(','))).value_or(0);
 }
 
-Figures read_info(std::string_view text) {
-  Figures figures;
+InfoFigures read_info(std::string_view text) {
+  InfoFigures figures;
   while (!text.empty()) {
     std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
@@ -70,7 +70,7 @@ std::string render_titles() {
   return fmt::format(kLine, "keys", "memory", "clients", "blocked", "requests", "connections");
 }
 
-std::string render(const Figures& now, const Figure& requests_before) {
+std::string render(const InfoFigures& now, const Figure& requests_before) {
   std::string requests = count_text(as_double(now.requests));
   if (now.requests && requests_before && *now.requests >= *requests_before) {
     requests += fmt::format(" (+{})", count_text(static_cast<double>(*now.requests - *requests_before)));
@@ -80,14 +80,13 @@ std::string render(const Figures& now, const Figure& requests_before) {
                      count_text(as_double(now.connections)));
 }
 
-std::string render_json(const Figures& now) {
-  const auto number = [](const Figure& figure) { return figure ? Json(*figure) : Json(); };
-  return nlohmann::ordered_json{
-             {"keys", number(now.keys)},         {"memory_bytes", number(now.memory_bytes)},
-             {"clients", number(now.clients)},   {"blocked_clients", number(now.blocked)},
-             {"requests", number(now.requests)}, {"connections", number(now.connections)}}
-             .dump() +
-         "\n";
+std::string render_json(const InfoFigures& now) {
+  const auto number = [](const Figure& figure) { return figure ? std::to_string(*figure) : "null"; };
+  return fmt::format(R"({{"keys":{},"memory_bytes":{},"clients":{},"blocked_clients":{},"requests":{},)"
+                     R"("connections":{}}})"
+                     "\n",
+                     number(now.keys), number(now.memory_bytes), number(now.clients), number(now.blocked),
+                     number(now.requests), number(now.connections));
 }
 
 class Stat {
@@ -124,7 +123,7 @@ class Stat {
   bool failed() const { return failed_; }
 
  private:
-  Result<Figures> ask() {
+  Result<InfoFigures> ask() {
     if (!connection_) {
       auto opened = Connection::open(session_.tls, session_.connection);
       if (!opened) return opened.error();

@@ -1,6 +1,5 @@
 #include "client/status_mode.h"
 
-#include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <poll.h>
 #include <unistd.h>
@@ -151,11 +150,11 @@ class Watch {
     };
     std::tm local{};
     localtime_r(&asked_, &local);
-    std::string text =
-        paint(fmt::format("{}  {:%H:%M:%S}, every {:g} s; Ctrl-C ends", session_.connection.address.text(),
-                          local, std::chrono::duration<double>(interval_).count()),
-              Colour::kDim) +
-        "\n\n";
+    std::string text = paint(fmt::format("{}  {:02}:{:02}:{:02}, every {:g} s; Ctrl-C ends",
+                                         session_.connection.address.text(), local.tm_hour, local.tm_min,
+                                         local.tm_sec, std::chrono::duration<double>(interval_).count()),
+                             Colour::kDim) +
+                       "\n\n";
     if (!failure_.empty())
       text +=
           paint(failure_, Colour::kRed) + "\ntrying again" + (document_.empty() ? "" : "; before:\n") + "\n";

@@ -1,6 +1,6 @@
 #include "client/syntax_match.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <optional>

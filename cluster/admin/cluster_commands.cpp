@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "cluster/admin/cluster_view.h"
 #include "common/base/slot.h"
@@ -104,16 +103,16 @@ void shards(ClusterCommandContext& context) {
 // the port.
 void append_node_line(std::string& text, const ViewShard& shard, const ViewNode& node, std::uint64_t epoch) {
   const bool is_master = &node == &shard.nodes.front();
-  fmt::format_to(std::back_inserter(text), "{} {}:{}@{} {}{}{} {} 0 0 {} {}", node.id, node.address.host,
-                 node.address.port, node.address.port, node.myself ? "myself," : "",
-                 is_master ? "master" : "slave", node.dead ? ",fail" : "",
-                 is_master ? "-" : shard.nodes.front().id, epoch, node.dead ? "disconnected" : "connected");
+  text += fmt::format("{} {}:{}@{} {}{}{} {} 0 0 {} {}", node.id, node.address.host, node.address.port,
+                      node.address.port, node.myself ? "myself," : "", is_master ? "master" : "slave",
+                      node.dead ? ",fail" : "", is_master ? "-" : shard.nodes.front().id, epoch,
+                      node.dead ? "disconnected" : "connected");
   if (is_master) {
     for (const SlotRange& range : shard.ranges) {
       if (range.first == range.last) {
-        fmt::format_to(std::back_inserter(text), " {}", range.first);
+        text += fmt::format(" {}", range.first);
       } else {
-        fmt::format_to(std::back_inserter(text), " {}-{}", range.first, range.last);
+        text += fmt::format(" {}-{}", range.first, range.last);
       }
     }
   }

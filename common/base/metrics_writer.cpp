@@ -5,7 +5,6 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <iterator>
 
 namespace ringhold {
 
@@ -38,7 +37,7 @@ void append_value(std::string& out, double value) {
   // Counts are exact up to 2^53, and written without an exponent.
   const bool is_whole = value == std::floor(value) && std::abs(value) < 9e15;
   if (!is_whole) {
-    fmt::format_to(std::back_inserter(out), " {}\n", value);
+    out += fmt::format(" {}\n", value);
     return;
   }
   std::array<char, 24> text{' '};

@@ -1,10 +1,10 @@
 #include "common/http/response.h"
 
-#include <fmt/chrono.h>
 #include <fmt/core.h>
 
 #include <array>
 #include <chrono>
+#include <ctime>
 
 namespace ringhold {
 
@@ -55,7 +55,9 @@ std::string http_date(UnixMs wall_ms) {
   constexpr std::string_view kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   constexpr std::string_view kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                           "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const std::tm time = fmt::gmtime(static_cast<std::time_t>(wall_ms / 1000));
+  const auto seconds = static_cast<std::time_t>(wall_ms / 1000);
+  std::tm time{};
+  gmtime_r(&seconds, &time);
   return fmt::format("{}, {:02} {} {} {:02}:{:02}:{:02} GMT", kDays[time.tm_wday % 7], time.tm_mday,
                      kMonths[time.tm_mon % 12], time.tm_year + 1900, time.tm_hour, time.tm_min, time.tm_sec);
 }

@@ -1,6 +1,6 @@
 #include "common/process/client_state.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <chrono>
 

@@ -18,7 +18,7 @@ std::string human_bytes(std::uint64_t bytes) {
 
 void InfoWriter::bytes(std::string_view name, std::uint64_t value) {
   field(name, value);
-  fmt::format_to(std::back_inserter(text_), "{}_human:{}\r\n", name, human_bytes(value));
+  text_ += fmt::format("{}_human:{}\r\n", name, human_bytes(value));
 }
 
 }  // namespace ringhold

@@ -14,15 +14,15 @@ class InfoWriter {
  public:
   // "# Server", with an empty line in front of it unless it is the first one.
   void section(std::string_view title) {
-    fmt::format_to(std::back_inserter(text_), "{}# {}\r\n", text_.empty() ? "" : "\r\n", title);
+    text_ += fmt::format("{}# {}\r\n", text_.empty() ? "" : "\r\n", title);
   }
   template <typename Value>
   void field(std::string_view name, const Value& value) {
-    fmt::format_to(std::back_inserter(text_), "{}:{}\r\n", name, value);
+    text_ += fmt::format("{}:{}\r\n", name, value);
   }
   // `decimals`: digits after the point.
   void decimal(std::string_view name, double value, int decimals) {
-    fmt::format_to(std::back_inserter(text_), "{}:{:.{}f}\r\n", name, value, decimals);
+    text_ += fmt::format("{}:{:.{}f}\r\n", name, value, decimals);
   }
   // `name` in bytes, and `name`_human.
   void bytes(std::string_view name, std::uint64_t value);

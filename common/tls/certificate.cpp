@@ -1,6 +1,5 @@
 #include "common/tls/certificate.h"
 
-#include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -84,7 +83,10 @@ std::int64_t not_after(const X509* certificate) {
 }
 
 std::string date_text(std::int64_t unix_seconds) {
-  return fmt::format("{:%Y-%m-%d}", fmt::gmtime(static_cast<std::time_t>(unix_seconds)));
+  const auto seconds = static_cast<std::time_t>(unix_seconds);
+  std::tm date{};
+  gmtime_r(&seconds, &date);
+  return fmt::format("{:04}-{:02}-{:02}", date.tm_year + 1900, date.tm_mon + 1, date.tm_mday);
 }
 
 std::string invalid_now(const X509* certificate) {
