@@ -92,7 +92,7 @@ class StringValue {
 
  private:
   StringValue(const char* data, std::int64_t word) : data_(data), word_(word) {}
-  static StringValue encode_number(std::string_view bytes);
+  [[gnu::noinline]] static StringValue encode_number(std::string_view bytes);
   static std::string_view integer_text(std::int64_t value, IntText& scratch);
 
   const char* data_ = "";  // null: an integer

@@ -1,5 +1,5 @@
 // The way from a key's bytes to its entry. Its steps stand in one source so that Store::find has them
-// inlined.
+// inlined. The store's rare paths are noinline, or a whole build would flatten them too.
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 

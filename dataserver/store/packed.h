@@ -33,8 +33,8 @@ inline constexpr unsigned kTagInteger13 = 0xC0;
 inline bool is_short_string(const StringValue& value) {
   return !value.is_integer() && value.bytes().size() < kTagInteger13 - kTagString6;
 }
-std::size_t packed_size_in_any_form(StringValue value);
-char* pack_in_any_form(char* at, StringValue value);
+[[gnu::noinline]] std::size_t packed_size_in_any_form(StringValue value);
+[[gnu::noinline]] char* pack_in_any_form(char* at, StringValue value);
 
 // Bytes that `value` takes as an item.
 inline std::size_t packed_size(const StringValue& value) {
@@ -95,8 +95,8 @@ class PackedItems {
  private:
   unsigned tag_at(std::size_t position) const { return static_cast<unsigned char>(bytes_[position]); }
   StringValue long_at(std::size_t position) const;
-  std::size_t next_of_long(std::size_t position) const;
-  std::size_t find_long(StringValue value, std::size_t step) const;
+  [[gnu::noinline]] std::size_t next_of_long(std::size_t position) const;
+  [[gnu::noinline]] std::size_t find_long(StringValue value, std::size_t step) const;
   template <typename IsAt>
   std::size_t find_if(std::size_t step, IsAt&& is_at) const {
     std::size_t position = 0;

@@ -218,7 +218,8 @@ class Store {
   char* resize_string(const HashedKey& key, Place& place, std::size_t size, const TextPart& part, UnixMs now);
   // A list, hash, set or sorted set with a packed payload of `size` bytes, which the caller fills.
   // Precondition: the key is absent.
-  char* create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size, UnixMs now);
+  [[gnu::noinline]] char* create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size,
+                                        UnixMs now);
   // Changes its bytes: see Entry::Splice. Returns the whole payload, in which the caller fills what was
   // added.
   char* splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice) {
@@ -417,9 +418,9 @@ class Store {
     const Slot slot = slot_of(key, database);
     return {key, slot, HashOrder::of(key, seed(slot))};
   }
-  void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
+  [[gnu::noinline]] void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
   void before_edit(const HashedKey& key);
-  void set_aside(const HashedKey& key, Entry& entry);
+  [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
   void clear_slots(std::uint32_t first, std::uint32_t end);
   template <typename Visit>
@@ -427,7 +428,7 @@ class Store {
   std::uint64_t seed_of(std::uint32_t slot) const { return seed(Slot{static_cast<std::uint16_t>(slot)}); }
   Place miss(Use use);
   // By value, so that find's own may stay in registers.
-  Place remove_due(HashedKey key, Place place, Use use);
+  [[gnu::noinline]] Place remove_due(HashedKey key, Place place, Use use);
   void insert(const HashedKey& key, Place& place);
   Entry* take_out(const HashedKey& key, Place place);
   void change_deadline(Slot slot, UnixMs before, UnixMs after) {
