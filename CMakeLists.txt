@@ -19,6 +19,7 @@ set(RINGHOLD_SANITIZE "" CACHE STRING "Comma-separated sanitizers, e.g. address,
 set(RINGHOLD_MALLOC "jemalloc" CACHE STRING "Allocator of the two servers: jemalloc or system")
 option(RINGHOLD_PRECOMPILED_HEADERS "Read the headers of others once for all sources" ON)
 set(RINGHOLD_UNITY 0 CACHE STRING "So many sources are compiled as one, for whole builds; 0: each by itself")
+option(RINGHOLD_MERGE_LAYERS "Neighbouring layers become one library, for the batches of RINGHOLD_UNITY" OFF)
 option(RINGHOLD_FUZZERS "Build the libFuzzer targets (needs clang)" OFF)
 
 include(cmake/ringhold.cmake)

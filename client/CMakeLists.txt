@@ -11,10 +11,16 @@ ringhold_library(rh_client
   SOURCES connection.cpp tcp_connect.cpp tls_connection.cpp
   LINKS rh_resp rh_net OpenSSL::SSL fmt::fmt)
 
-add_executable(ringhold batch_mode.cpp bigkeys_mode.cpp interactive_mode.cpp interrupt.cpp latency_mode.cpp line_editor.cpp
-                        line_editor_keys.cpp live_connection.cpp cluster_mode.cpp main.cpp message_mode.cpp options.cpp password.cpp scan_mode.cpp session.cpp settings.cpp stat_mode.cpp
-                        status_mode.cpp terminal.cpp whole_input.cpp)
-target_link_libraries(ringhold PRIVATE rh_client rh_client_view rh_cli)
+# What the program `ringhold` does, by its options.
+ringhold_library(rh_client_modes
+  SOURCES batch_mode.cpp bigkeys_mode.cpp cluster_mode.cpp interactive_mode.cpp interrupt.cpp latency_mode.cpp line_editor.cpp
+          line_editor_keys.cpp live_connection.cpp message_mode.cpp options.cpp password.cpp scan_mode.cpp session.cpp
+          settings.cpp stat_mode.cpp status_mode.cpp terminal.cpp whole_input.cpp
+  LINKS rh_client rh_client_view rh_cli
+  OPTIONS ${RINGHOLD_COLD_CODE})
+
+add_executable(ringhold main.cpp)
+target_link_libraries(ringhold PRIVATE rh_client_modes)
 target_compile_options(ringhold PRIVATE ${RINGHOLD_COLD_CODE})
 ringhold_fast_build(ringhold)
 add_subdirectory(library)

@@ -30,66 +30,18 @@ if(RINGHOLD_FUZZERS)
   target_link_options(ringhold_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-# Three quarters of a source's compilation would go into headers of others. They are read once, in ringhold_headers. Sources
-# still include all that they use, which preset dev checks: it goes without.
-function(ringhold_precompile name)
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/${name}.cpp CONTENT "")
-  add_library(${name} OBJECT ${PROJECT_BINARY_DIR}/${name}.cpp)
-  target_link_libraries(${name} PRIVATE ringhold_flags fmt::fmt)
-  target_precompile_headers(${name} PRIVATE
-    <algorithm> <array> <chrono> <cstdint> <cstring> <deque> <functional> <map> <memory> <optional> <set> <span> <string>
-    <string_view> <utility> <variant> <vector> <fmt/core.h> ${ARGN})
-endfunction()
-if(RINGHOLD_PRECOMPILED_HEADERS)
-  ringhold_precompile(ringhold_headers)
-endif()
-
-# ringhold_fast_build(TARGET... [HEADERS ringhold_headers]): for every library and program but those that are compiled with
-# flags of their own.
-function(ringhold_fast_build)
-  cmake_parse_arguments(ARG "" "HEADERS" "" ${ARGN})
-  if(NOT ARG_HEADERS)
-    set(ARG_HEADERS ringhold_headers)
-  endif()
-  foreach(target ${ARG_UNPARSED_ARGUMENTS})
-    if(TARGET ${ARG_HEADERS})
-      target_link_libraries(${target} PRIVATE fmt::fmt)
-      target_precompile_headers(${target} REUSE_FROM ${ARG_HEADERS})
-    endif()
-    ringhold_compile_in_batches(${target})
-  endforeach()
-endfunction()
-
-function(ringhold_compile_in_batches target)
-  if(RINGHOLD_UNITY)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${RINGHOLD_UNITY})
-    ringhold_leave_batches(${target})
-  endif()
-endfunction()
-
-# A source that was edited after the whole build is compiled by itself from then on.
-set(RINGHOLD_WHOLE_BUILD ${PROJECT_BINARY_DIR}/whole-build)
-if(NOT EXISTS ${RINGHOLD_WHOLE_BUILD})
-  file(TOUCH ${RINGHOLD_WHOLE_BUILD})
-endif()
-function(ringhold_leave_batches target)
-  get_target_property(sources ${target} SOURCES)
-  foreach(source ${sources})
-    cmake_path(ABSOLUTE_PATH source OUTPUT_VARIABLE path)
-    if(EXISTS ${path} AND ${path} IS_NEWER_THAN ${RINGHOLD_WHOLE_BUILD})
-      set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-    endif()
-  endforeach()
-endfunction()
-
-# For code that runs once in a program's life, or once for each thing that a person types: it compiles in two thirds of the time.
-set(RINGHOLD_COLD_CODE $<$<CONFIG:RelWithDebInfo>:-O1>)
+include(${CMAKE_CURRENT_LIST_DIR}/build_speed.cmake)
 
 # ringhold_library(NAME SOURCES file... LINKS target... [OPTIONS flag...] [INCLUDES folder...])
 # Every layer exists twice: as built for release, and (NAME_broken) with the canaries of common/base/bug.h, for
 # ringhold-sim-broken alone. Only the sources that include bug.h, which no header does, are compiled a second time; the
 # other objects (NAME_same) are in both. The second is built only when something links it.
 function(ringhold_library name)
+  get_property(merged GLOBAL PROPERTY ${name}_merged_into)
+  if(merged)
+    ringhold_add_merged_layer(${merged} ${name} ${ARGN})
+    return()
+  endif()
   cmake_parse_arguments(ARG "" "" "SOURCES;LINKS;OPTIONS;INCLUDES" ${ARGN})
   set(breakable "")
   foreach(source ${ARG_SOURCES})
@@ -102,6 +54,13 @@ function(ringhold_library name)
       list(APPEND breakable ${source})
     endif()
   endforeach()
+  # From an eighth of the sources on, a batch of their own costs more than compiling the others twice.
+  list(LENGTH ARG_SOURCES all_count)
+  list(LENGTH breakable breakable_count)
+  math(EXPR eighths "8 * ${breakable_count} / ${all_count}")
+  if(RINGHOLD_MERGE_LAYERS AND eighths GREATER 0)
+    set(breakable ${ARG_SOURCES})
+  endif()
   set(same ${ARG_SOURCES})
   list(REMOVE_ITEM same "" ${breakable})
   list(TRANSFORM ARG_LINKS REPLACE "^(rh_.*)$" "\\1_broken" OUTPUT_VARIABLE broken_links)

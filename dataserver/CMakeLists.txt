@@ -12,4 +12,5 @@ ringhold_library(rh_dataserver
 
 add_executable(ringhold-dataserver main.cpp)
 target_link_libraries(ringhold-dataserver PRIVATE rh_dataserver rh_net rh_server_cli rh_process_probe ringhold_malloc)
+target_compile_options(ringhold-dataserver PRIVATE ${RINGHOLD_COLD_CODE})
 ringhold_fast_build(ringhold-dataserver)

@@ -16,4 +16,5 @@ ringhold_library(rh_proxy
 
 add_executable(ringhold-proxy main.cpp)
 target_link_libraries(ringhold-proxy PRIVATE rh_proxy rh_dashboard rh_net rh_server_cli rh_process_probe ringhold_malloc)
+target_compile_options(ringhold-proxy PRIVATE ${RINGHOLD_COLD_CODE})
 ringhold_fast_build(ringhold-proxy)

@@ -14,15 +14,21 @@ build_directory() {
   if [[ $1 == release ]]; then echo "$root/build"; else echo "$root/build/$1"; fi
 }
 
-# So many sources are compiled as one in a build tree that begins empty; those that are edited later, by themselves.
-SOURCES_AT_ONCE=12
+# whole_build_options PRESET: how a build tree that begins empty is compiled in batches (cmake/build_speed.cmake).
+whole_build_options() {
+  case $1 in
+    release) echo -DRINGHOLD_UNITY=64 -DRINGHOLD_MERGE_LAYERS=ON ;;
+    dev) ;;                         # checks that each source compiles by itself
+    *) echo -DRINGHOLD_UNITY=12 ;; # sanitizers need more memory for a batch
+  esac
+}
 
 # configure PRESET [CMAKE_ARGUMENT]... Quiet unless it fails.
 configure() {
   local preset=$1 directory said fresh=() whole=()
   shift
   directory=$(build_directory "$preset")
-  [[ -f $directory/CMakeCache.txt ]] || whole=("-DRINGHOLD_UNITY=$SOURCES_AT_ONCE")
+  [[ -f $directory/CMakeCache.txt ]] || read -ra whole <<<"$(whole_build_options "$preset")"
   # A build tree that was copied together with its checkout belongs to another place.
   if [[ -f $directory/CMakeCache.txt ]] && ! grep -qxF "CMAKE_HOME_DIRECTORY:INTERNAL=$root" "$directory/CMakeCache.txt"; then
     fresh=(--fresh)

@@ -1,4 +1,4 @@
-find_package(cereal REQUIRED)
+find_package(cereal REQUIRED GLOBAL)
 
 ringhold_library(rh_backup
   SOURCES backup_file.cpp backup_job.cpp backup_records.cpp item_reader.cpp key_pieces.cpp restore.cpp stream_items.cpp value_items.cpp

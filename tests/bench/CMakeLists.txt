@@ -17,3 +17,4 @@ endif()
 
 add_executable(ringhold-bench main.cpp key_bench.cpp large_bench.cpp memory_bench.cpp message_bench.cpp)
 target_link_libraries(ringhold-bench PRIVATE rh_commands rh_store rh_raft_io benchmark::benchmark ringhold_malloc)
+ringhold_fast_build(ringhold-bench)
