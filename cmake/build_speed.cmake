@@ -37,7 +37,7 @@ function(ringhold_fast_build)
   endforeach()
 endfunction()
 
-# For code that no command on keys runs: it compiles in three quarters of the time.
+# For code whose speed does not matter, such as what no command on keys runs: it compiles in three quarters of the time.
 set(RINGHOLD_COLD_CODE $<$<CONFIG:RelWithDebInfo>:-O1>)
 
 # --- batches ---
@@ -106,6 +106,8 @@ ringhold_merge(rh_merged_topology rh_topology rh_cluster_admin)
 ringhold_merge(rh_merged_raft rh_peer rh_raft_log rh_raft rh_raft_formats rh_raft_io)
 ringhold_merge(rh_merged_replica rh_lua rh_scripts rh_backup rh_replica)
 ringhold_merge(rh_merged_client rh_client_view rh_client_modes)
+ringhold_merge(rh_merged_sim_load rh_sim_world rh_sim_load)
+ringhold_merge(rh_merged_sim_scenario rh_sim_scenario rh_sim_raft)
 
 # Notes a layer of `library`, and declares the library after its last layer. Takes the arguments of ringhold_library.
 function(ringhold_add_merged_layer library layer)

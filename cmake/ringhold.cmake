@@ -34,7 +34,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/build_speed.cmake)
 
 # ringhold_library(NAME SOURCES file... LINKS target... [OPTIONS flag...] [INCLUDES folder...])
 # Every layer exists twice: as built for release, and (NAME_broken) with the canaries of common/base/bug.h, for
-# ringhold-sim-broken alone. Only the sources that include bug.h, which no header does, are compiled a second time; the
+# ringhold-sim-broken alone. The sources that include bug.h, which no header does, are compiled a second time; the
 # other objects (NAME_same) are in both. The second is built only when something links it.
 function(ringhold_library name)
   get_property(merged GLOBAL PROPERTY ${name}_merged_into)
@@ -84,4 +84,6 @@ function(ringhold_library name)
       ringhold_fast_build(${target})
     endif()
   endforeach()
+  # Each canary is found within a few seeds, so their build takes longer than their run. Warnings come from the first build.
+  target_compile_options(${name}_broken PRIVATE ${RINGHOLD_COLD_CODE} -w)
 endfunction()

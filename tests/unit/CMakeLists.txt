@@ -2,6 +2,7 @@
 add_library(unit_main STATIC main.cpp)
 target_link_libraries(unit_main PUBLIC ringhold_flags doctest::doctest)
 target_include_directories(unit_main SYSTEM PUBLIC ${DOCTEST_INCLUDE_DIRS})
+target_compile_options(unit_main PRIVATE -Og)
 
 # ringhold_unit_test(NAME LINKS target...) builds tests/unit/NAME/*_test.cpp.
 function(ringhold_unit_test name)
@@ -10,7 +11,8 @@ function(ringhold_unit_test name)
   add_executable(unit-${name} ${sources})
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
   # Test code runs once for each time that it is compiled; -O0 could not use the precompiled headers.
-  target_compile_options(unit-${name} PRIVATE -Og)
+  # A failed assertion names its line without debug information.
+  target_compile_options(unit-${name} PRIVATE -Og $<$<CONFIG:RelWithDebInfo>:-g0>)
   ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
   add_test(NAME unit-${name} COMMAND unit-${name})
 endfunction()

@@ -97,8 +97,8 @@ void RaftChaos::act() {
 }
 
 void RaftChaos::note(const char* fault, const std::string& what) {
-  const double seconds = static_cast<double>(world_.now().time_since_epoch().count()) / 1e6 - 1000;
-  history_.push_back(fmt::format("{:.6f} {}: {}", seconds, fault, what));
+  const double elapsed_s = static_cast<double>(world_.now().time_since_epoch().count()) / 1e6 - 1000;
+  history_.push_back(fmt::format("{:.6f} {}: {}", elapsed_s, fault, what));
 }
 
 std::string RaftChaos::carry_out(RaftFault fault) {
