@@ -88,7 +88,8 @@ endfunction()
 
 # Each batch instantiates the standard library's templates anew, which takes about 2 s. With RINGHOLD_MERGE_LAYERS, layers
 # that use the same templates become one library, under each of their names. List them in the order of their declarations.
-# They must have the same OPTIONS, and merging them must not make a cycle of libraries.
+# They must have the same OPTIONS, and merging them must not make a cycle of libraries. GCC inlines less in a large batch, so
+# the codecs of proxied commands (rh_wire, rh_peer) stay apart.
 function(ringhold_merge library)
   if(RINGHOLD_MERGE_LAYERS)
     set_property(GLOBAL PROPERTY ${library}_layers ${ARGN})
@@ -98,12 +99,12 @@ function(ringhold_merge library)
   endif()
 endfunction()
 
-ringhold_merge(rh_merged_core rh_base rh_reactor rh_resp rh_command rh_wire rh_ring)
+ringhold_merge(rh_merged_core rh_base rh_reactor rh_resp rh_command rh_ring)
 ringhold_merge(rh_merged_io rh_loop rh_disk rh_tls rh_net)
 ringhold_merge(rh_merged_cli rh_config_file rh_cli)
 ringhold_merge(rh_merged_server rh_process_probe rh_server_cli)
 ringhold_merge(rh_merged_topology rh_topology rh_cluster_admin)
-ringhold_merge(rh_merged_raft rh_peer rh_raft_log rh_raft rh_raft_formats rh_raft_io)
+ringhold_merge(rh_merged_raft rh_raft_log rh_raft rh_raft_formats rh_raft_io)
 ringhold_merge(rh_merged_replica rh_lua rh_scripts rh_backup rh_replica)
 ringhold_merge(rh_merged_client rh_client_view rh_client_modes)
 ringhold_merge(rh_merged_sim_load rh_sim_world rh_sim_load)

@@ -42,7 +42,7 @@ bool Executor::owns(const Call& call) const {
   });
 }
 
-bool Executor::owned_since(const Call& call, TopologyVersion version) const {
+bool Executor::owned_since(const Call& call, const TopologyVersion& version) const {
   if (call.slot) return node_.ownership.owns_since(*call.slot, version);
   return std::all_of(call.keys.begin(), call.keys.end(), [&](std::uint32_t at) {
     return node_.ownership.owns_since(slot_of(call.args[at], call.database), version);

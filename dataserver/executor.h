@@ -42,7 +42,7 @@ class Executor {
   Result<Call> read(const CommandRow& row, std::span<const std::string_view> args, Database database);
   // Whether all its keys are this server's, now; or by topology `version` already, by which it was sent.
   bool owns(const Call& call) const;
-  bool owned_since(const Call& call, TopologyVersion version) const;
+  bool owned_since(const Call& call, const TopologyVersion& version) const;
   // Whether the command must go through the log. Every write does; a read does if the same sender has a write
   // to its slot in flight, or if one of its keys has expired and the log does not record that yet. Leader
   // only.

@@ -115,7 +115,7 @@ struct Node {
   // Whether a client that adds a small key is refused.
   bool is_full() const;
   // Whether must_wait() can be true for any command. A cheap check before a command is decoded.
-  bool somebody_may_wait() {
+  [[gnu::always_inline]] bool somebody_may_wait() {
     return work.is_busy() || disk_is_behind() || memory_is_over() || awaits_log() || awaits_topology() ||
            (replica != nullptr && (replica->is_loaded() || replica->coming_level() > log_level()));
   }

@@ -31,7 +31,7 @@ class Ownership {
   // Whether the slot has belonged to this server without interruption since topology `version`, so that a
   // command sent by that version can be executed. If the slot left and came back, it cannot: earlier commands
   // of the same client may have been refused in between, and must not be overtaken.
-  bool owns_since(Slot slot, TopologyVersion version) const {
+  bool owns_since(Slot slot, const TopologyVersion& version) const {
     // Nearly every sender knows the latest change, which avoids a look-up in since_ (256 KB).
     const std::uint16_t unit = unit_of(slot);
     return owned_[unit] && (latest_ <= version || since_[unit] <= version);

@@ -1,6 +1,7 @@
 // The byte-level codec of the peer protocol: little-endian numbers, LEB128 varints, length-prefixed bytes.
 //
 // Hot frames are coded with this; rare structured values (a topology) use cereal behind a checksum.
+// Single bytes are always inlined: in a large batch, GCC reaches its limit of growth before it comes to them.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +23,7 @@ class WireWriter {
   void u8(std::uint8_t value) { out_->push_back(static_cast<char>(value)); }
   void u32(std::uint32_t value);  // fixed four bytes
   void u64(std::uint64_t value);  // fixed eight bytes
-  void varint(std::uint64_t value) {
+  [[gnu::always_inline]] void varint(std::uint64_t value) {
     if (value < 0x80U) {
       u8(static_cast<std::uint8_t>(value));
     } else {
@@ -44,10 +45,10 @@ class WireReader {
  public:
   explicit WireReader(std::string_view in) : in_(in) {}
 
-  std::uint8_t u8() { return fixed<std::uint8_t>(); }
+  [[gnu::always_inline]] std::uint8_t u8() { return fixed<std::uint8_t>(); }
   std::uint32_t u32() { return fixed<std::uint32_t>(); }
   std::uint64_t u64() { return fixed<std::uint64_t>(); }
-  std::uint64_t varint() {
+  [[gnu::always_inline]] std::uint64_t varint() {
     return !in_.empty() && static_cast<unsigned char>(in_.front()) < 0x80U ? u8() : long_varint();
   }
   std::string_view bytes() { return take(varint()); }
@@ -61,7 +62,7 @@ class WireReader {
   std::string_view rest() const { return in_; }
 
  private:
-  std::string_view take(std::uint64_t n) {
+  [[gnu::always_inline]] std::string_view take(std::uint64_t n) {
     if (n > in_.size()) [[unlikely]] {
       fail();
       return {};
@@ -71,7 +72,7 @@ class WireReader {
     return taken;
   }
   template <typename T>
-  T fixed() {
+  [[gnu::always_inline]] T fixed() {
     const std::string_view bytes = take(sizeof(T));
     if (bytes.empty()) return 0;
     std::uint64_t value = 0;
