@@ -75,7 +75,7 @@ int run_one_shot(const Session& session, const std::vector<std::string>& args, c
 namespace {
 
 // Commands are sent ahead of their replies up to these bounds; the servers' own are of this order.
-constexpr std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
+const std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
 constexpr std::size_t kAheadBytesMax = limits::kInFlightBytesMax;
 // What is sent in one go.
 constexpr std::size_t kSendBytes = 32 * limits::kKiB;

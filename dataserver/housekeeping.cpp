@@ -13,7 +13,7 @@ namespace {
 // Commands and changes of keys from one tick to the next that count as load: 1,000 a second.
 constexpr std::uint64_t kLoadMin = 100;
 // Under load, a backlog of up to two sets of moved slots is freed one slice at a time, with longer pauses.
-constexpr std::uint64_t kGentleFreeBytesMax = 2 * limits::kMoveBytesMax;
+const std::uint64_t kGentleFreeBytesMax = 2 * limits::kMoveBytesMax;
 constexpr auto kGentleFreePause = std::chrono::milliseconds(8);
 
 }  // namespace

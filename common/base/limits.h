@@ -8,6 +8,10 @@
 
 namespace ringhold::limits {
 
+// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h). The
+// programs never change one.
+using Knob = std::size_t;
+
 inline constexpr std::size_t kKiB = 1024;
 inline constexpr std::size_t kMiB = 1024 * kKiB;
 inline constexpr std::size_t kGiB = 1024 * kMiB;
@@ -21,18 +25,18 @@ inline constexpr std::size_t kLargeBytesMin = 4 * kMiB;
 // Redis's proto-max-bulk-len; a longer argument is a protocol error before its bytes are read.
 inline constexpr std::size_t kBulkBytesMax = 512 * kMiB;
 // Redis takes 1M arguments; a pipelining client that sends more in one command is broken.
-inline constexpr std::size_t kArgumentsMax = 1024 * kKiB;
+inline constinit Knob kArgumentsMax = 1024 * kKiB;
 // Commands between MULTI and EXEC. A shard executes this many in less than 100 ms, during which other clients
 // wait: EXEC of plain SET, INCR, HSET or LPUSH takes 10 to 25 ms of CPU on a cache, and 17 to 47 ms on a
 // durable shard. Libraries that send thousands in one transaction stay far below. On durable shards,
 // kReplicaCommandBytesMax also applies.
-inline constexpr std::size_t kTransactionCommandsMax = 64 * kKiB;
+inline constinit Knob kTransactionCommandsMax = 64 * kKiB;
 inline constexpr std::size_t kTransactionBytesMax = 512 * kMiB;
 // A WATCH is valid for at least this long. Libraries such as RQ need milliseconds.
 inline constexpr auto kWatchTime = std::chrono::milliseconds(60'000);
 // Changed keys that are recorded while clients use WATCH; they take 6 MB. Beyond that, all watched keys count
 // as changed.
-inline constexpr std::size_t kChangedKeysMax = 100'000;
+inline constinit Knob kChangedKeysMax = 100'000;
 // Redis's PROTO_INLINE_MAX_SIZE: an inline command, or any header line, longer than this is an error.
 inline constexpr std::size_t kInlineBytesMax = 64 * kKiB;
 // A whole command: one value of the greatest size plus a generous key and options.
@@ -54,9 +58,9 @@ inline constexpr std::size_t kReadChunkBytes = 64 * kKiB;
 // A session makes room for this many bytes of replies at once, if the last ones took as many.
 inline constexpr std::size_t kOutputExpectedMax = 16 * kKiB;
 // A session stops executing commands while this much of its output is unsent; a single reply may be larger.
-inline constexpr std::size_t kOutputHighBytes = 256 * kKiB;
+inline constinit Knob kOutputHighBytes = 256 * kKiB;
 // ... and continues when it has fallen to this.
-inline constexpr std::size_t kOutputLowBytes = 64 * kKiB;
+inline constinit Knob kOutputLowBytes = 64 * kKiB;
 // Many libraries write a whole pipeline before they read its first reply. A client that blocks its session
 // and has read nothing for kStallTime is treated as one of them: it may send this much, as Redis allows by
 // default, unless all clients together hold too much.
@@ -119,7 +123,7 @@ inline constexpr std::chrono::milliseconds kStopWithBackupTimeout = std::chrono:
 
 // --- Sessions (one client connection) ---
 // Commands of one client that may be waiting for replies; beyond that, its stream is not read.
-inline constexpr std::size_t kInFlightCommandsMax = 1024;
+inline constinit Knob kInFlightCommandsMax = 1024;
 inline constexpr std::size_t kInFlightBytesMax = 8 * kMiB;  // unless a single command is larger
 // The assumed size of a new client's replies, which keeps its first burst of commands small.
 inline constexpr std::size_t kReplyBytesExpected = kMiB;
@@ -272,8 +276,8 @@ inline constexpr std::size_t kPeerUndecidedMax = 256;
 // --- Large replies ---
 // Larger replies of commands that read a large value are written in pieces of kSlowReplyPieceBytes, as fast
 // as the client reads them.
-inline constexpr std::size_t kSlowReplyBytesMin = kMiB;
-inline constexpr std::size_t kSlowReplyPieceBytes = 64 * kKiB;
+inline constinit Knob kSlowReplyBytesMin = kMiB;
+inline constinit Knob kSlowReplyPieceBytes = 64 * kKiB;
 
 // --- HTTP ---
 // A request line and its header fields: room for a key of 10 KB with every byte percent-encoded, and cookies.
@@ -300,7 +304,7 @@ inline constexpr std::size_t kStringBytesMax = kGiB;
 // memory.
 inline constexpr std::size_t kInlineValueBytesMax = kKiB;
 // A deleted value of at least this size is freed in a slice of its own time rather than by the command.
-inline constexpr std::size_t kFreeLaterBytesMin = 64 * kKiB;
+inline constinit Knob kFreeLaterBytesMin = 64 * kKiB;
 // The most keys that one SCAN visits, regardless of COUNT; the client then gets another cursor.
 inline constexpr std::size_t kScanKeysMax = 100000;
 // The length of a glob pattern. Real ones have dozens of characters, and a longer one would take too long to
@@ -325,11 +329,11 @@ inline constexpr std::size_t kLcsTableBytesMax = 512 * kMiB;
 inline constexpr auto kHousekeepingInterval = std::chrono::milliseconds(100);
 // Active expiry visits this many keys in one slice (about 0.2 ms), with a pause between slices while more
 // have expired.
-inline constexpr std::size_t kExpirySliceKeys = 2000;
+inline constinit Knob kExpirySliceKeys = 2000;
 inline constexpr auto kExpiryPause = std::chrono::milliseconds(2);
 // Deleted keys (FLUSHALL, slots that moved) are freed in slices of this many (about 0.2 ms), several in one
 // turn, with a pause between turns.
-inline constexpr std::size_t kFreeSliceEntries = 500;
+inline constinit Knob kFreeSliceEntries = 500;
 inline constexpr int kFreeSlicesPerTurn = 8;
 inline constexpr auto kFreeTimePerTurn = std::chrono::milliseconds(1);
 inline constexpr auto kFreePause = std::chrono::milliseconds(1);
@@ -361,7 +365,7 @@ inline constexpr std::size_t kScriptReplyBytesMax = kBulkBytesMax;
 inline constexpr std::size_t kScriptWritesBytesMax = 256 * kMiB;
 // Scripts that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts for
 // each call, the least recently used ones are dropped.
-inline constexpr std::size_t kScriptsMax = 10'000;
+inline constinit Knob kScriptsMax = 10'000;
 inline constexpr std::size_t kScriptTextBytesMax = 64 * kMiB;
 // The code of all libraries of functions: it goes along with slots that move, in one piece.
 inline constexpr std::size_t kFunctionBytesMax = 8 * kMiB;
@@ -371,7 +375,7 @@ inline constexpr std::size_t kScriptStackBytes = 4 * kMiB;
 
 // --- Backups ---
 // A chunk of small keys: large enough that its head costs nothing, small enough to be a slice of work.
-inline constexpr std::size_t kBackupChunkBytes = 16 * kKiB;
+inline constinit Knob kBackupChunkBytes = 16 * kKiB;
 // The size of one write to disk.
 inline constexpr std::size_t kBackupAppendBytes = 2 * kMiB;
 // Longer chunks are not compressed, because that would delay other work.
@@ -384,10 +388,10 @@ inline constexpr std::size_t kBackupEntriesBytesMax = 16 * kMiB;
 inline constexpr std::size_t kBackupPartItemsMax = kMiB;
 inline constexpr std::size_t kBackupReadBytes = kMiB;
 // A value of more than this is written in parts, over several slices.
-inline constexpr std::size_t kBackupPartBytes = 256 * kKiB;
+inline constinit Knob kBackupPartBytes = 256 * kKiB;
 // The number of keys in one slice of a backup (about 0.01 ms), and in one that only clears marks. After a
 // number of slices there is a pause if clients are active; if that is unknown, after more slices.
-inline constexpr std::size_t kBackupSliceEntries = 24;
+inline constinit Knob kBackupSliceEntries = 24;
 inline constexpr int kBackupSlicesInRow = 3;
 inline constexpr int kBackupSlicesUnwatched = 40;
 inline constexpr std::size_t kBackupClearEntries = 10000;
@@ -403,10 +407,10 @@ inline constexpr std::size_t kBackupSetAsideBytesMin = 64 * kMiB;
 // --- A replica's state ---
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for
 // one.
-inline constexpr std::size_t kEntryPayloadBytes = 512 * kKiB;
+inline constinit Knob kEntryPayloadBytes = 512 * kKiB;
 // The size of one command, and so of one value, on a durable shard. Each replica copies it several times.
 // With 64 MB, that takes as long as an election time-out: the leader would lose its leadership.
-inline constexpr std::size_t kReplicaCommandBytesMax = 16 * kMiB;
+inline constinit Knob kReplicaCommandBytesMax = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart
 // reads this much in about a second.
 inline constexpr std::uint64_t kSnapshotLogBytes = 256 * kMiB;
@@ -422,24 +426,24 @@ inline constexpr auto kSlowFollowerPatience = std::chrono::seconds(1);
 inline constexpr std::size_t kProposedBytesMax = 16 * kMiB;
 // The slots that are recorded for a command over several slots, while it is being written to the log. With
 // more, it counts as a command on all slots.
-inline constexpr std::size_t kTouchedSlotsMax = 4096;
+inline constinit Knob kTouchedSlotsMax = 4096;
 // Log entries that wait for a read-only script. Beyond that, the script is ended.
 inline constexpr std::size_t kHeldEntriesBytesMax = 64 * kMiB;
 // Keys are sent to another shard in pieces of about this size, each an entry in its log. Larger ones would be
 // faster, but delay clients more.
-inline constexpr std::size_t kMovePieceBytes = 32 * kKiB;
+inline constinit Knob kMovePieceBytes = 32 * kKiB;
 // Slots, and their bytes, that are handed over together. Each hand-over makes a new topology, which must be
 // sent to every process and every client that knows Redis Cluster; but more bytes would delay snapshots that
 // are taken meanwhile.
-inline constexpr std::size_t kMoveSlotsMax = 4096;
-inline constexpr std::uint64_t kMoveBytesMax = 16 * kMiB;
+inline constinit Knob kMoveSlotsMax = 4096;
+inline constinit Knob kMoveBytesMax = 16 * kMiB;
 // If the clocks of two shards seem to differ by no more than this, they are equal: a message takes so long.
 // Otherwise several messages are compared, since one may have waited in a busy process.
 inline constexpr auto kSameClockMax = std::chrono::milliseconds(40);
 inline constexpr int kClockComparisons = 5;
 // While the last changed keys are sent, the slots are not served: this many keys take a few milliseconds.
-inline constexpr std::size_t kMoveChangedMax = 500;
-inline constexpr std::uint64_t kMoveChangedBytesMax = kMiB;
+inline constinit Knob kMoveChangedMax = 500;
+inline constinit Knob kMoveChangedBytesMax = kMiB;
 // ... but if writes keep changing more keys than that, the copy ends this long after every key was sent once.
 inline constexpr auto kMovePatience = std::chrono::seconds(5);
 // A restarted server asks the shard that decides what has become of its slots. If there is no answer for this
@@ -450,7 +454,7 @@ inline constexpr auto kNewsPatience = std::chrono::seconds(1);
 inline constexpr auto kFencePatience = std::chrono::seconds(1);
 // Replies that are kept because a write may be sent again. Beyond that, stamped writes wait until some
 // replies are acknowledged or their deadlines have passed.
-inline constexpr std::size_t kReplyRecordsBytesMax = 64 * kMiB;
+inline constinit Knob kReplyRecordsBytesMax = 64 * kMiB;
 // Unacknowledged entries are sent again after this time. Broken links are detected earlier; this is for
 // undetected losses.
 inline constexpr auto kResendAfter = std::chrono::seconds(3);

@@ -10,6 +10,7 @@
 //   5  commands that wait, and their turns in the log; HyperLogLogs; streams, in snapshots too;
 //      SET with IFEQ
 //   6  geo commands; RESTORE; functions
+//   7  bounds on what applying an entry may cost
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -33,6 +34,8 @@ inline constexpr ReleaseLevel kLevelOfStreams = 5;
 inline constexpr ReleaseLevel kLevelOfGeo = 6;
 inline constexpr ReleaseLevel kLevelOfDumps = 6;
 inline constexpr ReleaseLevel kLevelOfFunctions = 6;
-inline constexpr ReleaseLevel kOwnLevel = 6;
+inline constexpr ReleaseLevel kLevelOfBounds = 7;
+
+inline constexpr ReleaseLevel kOwnLevel = 7;
 
 }  // namespace ringhold

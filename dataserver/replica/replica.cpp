@@ -16,7 +16,9 @@ namespace {
 // One more than this would wait for a disk that is busy with the one before.
 constexpr std::size_t kBatchesUnderWay = 1;
 // ... unless there is so much in it: with one more command it still fits into one entry, as a rule.
-constexpr std::size_t kBatchBytes = limits::kEntryPayloadBytes - 64 * limits::kKiB;
+std::size_t batch_bytes() {
+  return limits::kEntryPayloadBytes / 8 * 7;
+}
 // See gathers_on.
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
 // The memory of so many ends is kept.
@@ -86,7 +88,7 @@ void Replica::submit(const ReplicaCommand& command, ReplicaClient& client, std::
   open_.waiting.push_back(std::move(waiting));
   open_.runs_scripts = open_.runs_scripts || command.runs_scripts;
   // One turn may bring many megabytes: an entry that has to be cut is copied once more.
-  if (writer_.bytes() >= kBatchBytes) close_batch();
+  if (writer_.bytes() >= batch_bytes()) close_batch();
   close_at_turn_end();
 }
 
@@ -125,7 +127,7 @@ void Replica::close_batch() {
   if (writer_.empty() || !leads() || !parts_.empty()) return;
   if (is_running_ahead()) return;
   if (open_.runs_scripts) return run_ahead();
-  if (batches_.size() >= kBatchesUnderWay && writer_.bytes() < kBatchBytes) return;
+  if (batches_.size() >= kBatchesUnderWay && writer_.bytes() < batch_bytes()) return;
   const Batch& batch = seal_batch();
   add_parts(batch.origin, batch.payload);
   propose_parts();

@@ -12,7 +12,9 @@ namespace {
 constexpr UnixMs kSweepMs = 1000;
 // Of a larger reply only that there was one: a few of them would fill what all clients share. (A replica's
 // largest value still fits.)
-constexpr std::size_t kReplyKeptMax = limits::kReplicaCommandBytesMax + limits::kKiB;
+std::size_t reply_kept_max() {
+  return limits::kReplicaCommandBytesMax + limits::kKiB;
+}
 // Of a session, beside its records: with what the map and the queue need for it.
 constexpr std::size_t kSessionBytes = 768;
 }  // namespace
@@ -62,7 +64,7 @@ void ReplyRecords::record(const Stamp& stamp, std::string_view reply) {
   Session& session = session_of(stamp.session);
   const auto place = place_of(session, stamp.sequence);
   if (place != session.records.end() && place->sequence == stamp.sequence) return;
-  const std::string_view kept = reply.size() > kReplyKeptMax ? std::string_view() : reply;
+  const std::string_view kept = reply.size() > reply_kept_max() ? std::string_view() : reply;
   const auto record = session.records.insert(place, {stamp.sequence, stamp.deadline, std::string(kept)});
   bytes_ += cost(*record);
   ++records_;

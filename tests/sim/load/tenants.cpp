@@ -29,7 +29,7 @@ constexpr const char* kDiary = "diary";
 constexpr const char* kErrands = "errands";
 // So many keys that a snapshot pauses among them, and those behind them change meanwhile.
 constexpr int kFurnishedDatabase = 2;
-constexpr std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
+const std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
 
 // A hash with one field: the number of its database, which counts visits.
 std::string room_name(std::size_t room) {
