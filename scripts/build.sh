@@ -1,9 +1,13 @@
 # Configures and builds; source it with $root set to the checkout.
 
+available_gigabytes() {
+  awk '/^MemAvailable:/ { print int($2 / 1048576) }' /proc/meminfo 2>/dev/null
+}
+
 # As many compilers as there are cores, unless memory (about 1 GB each) is shorter.
 build_jobs() {
   local memory
-  memory=$(awk '/^MemAvailable:/ { print int($2 / 1048576) }' /proc/meminfo 2>/dev/null)
+  memory=$(available_gigabytes)
   local cores
   cores=$(nproc)
   if [[ -n $memory && $memory -lt $cores ]]; then echo $((memory > 1 ? memory : 1)); else echo "$cores"; fi
@@ -16,10 +20,14 @@ build_directory() {
 
 # whole_build_options PRESET: how a build tree that begins empty is compiled in batches (cmake/build_speed.cmake).
 whole_build_options() {
+  local large="-DRINGHOLD_UNITY=64 -DRINGHOLD_MERGE_LAYERS=ON" small=-DRINGHOLD_UNITY=12 memory
+  memory=$(available_gigabytes)
   case $1 in
-    release) echo -DRINGHOLD_UNITY=64 -DRINGHOLD_MERGE_LAYERS=ON ;;
-    dev) ;;                         # checks that each source compiles by itself
-    *) echo -DRINGHOLD_UNITY=12 ;; # sanitizers need more memory for a batch
+    release) echo "$large" ;;
+    dev) ;; # checks that each source compiles by itself
+    # Sanitizers need more memory for a batch.
+    asan-ubsan | tsan) if [[ ${memory:-0} -ge $((4 * $(nproc))) ]]; then echo "$large"; else echo "$small"; fi ;;
+    *) echo "$small" ;;
   esac
 }
 

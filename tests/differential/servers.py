@@ -2,20 +2,18 @@
 
 import contextlib
 import re
-import shutil
 import socket
 import subprocess
 from pathlib import Path
 
 from clock import Clock
 from harness import cluster, workspace
+from harness.real_redis import debian_redis
 from harness.wait import eventually
 from session import Session
 from side import Side
 
 REDIS_VERSION = "7.0."
-# Debian's redis-server is redis-check-rdb by another name, and the latter comes with redis-cli.
-_REDIS_NAMES = ("redis-server", "redis-check-rdb")
 # To data servers that jump ahead in time every command of a proxy looks late, and so does what they send themselves: SUBSCRIBE,
 # a script's messages.
 _PATIENCE = ("--deadline", "10000h")
@@ -27,7 +25,7 @@ class NoRedis(Exception):
 
 def find_redis(folder, given=None):
     """A redis-server of the right version, as a link in `folder`, which gives it its name. None is ever installed."""
-    path = given or next(filter(None, map(shutil.which, _REDIS_NAMES)), None)
+    path = given or debian_redis()
     if path is None:
         raise NoRedis("neither redis-server nor redis-check-rdb is here (package redis-tools)")
     program = Path(folder) / "redis-server"

@@ -8,7 +8,7 @@ import time
 
 from harness import certs as certificates
 from harness.browser import Browser
-from harness.case import SANITIZED, case, note
+from harness.case import SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, proxy
 from harness.load import Load
 from harness.mock_proxy import PAGE, MockProxy
@@ -608,13 +608,13 @@ def real_cluster():
             wait_arcs(page, "abcd")
             took = time.monotonic() - edited
             note(f"an edit of servers.json is drawn after {took:.2f} s")
-            assert took < FOLLOWS_WITHIN, took
+            expect_limit(took < FOLLOWS_WITHIN, took)
             edited = time.monotonic()
             cluster.write('{"servers": [\n{"name": "a", }]}')
             page.wait("document.querySelector('.alert')", "the refused edit")
             took = time.monotonic() - edited
             note(f"a refused edit is shown after {took:.2f} s")
-            assert took < FOLLOWS_WITHIN, took
+            expect_limit(took < FOLLOWS_WITHIN, took)
             assert "line 2" in page.text("#alerts") and str(cluster.servers_file) in page.text("#alerts"), page.text("#alerts")
             cluster.write(cluster.entries("a", "b", "c", "d"))
             page.wait("!document.querySelector('.alert')", "it is mended")

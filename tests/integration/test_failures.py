@@ -3,7 +3,7 @@
 import time
 
 import redis
-from harness.case import SANITIZED, case, note
+from harness.case import SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, keys_of
 from harness.load import Load
 from harness.wait import eventually
@@ -22,7 +22,7 @@ def fails_in_time(client, key, name):
         client.get(key)
     except redis.RedisError as error:
         seconds = time.monotonic() - started
-        assert seconds < DEADLINE + SLACK, f"the error took {seconds:.2f} s"
+        expect_limit(seconds < DEADLINE + SLACK, f"the error took {seconds:.2f} s")
         assert not isinstance(error, (redis.ConnectionError, redis.TimeoutError)), repr(error)
         text = str(error)
         assert f"'{name}'" in text or f" {name} " in f" {text} ".replace(":", " ").replace(",", " "), f"does not name {name}: {text}"
@@ -76,7 +76,7 @@ def one_shard_is_lost(how):
                 # The same connection is good for others at once.
                 started = time.monotonic()
                 client.set(keys_of(owners, "a", 1)[0], "v")
-                assert time.monotonic() - started < DELAY_MAX
+                expect_limit(time.monotonic() - started < DELAY_MAX)
                 # Commands over several shards name the lost one, and do not hang.
                 for words in (("MGET", lost[0], *keys_of(owners, "a", 3)), ("DBSIZE",), ("KEYS", "*")):
                     started = time.monotonic()
@@ -85,7 +85,7 @@ def one_shard_is_lost(how):
                         raise AssertionError(f"{words[0]} was answered: {reply!r}")
                     except redis.ResponseError as error:
                         assert "b" in str(error), error
-                    assert time.monotonic() - started < DEADLINE + SLACK
+                    expect_limit(time.monotonic() - started < DEADLINE + SLACK)
                 if how == "kill":
                     cluster["b"].start()
                 else:
@@ -95,11 +95,11 @@ def one_shard_is_lost(how):
                 eventually(lambda: client.get(lost[0]) == expected, "b is used again", 10)
                 seconds = time.monotonic() - started
                 note(f"used again {seconds:.2f} s after its return; slowest request of the others: {load.slowest * 1000:.0f} ms")
-                assert seconds < 1.0 + (SLACK if SANITIZED else 0), f"used again only after {seconds:.2f} s"
+                expect_limit(seconds < 1.0 + (SLACK if SANITIZED else 0), f"used again only after {seconds:.2f} s")
                 client.set(lost[1], "new")
                 assert client.get(lost[1]) == "new"
             load.check()
-            assert load.slowest < DELAY_MAX, f"a key of another shard waited {load.slowest:.2f} s"
+            expect_limit(load.slowest < DELAY_MAX, f"a key of another shard waited {load.slowest:.2f} s")
 
 
 @case(timeout=90)
@@ -115,7 +115,7 @@ def killed_again_and_again_under_load():
                 cluster["b"].start()
                 eventually(lambda key=keys[turn]: client.get(key) is None, "b is back, and empty", 5)
         load.check()
-        assert load.slowest < DELAY_MAX, f"a key of another shard waited {load.slowest:.2f} s"
+        expect_limit(load.slowest < DELAY_MAX, f"a key of another shard waited {load.slowest:.2f} s")
 
 
 @case(timeout=90)
@@ -134,7 +134,7 @@ def pipeline_over_a_lost_shard():
             for name, key in chosen:
                 reply = connection.reply()
                 assert (str(reply) == "OK") == (name != "b"), (name, key, reply)
-            assert time.monotonic() - started < DEADLINE + SLACK
+            expect_limit(time.monotonic() - started < DEADLINE + SLACK)
             for name, key in chosen[:30]:
                 if name != "b":
                     assert connection.command("GET", key) == key.encode()
@@ -148,7 +148,7 @@ def deadline_is_the_operators():
         cluster["b"].pause()
         with cluster.proxy.redis() as client:
             seconds, _ = fails_in_time(client, keys_of(owners, "b", 1)[0], "b")
-            assert seconds < 0.3 + SLACK / 2, f"took {seconds:.2f} s"
+            expect_limit(seconds < 0.3 + SLACK / 2, f"took {seconds:.2f} s")
         cluster["b"].resume()
 
 

@@ -9,7 +9,7 @@ import threading
 import time
 
 from harness import certs as certificates
-from harness.case import FULL, SANITIZED, case, note
+from harness.case import FULL, SANITIZED, MissedLimit, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.resp import Connection, encode
 from harness.wait import eventually
@@ -47,13 +47,13 @@ class Target:
     def check(self):
         assert not self.thread.is_alive(), "the bystander hangs"
         assert not self.problems, f"the bystander suffered: {self.problems[:3]}"
-        assert self.slowest < (5.0 if SANITIZED else 1.0), f"the bystander waited {self.slowest:.2f} s"
+        expect_limit(self.slowest < (5.0 if SANITIZED else 1.0), f"the bystander waited {self.slowest:.2f} s")
         for server, before in self.before.items():
             assert server.alive(), f"{server.name} has died:\n{server.log()[-2000:]}"
             growth = server.peak_rss() - before
             if growth > 32 * MIB:
                 note(f"{server.name} grew by {growth // MIB} MiB at most")
-            assert growth < self.growth_max, f"{server.name} grew by {growth // MIB} MiB"
+            expect_limit(growth < self.growth_max, f"{server.name} grew by {growth // MIB} MiB")
 
     def _stand_by(self):
         client = self.node.redis()
@@ -241,7 +241,7 @@ def idle_connections(place):
         each = (target.node.rss() - before) / count
         note(f"{count} connections in {time.monotonic() - started:.1f} s, {each / 1024:.1f} KiB each")
         # A sanitizer keeps what was freed, of every handshake, for a long time.
-        assert SANITIZED or each < 100 * 1024, f"{each / 1024:.1f} KiB per idle connection"
+        expect_limit(SANITIZED or each < 100 * 1024, f"{each / 1024:.1f} KiB per idle connection")
         descriptors = target.node.descriptors()
         for connection in random.Random(1).sample(connections, 100):
             assert connection.command("SET", "k", "v") == "OK"
@@ -300,7 +300,7 @@ def expect_ends(sockets, what):
         except ConnectionError:
             pass
         except TimeoutError:
-            raise AssertionError(f"{what}: a connection was not ended within 20 s") from None
+            raise MissedLimit(f"{what}: a connection was not ended within 20 s") from None
         raw.close()
 
 
@@ -349,7 +349,7 @@ def connections_come_and_go(place):
         churn(600)
         eventually(lambda: target.node.descriptors() <= descriptors + 5, "the descriptors are released")
         if not SANITIZED:
-            assert target.node.rss() < memory + 20 * MIB, f"grew by {(target.node.rss() - memory) // MIB} MiB"
+            expect_limit(target.node.rss() < memory + 20 * MIB, f"grew by {(target.node.rss() - memory) // MIB} MiB")
 
 
 def idle(target):

@@ -7,7 +7,7 @@ import random
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, case, note
+from harness.case import SANITIZED, case, expect_limit, note
 from harness.http import (
     BOTH, PLACES, connect, curl, error_line, of_all_types, once, path_of, read, tag_of,
 )  # fmt: skip
@@ -212,7 +212,7 @@ def a_value_of_64_mb(place):
                 client.delete(f"large/{name}")
         growth = node.peak_rss() - before
         note(f"{node.name} grew by {growth / size:.1f} times the value")
-        assert SANITIZED or growth < 5 * size, f"grew by {growth // MIB} MiB"
+        expect_limit(SANITIZED or growth < 5 * size, f"grew by {growth // MIB} MiB")
 
 
 # --- Types ---

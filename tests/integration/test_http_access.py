@@ -7,7 +7,7 @@ import ssl
 
 from harness import certs as certificates
 from harness import workspace
-from harness.case import SANITIZED, case
+from harness.case import SANITIZED, case, expect_limit
 from harness.http import BOTH, connect, curl, error_line, once, request_bytes, url_of
 from harness.processes import run
 
@@ -116,7 +116,7 @@ def unauthenticated_may_send_little(place):
             for connection in connections:
                 connection.close()
         growth = node.peak_rss() - before
-        assert SANITIZED or growth < 24 * MIB, f"grew by {growth // MIB} MiB"
+        expect_limit(SANITIZED or growth < 24 * MIB, f"grew by {growth // MIB} MiB")
         # Asked for the body, they are told who they are not.
         with connect(node, None) as connection:
             connection.send(request_bytes("PUT", "/key/k", fields={"Content-Length": "5", "Expect": "100-continue"}))

@@ -6,7 +6,7 @@ import threading
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, case
+from harness.case import SANITIZED, case, expect_limit
 from harness.cluster import Cluster, dataserver, keys_of, standalone
 from harness.http import BOTH, PLACES, connect, curl, curl_command, error_line, once, path_of, request_bytes, tag_of, url_of
 from harness.processes import run
@@ -175,7 +175,7 @@ def a_shard_that_is_down():
                 for method, body in (("GET", None), ("HEAD", None), ("PUT", b"v"), ("DELETE", None)):
                     started = time.monotonic()
                     answer = connection.request(method, path_of(lost[0]), body)
-                    assert time.monotonic() - started < (8 if SANITIZED else 4)
+                    expect_limit(time.monotonic() - started < (8 if SANITIZED else 4))
                     assert answer.status == 503 and answer.field("Retry-After") == "1", (node.name, method, answer)
                     if method != "HEAD":
                         assert "'b'" in error_line(answer, 503), answer

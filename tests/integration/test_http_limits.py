@@ -5,7 +5,7 @@ import random
 import time
 
 from harness import workspace
-from harness.case import FULL, SANITIZED, case, note
+from harness.case import FULL, SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.http import BOTH, connect, curl, curl_command, error_line, once, request_bytes, url_of
 from harness.processes import run
@@ -117,7 +117,7 @@ def nothing_is_reserved_for_announced_bodies(place):
         assert once(node, "GET", "/healthz").status == 200
         growth = node.peak_rss() - before
         note(f"{node.name} grew by {growth // MIB} MiB")
-        assert growth < GROWTH_MAX, f"grew by {growth // MIB} MiB"
+        expect_limit(growth < GROWTH_MAX, f"grew by {growth // MIB} MiB")
         descriptors = node.descriptors()
         for connection in connections:
             connection.close()
@@ -154,7 +154,7 @@ def expectations(place):
         (folder / "file").write_bytes(b"x" * 3 * MIB)
         started = time.monotonic()
         assert curl(node, "/key/k", "-T", folder / "file", "-H", "Expect: 100-continue", "--expect100-timeout", "20").status == 200
-        assert time.monotonic() - started < (10 if SANITIZED else 3)
+        expect_limit(time.monotonic() - started < (10 if SANITIZED else 3))
 
 
 @case(timeout=90, variants=BOTH)
@@ -178,7 +178,7 @@ def answers_never_read(place):
                 assert once(node, "GET", "/healthz").status == 200
                 growth = node.peak_rss() - before
                 note(f"{target}: stopped reading after {sent:,} bytes of requests, grew by {growth // MIB} MiB")
-                assert SANITIZED or growth < growth_max, f"{target}: grew by {growth // MIB} MiB"
+                expect_limit(SANITIZED or growth < growth_max, f"{target}: grew by {growth // MIB} MiB")
         # Whoever does read gets all of it, behind as many others as there were.
         with connect(node, timeout=20) as connection:
             connection.send(request_bytes("GET", "/key/big") * 50)

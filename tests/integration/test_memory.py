@@ -2,7 +2,7 @@
 
 import time
 
-from harness.case import FULL, SANITIZED, case, note
+from harness.case import FULL, SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.wait import eventually
 
@@ -38,7 +38,7 @@ def more_is_written_than_fits():
              f"{info['evicted_keys']} of {written} keys evicted")
         assert info["maxmemory"] == 64 * MB and info["maxmemory_policy"] == "allkeys-lru", info
         assert info["evicted_keys"] > written * 0.7, info
-        assert SANITIZED or grown < 64 * MB * 1.25, f"{grown // MB} MiB"
+        expect_limit(SANITIZED or grown < 64 * MB * 1.25, f"{grown // MB} MiB")
         old = client.exists(*(f"cold:0:{i}" for i in range(1000)))
         young = client.exists(*(f"cold:9:{i}" for i in range(30_000, 31_000)))
         assert old == 0 and young == 1000, (old, young)

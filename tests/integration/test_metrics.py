@@ -6,7 +6,7 @@ import statistics
 import time
 
 from harness import aside, prometheus, workspace
-from harness.case import SANITIZED, Skip, case, note
+from harness.case import SANITIZED, Skip, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.http import BOTH, connect, curl
 from harness.metric_names import BACKUP, COMMON, DATASERVER, DISK, LEADER, PROXY, REPLICA
@@ -172,7 +172,7 @@ def scraping_is_cheap():
         for node in every:
             idle, busy = (statistics.median(shares[node] for shares in phase) for phase in zip(*rounds))
             note(f"{node.name}: {idle:.2%} of a core idle, {busy:.2%} scraped")
-            assert busy - idle < 0.01, f"{node.name}: being scraped costs {busy - idle:.2%} of a core"
+            expect_limit(busy - idle < 0.01, f"{node.name}: being scraped costs {busy - idle:.2%} of a core")
 
 
 @case()

@@ -2,7 +2,7 @@
 
 import time
 
-from harness.case import SANITIZED, case, note
+from harness.case import SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.http import connect, request_bytes
 from harness.resp import encode
@@ -61,8 +61,8 @@ def many_small_commands(place):
         assert received == expected and last.endswith(b":%d\r\n" % SMALL_COMMANDS), last[-50:]
         grown = node.peak_rss() - before
         note(f"{grown // MIB} MiB at most; another client waited for {waited * 1000:.0f} ms")
-        assert SANITIZED or grown < 160 * MIB, f"{grown // MIB} MiB"
-        assert waited < (5 if SANITIZED else 1), waited
+        expect_limit(SANITIZED or grown < 160 * MIB, f"{grown // MIB} MiB")
+        expect_limit(waited < (5 if SANITIZED else 1), waited)
 
 
 @case(timeout=60, variants=BOTH)

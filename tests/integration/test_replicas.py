@@ -3,7 +3,7 @@
 import statistics
 import time
 
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.replicas import ROUNDS, SLOWER, Counting, ReplicatedCluster
 from harness.resp import encode
 from harness.wait import eventually
@@ -24,7 +24,7 @@ def leader_killed_again_and_again_under_load():
         load.check(cluster.proxy)
         cluster.wait_whole(lag_max=0)
         note(f"{load.writes} writes; pauses of {min(pauses):.2f} to {max(pauses):.2f} s")
-        assert statistics.median(pauses) < 1.0 * SLOWER, f"writes flowed again after {pauses} s"
+        expect_limit(statistics.median(pauses) < 1.0 * SLOWER, f"writes flowed again after {pauses} s")
 
 
 @case(timeout=60 + 15 * ROUNDS)

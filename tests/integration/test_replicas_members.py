@@ -4,7 +4,7 @@ import json
 import re
 import time
 
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import dataserver, proxy
 from harness.http import connect
 from harness.load import Flood
@@ -84,7 +84,7 @@ def joining_a_million_keys_takes_little_memory():
             took = cluster.wait_whole(lag_max=10_000)
             grown = leader.peak_rss() / before - 1
             note(f"whole after {took:.1f} s; the leader's {before / 1e6:.0f} MB grew by {100 * grown:.1f} % at most")
-            assert grown < 0.1
+            expect_limit(grown < 0.1)
             flood.check()
         load.check(cluster.proxy)
 
@@ -114,7 +114,7 @@ def all_replicas_replaced_leader_first():
                 cluster.write(cluster.entries(*cluster.listed))
                 took = cluster.wait_whole()
                 note(f"{new} for {old.name} after {took:.1f} s")
-                assert took < 10, "it waits until it gives the new one up"
+                expect_limit(took < 10, "it waits until it gives the new one up")
                 load.flows()
         load.check(cluster.proxy)
         check_keys(cluster, pairs)
@@ -138,7 +138,7 @@ def status_tells_who_has_not_joined():
             joined = {name for name in ("a2", "a3") if re.search(rf"adding replica \w+ at {cluster.address(name)}\b", log)}
             early = {name: replicas[name] for name in replicas if name not in joined | {"a1"} and is_current(replicas[name])}
             assert not early, f"{time.monotonic() - started:.2f} s after the edit, before they have joined: {early}"
-            assert time.monotonic() < started + 20, "the replicas do not join"
+            expect_limit(time.monotonic() < started + 20, "the replicas do not join")
         cluster.wait_whole()
 
 

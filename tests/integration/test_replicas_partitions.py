@@ -2,7 +2,7 @@
 
 import time
 
-from harness.case import FULL, case, note
+from harness.case import FULL, case, expect_limit, note
 from harness.namespaces import NamedCluster, ScatteredCluster
 from harness.replicas import Counting
 
@@ -97,4 +97,4 @@ def leader_vanishes_with_its_name():
             cluster.proxy.wait_log("cannot be reached", cluster.proxy.log_size())
             started = time.monotonic()
             cluster.proxy.stop()
-            assert time.monotonic() - started < 2, "the proxy's end waits for names"
+            expect_limit(time.monotonic() - started < 2, "the proxy's end waits for names")

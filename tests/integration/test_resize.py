@@ -8,7 +8,7 @@ import time
 
 import redis
 
-from harness.case import FULL, case, note
+from harness.case import FULL, case, expect_limit, note
 from harness.cluster import proxy
 from harness.replicas import SLOWER, Counting, ReplicatedCluster
 from harness.wait import eventually
@@ -308,6 +308,6 @@ def large_database_moves_under_writes():
         writer.join()
         assert not errors and writes[0] > written + 20, errors
         note(f"{writes[0]} writes, the longest took {longest[0]:.2f} s")
-        assert longest[0] < 1.5 * SLOWER
+        expect_limit(longest[0] < 1.5 * SLOWER)
         with cluster.proxy.redis(db=1) as reader:
             assert reader.dbsize() == 9020

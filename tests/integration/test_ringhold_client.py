@@ -11,7 +11,7 @@ import time
 
 from harness import certs as certificates
 from harness import workspace
-from harness.case import case
+from harness.case import case, expect_limit
 from harness.cluster import Cluster, standalone
 from harness.processes import run
 from harness.wait import eventually
@@ -119,7 +119,7 @@ def status():
         cluster["b"].kill()
         started = time.monotonic()
         result = cluster.proxy.ringhold("status", "--json")
-        assert time.monotonic() - started < 5, "status waits for the dead"
+        expect_limit(time.monotonic() - started < 5, "status waits for the dead")
         states = {shard["name"]: shard["replicas"][0]["state"] for shard in json.loads(result.stdout)["shards"]}
         assert states["b"] != states["a"] == states["c"], states
 
@@ -217,7 +217,7 @@ class Listener:
         limit = time.monotonic() + 10
         line = b""
         while text not in line.decode():
-            assert time.monotonic() < limit, f"{text!r} did not come: {line}"
+            expect_limit(time.monotonic() < limit, f"{text!r} did not come: {line}")
             line = b"" if line.endswith(b"\n") else line
             if select.select([self.process.stdout], [], [], 0.1)[0]:
                 line += os.read(self.process.stdout.fileno(), 1)
@@ -412,7 +412,7 @@ class Terminal:
         limit = time.monotonic() + timeout
         while text not in self.seen:
             left = limit - time.monotonic()
-            assert left > 0, f"{text!r} did not come: {self.seen!r}"
+            expect_limit(left > 0, f"{text!r} did not come: {self.seen!r}")
             if select.select([self.fd], [], [], left)[0]:
                 try:
                     self.seen += os.read(self.fd, 4096)

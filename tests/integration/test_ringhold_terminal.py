@@ -9,7 +9,7 @@ import termios
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, case
+from harness.case import SANITIZED, case, expect_limit
 from harness.cluster import Cluster, standalone
 from harness.terminal import Terminal
 from harness.wait import eventually
@@ -335,7 +335,7 @@ def interrupted_reply():
             began = time.monotonic()
             terminal.type("\x03")
             terminal.ends_with(prompt(server), timeout=5)
-            assert time.monotonic() - began < 2, "it goes on for long"
+            expect_limit(time.monotonic() - began < 2, "it goes on for long")
             terminal.shows("Stopped")
             assert b"item:399999" not in terminal.raw
             run_line(terminal, server, "PING", "PONG")
@@ -511,7 +511,8 @@ def piped_memory_is_bounded():
                 while terminal.status is None and terminal.pump(0.02):
                     peak = max(peak, resident(terminal.pid))
                 assert terminal.wait(30) == 0
-            assert 0 < peak and (SANITIZED or peak < 80 << 20), peak  # a sanitizer keeps what was freed
+            assert peak > 0
+            expect_limit(SANITIZED or peak < 80 << 20, peak)  # a sanitizer keeps what was freed
 
 
 def resident(pid):

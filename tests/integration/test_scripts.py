@@ -4,7 +4,7 @@ import threading
 import time
 
 import redis
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
@@ -123,7 +123,8 @@ def others_have_their_turn_while_a_pattern_is_matched():
         thread.start()
         time.sleep(0.3)
         began = time.monotonic()
-        assert other.ping() and time.monotonic() - began < 0.5
+        assert other.ping()
+        expect_limit(time.monotonic() - began < 0.5)
         assert other.script_kill()
         thread.join()
         assert other.set("k", "v")

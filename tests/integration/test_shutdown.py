@@ -7,7 +7,7 @@ import threading
 import time
 
 from harness import workspace
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, keys_of, standalone
 from harness.resp import ReplyError, encode
 
@@ -166,7 +166,7 @@ def idle_clients_do_not_hold_it_up():
             connection.send(b"*2\r\n$3\r\nGET\r\n$100\r\nhalf")
         started = time.monotonic()
         server.stop()
-        assert time.monotonic() - started < 8
+        expect_limit(time.monotonic() - started < 8)
         for connection in connections + half_open:
             assert connection.closed_within(2)
             connection.close()

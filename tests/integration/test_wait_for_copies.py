@@ -3,7 +3,7 @@
 import threading
 import time
 
-from harness.case import case
+from harness.case import case, expect_limit
 from harness.cluster import Cluster, standalone
 from harness.replicas import SLOWER, ReplicatedCluster
 from harness.resp import ReplyError
@@ -32,14 +32,16 @@ def followers_are_counted():
                     assert client.command("SET", f"key:{number}", number) == "OK"
                 assert timed(client, "WAIT", 1, 0)[0] == 1
                 copies, seconds = timed(client, "WAIT", 2, 300)
-                assert copies == 1 and 0.3 <= seconds < 2 * SLOWER, (copies, seconds)
+                assert copies == 1 and seconds >= 0.3, (copies, seconds)
+                expect_limit(seconds < 2 * SLOWER, seconds)
                 client.send_command("WAIT", 2, 0)
                 client.send_command("GET", "key:7")
                 time.sleep(0.1)
                 slow.resume()
                 assert (client.reply(), client.reply()) == (2, b"7")
                 copies, seconds = timed(client, "WAIT", 3, 100)
-                assert copies == 2 and 0.1 <= seconds < 2 * SLOWER, (copies, seconds)
+                assert copies == 2 and seconds >= 0.1, (copies, seconds)
+                expect_limit(seconds < 2 * SLOWER, seconds)
 
 
 @case(timeout=90)
@@ -81,7 +83,8 @@ def shard_that_is_down():
         cluster.leader("b").kill()
         assert client.command("WAIT", 0, int(300 * SLOWER)) == 0
         copies, seconds = timed(client, "WAIT", 1, 300)
-        assert copies == 0 and seconds < 2 * SLOWER, (copies, seconds)
+        assert copies == 0, copies
+        expect_limit(seconds < 2 * SLOWER, seconds)
         assert client.command("PING") == "PONG"
 
 
@@ -91,7 +94,8 @@ def caches_have_no_followers(make):
         assert client.command("SET", "key", "value") == "OK"
         assert client.command("WAIT", 0, 0) == 0
         copies, seconds = timed(client, "WAIT", 1, 100)
-        assert copies == 0 and 0.1 <= seconds < 2 * SLOWER, (copies, seconds)
+        assert copies == 0 and seconds >= 0.1, (copies, seconds)
+        expect_limit(seconds < 2 * SLOWER, seconds)
         for command, expected in {
             ("WAIT", "x", 0): "ERR value is not an integer or out of range",
             ("WAIT", 1, "x"): "ERR timeout is not an integer or out of range",

@@ -5,7 +5,7 @@ import time
 
 import redis
 
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, keys_of, standalone
 from harness.replicas import SLOWER, ReplicatedCluster
 from harness.resp import ReplyError
@@ -273,7 +273,8 @@ def they_wait_as_long_as_they_say(make):
             started = time.monotonic()
             assert wait(client, 0.2) is None, name
             seconds = time.monotonic() - started
-            assert 0.2 <= seconds < 2 * SLOWER, f"{name} has waited for {seconds:.3f} s"
+            assert seconds >= 0.2, f"{name} has waited for {seconds:.3f} s"
+            expect_limit(seconds < 2 * SLOWER, f"{name} has waited for {seconds:.3f} s")
 
 
 @case(timeout=60)
@@ -286,7 +287,7 @@ def stopped_proxy_sends_them_away():
         wait_blocked(cluster.proxy, len(clients))
         started = time.monotonic()
         cluster.proxy.stop()
-        assert time.monotonic() - started < 5 * SLOWER
+        expect_limit(time.monotonic() - started < 5 * SLOWER)
         for client in clients:
             assert client.closed_within(2) and not client.buffer
             client.close()

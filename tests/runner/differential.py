@@ -8,12 +8,16 @@ from integration import run_file
 MODES = ("direct", "proxy")
 
 
+def parts(_plan):
+    return [f"differential.*{mode}*" for mode in MODES]
+
+
 def run_suite(plan, report):
     """The modes side by side: each is one long conversation, in which one speaks while the other listens."""
     path = plan.root / "tests" / "differential" / "cases.py"
 
     def run_mode(number):
-        only = [f"differential.*{MODES[number]}*"]
+        only = [parts(plan)[number]]
         run_file(plan, report, path, "differential.", "among-others", f"{number}/{len(MODES)}", only=only)
 
     if report.only:

@@ -11,8 +11,7 @@ LIMITS = ["-timeout=20", "-rss_limit_mb=2048"]
 def run_suite(plan, report):
     build = plan.root / "build" / "fuzz"
     explorers = {}  # case -> command
-    for source in sorted((plan.root / "tests" / "fuzz").glob("*_fuzz.cpp")):
-        name = source.name.removesuffix("_fuzz.cpp")
+    for name in targets(plan):
         program = build / "bin" / f"fuzz-{name}"
         if not program.exists():
             report.failed(f"fuzz.{name}.built", 0, f"{program} was not built: is there a tests/fuzz/{name}.cmake?")
@@ -22,6 +21,14 @@ def run_suite(plan, report):
             explorers[f"fuzz.{name}.explore"] = explore(plan, name, program, build)
     for case, outcome in zip(explorers, run_side_by_side(list(explorers.values()), seconds(plan) + 120, cwd=plan.root)):
         finish(report, case, outcome)
+
+
+def targets(plan):
+    return [source.name.removesuffix("_fuzz.cpp") for source in sorted((plan.root / "tests" / "fuzz").glob("*_fuzz.cpp"))]
+
+
+def parts(plan):
+    return [f"fuzz.{name}.*" for name in targets(plan)]
 
 
 def seconds(plan):

@@ -11,7 +11,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from process import kill_group
+from process import CORES, kill_group
 
 # A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
 GRACE_SECONDS = 45
@@ -19,45 +19,53 @@ GRACE_SECONDS = 45
 FILES_PER_CORE = 1.5
 # These start first, so that no core waits for one of them at the end.
 LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
+# `tests/run sanitize` runs these under ThreadSanitizer: they use a proxy's threads, and those that write files.
+THREADED_FILES = ("pipelines", "reload", "shutdown", "backup", "metrics_figures", "replicas")
+
+
+def files_of(plan):
+    """The prefix of the cases' names, by file."""
+    folder = plan.root / "tests" / "integration"
+    names = THREADED_FILES if plan.length == "sanitize" else [path.stem.removeprefix("test_") for path in folder.glob("test_*.py")]
+    return {folder / f"test_{name}.py": f"integration.{name}." for name in sorted(names, key=lambda name: (name not in LONGEST_FILES, name))}
+
+
+def parts(plan):
+    return [prefix + "*" for prefix in files_of(plan).values()]
 
 
 def run_suite(plan, report, meanwhile=lambda: None):
-    folder = plan.root / "tests" / "integration"
-    files = {}  # path -> prefix of its cases' names
-    for path in sorted(folder.glob("test_*.py"), key=lambda path: (path.stem.removeprefix("test_") not in LONGEST_FILES, path)):
-        prefix = f"integration.{path.stem.removeprefix('test_')}."
-        if report.wants_any_of(prefix):
-            files[path] = prefix
-    run_files(plan, report, files, meanwhile)
+    run_files(plan, report, {path: prefix for path, prefix in files_of(plan).items() if report.wants_any_of(prefix)}, meanwhile)
 
 
 class FirstTry:
-    """Keeps failures to itself: other cases may have taken the time that a case had, and the kernel's own work, such as reclaiming
-    memory after a build, counts as the time of the server that is measured. The second try, alone, has the last word."""
+    """Holds back the cases that only missed a limit of time or memory: other cases may have taken their time, and the kernel's own
+    work, such as reclaiming memory after a build, counts as the time of the server that is measured. They get a second try, alone.
+    Every other failure is reported at once."""
 
     def __init__(self, report):
         self.report = report
         self.only, self.passed, self.skipped = report.only, report.passed, report.skipped
+        self.failed, self.broke = report.failed, report.broke
         self.names = []
 
-    def failed(self, name, seconds, output):
-        if self.report.wants(name):
-            print(f"     {name} has failed ({seconds:.2f} s) and is run again: {reason_in(output)}", flush=True)
-            self.names.append(name)
+    def missed_limit(self, name, seconds, output):
+        self.report.tries_again(name, seconds, reason_in(output))
+        self.names.append(name)
 
 
 def reason_in(output):
     """Of a failed case, in one line: its last statement in the file of the case, and the exception."""
     places = re.findall(r'File ".*/(test_\w+\.py)", line (\d+)', output)
-    exceptions = re.findall(r"^[\w.]+(?:Error|Exception|Timeout|Expired)\b.*", output, re.MULTILINE)
+    exceptions = re.findall(r"^[\w.]+(?:Error|Exception|Timeout|Expired|Limit)\b.*", output, re.MULTILINE)
     return " ".join([*map(":".join, places[-1:]), *exceptions[:1]] or output.splitlines()[:1])[:300]
 
 
 def run_files(plan, report, files, meanwhile):
-    """Side by side, each in the next lane that is free, and beside `meanwhile()`. What failed there, and what measures, runs by
-    itself when all that has ended."""
+    """Side by side, each in the next lane that is free, and beside `meanwhile()`. Cases that measure, and second tries, run by
+    themselves when all that has ended."""
     first_tries = {path: FirstTry(report) for path in files}
-    lanes = 1 if plan.sanitized else max(1, round(FILES_PER_CORE * len(os.sched_getaffinity(0))))
+    lanes = 1 if plan.sanitized else max(1, round(FILES_PER_CORE * CORES))
     started = []
     free = queue.SimpleQueue()
     for lane in range(lanes):
@@ -87,9 +95,7 @@ def run_files(plan, report, files, meanwhile):
             run_file(plan, tries["alone"], path, prefix, "alone")
         for part, first in tries.items():
             if first.names:
-                # Without the names of cases: the file itself has failed.
-                again = report.only if prefix + "(file)" in first.names else first.names
-                run_file(plan, report, path, prefix, part, only=again)
+                run_file(plan, report, path, prefix, part, only=first.names)
 
 
 def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=None):
@@ -102,6 +108,7 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
         "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
         "PYTHONPATH": os.pathsep.join([str(path.parent), str(plan.root / "tests" / "integration")]),
+        "PYTHONNOUSERSITE": "1",
         "PYTHONDONTWRITEBYTECODE": "1",
     }
     command = [sys.executable, "-m", "harness.runner", str(path), prefix, part, *(report.only if only is None else only)]
@@ -133,7 +140,7 @@ def follow(report, prefix, process):
         try:
             line = lines.get(timeout=max(0.1, limit - time.monotonic()))
         except queue.Empty:
-            report.failed(running or prefix + "(file)", 0, "did not end within its time\n" + "".join(stray))
+            report.broke(running or prefix + "(file)", 0, "did not end within its time\n" + "".join(stray))
             return
         if line is None:
             break
@@ -149,7 +156,7 @@ def follow(report, prefix, process):
             record(report, event)
     status = process.wait()
     if running or status != 0:
-        report.failed(running or prefix + "(file)", 0, f"its process ended with status {status}\n" + "".join(stray))
+        report.broke(running or prefix + "(file)", 0, f"its process ended with status {status}\n" + "".join(stray))
 
 
 def read_lines(stream, lines):
@@ -171,5 +178,7 @@ def record(report, event):
         report.passed(event["name"], event["seconds"], event["notes"])
     elif event["event"] == "skip":
         report.skipped(event["name"], event["reason"])
+    elif event["event"] == "missed":
+        report.missed_limit(event["name"], event["seconds"], event["output"])
     else:
         report.failed(event["name"], event["seconds"], event["output"])

@@ -6,25 +6,31 @@ import signal
 import sys
 import tempfile
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
+import canaries
 import differential
 import fuzz
 import integration
 import native
+import rotation
 import sim
 import style
-from report import Report
+from report import Report, Sums, read_allowed_skips
 
+# For each suite, the function that runs it and the one that lists its parts (see rotation.py).
 SUITES = {
-    "style": style.run_suite,
-    "unit": native.run_unit,
-    "golden": native.run_golden,
-    "sim": sim.run_suite,
-    "fuzz": fuzz.run_suite,
-    "integration": integration.run_suite,
-    "differential": differential.run_suite,
+    "style": (style.run_suite, style.parts),
+    "unit": (native.run_unit, partial(native.parts, "unit")),
+    "golden": (native.run_golden, partial(native.parts, "golden")),
+    "sim": (sim.run_suite, sim.parts),
+    "fuzz": (fuzz.run_suite, fuzz.parts),
+    "integration": (integration.run_suite, integration.parts),
+    "differential": (differential.run_suite, differential.parts),
+    "analyzer": (style.run_analyzer, style.analyzer_parts),
 }
+FIND_SEEDS_MINUTES = 10
 
 
 @dataclass(frozen=True)
@@ -32,8 +38,12 @@ class Plan:
     root: Path  # the checkout
     build: Path  # the build tree of the preset
     preset: str
-    full: bool  # `all` rather than `quick`
+    length: str  # quick, all or sanitize
     background: bool = False  # the suite runs beside another, which goes first
+
+    @property
+    def full(self):
+        return self.length == "all"
 
     @property
     def bin(self):
@@ -49,29 +59,58 @@ def run_integration_and_sim(plan, report):
     integration.run_suite(plan, report, meanwhile=lambda: sim.run_suite(replace(plan, background=True), report))
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--length", choices=("quick", "all"), required=True)
-    parser.add_argument("--build", type=Path, required=True)
-    parser.add_argument("--preset", required=True)
-    parser.add_argument("--only", action="append", default=[])
-    parser.add_argument("suites", nargs="+", choices=SUITES)
-    arguments = parser.parse_args()
-
-    plan = Plan(Path(__file__).resolve().parents[2], arguments.build, arguments.preset, arguments.length == "all")
-    report = Report(arguments.only)
-    suites = {name: run for name, run in SUITES.items() if name in arguments.suites and report.wants_any_of(name + ".")}
+def run_suites(plan, report, names):
+    suites = {name: run for name, (run, _) in SUITES.items() if name in names and report.wants_any_of(name + ".")}
     if {"sim", "integration"} <= suites.keys():
         del suites["sim"]
         suites["integration"] = run_integration_and_sim
+    for run_suite in suites.values():
+        run_suite(plan, report)
+
+
+def run_for(plan, report, names, minutes):
+    suites = {name: (parts(plan), partial(run, plan, report)) for name, (run, parts) in SUITES.items() if name in names}
+    rotation.run_oldest_first(suites, report, plan.build / "last-run.json", minutes * 60)
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--length", choices=("quick", "all", "sanitize"), required=True)
+    parser.add_argument("--build", type=Path, required=True)
+    parser.add_argument("--preset", required=True)
+    parser.add_argument("--only", action="append", default=[])
+    parser.add_argument("--minutes", type=float)
+    parser.add_argument("--find-seeds", action="store_true")
+    parser.add_argument("--allowed-skips", type=Path)
+    parser.add_argument("--sums", type=Path)
+    parser.add_argument("suites", nargs="+", choices=SUITES)
+    return parser.parse_args()
+
+
+def main():
+    arguments = parse_arguments()
+    plan = Plan(Path(__file__).resolve().parents[2], arguments.build.resolve(), arguments.preset, arguments.length)
+    report = Report(
+        arguments.only,
+        sums=arguments.sums and Sums.load(arguments.sums),
+        allowed_skips=arguments.allowed_skips and read_allowed_skips(arguments.allowed_skips),
+        label=f" [{plan.preset}]" if plan.sanitized else "",
+    )
     # A sanitizer's finding ends the program; nothing else may hide it.
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
+    os.environ.setdefault("TSAN_OPTIONS", "halt_on_error=1")
     # Asked to end, we end what we have started too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(prefix="ringhold-test-shared-") as shared:
         os.environ["RINGHOLD_TEST_SHARED"] = shared  # what processes of tests need not make each for itself
-        for run_suite in suites.values():
-            run_suite(plan, report)
+        if arguments.find_seeds:
+            canaries.find_seeds(plan, report, (arguments.minutes or FIND_SEEDS_MINUTES) * 60)
+        elif arguments.minutes:
+            run_for(plan, report, arguments.suites, arguments.minutes)
+        else:
+            run_suites(plan, report, arguments.suites)
+    if arguments.sums:
+        report.sums.save(arguments.sums)
     return report.finish()
 
 

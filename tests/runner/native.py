@@ -1,14 +1,15 @@
 """The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one."""
 
-import os
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
 
-from process import run
+from process import CORES, run
 
 TIMEOUT_SECONDS = 300
 # These start first, so that no core waits for one of them at the end.
 LONGEST_PROGRAMS = ("unit-net", "unit-store", "unit-sim")
+# The one that `tests/run sanitize` runs under ThreadSanitizer.
+THREADED_PROGRAM = "unit-net"
 
 
 def run_unit(plan, report):
@@ -19,14 +20,19 @@ def run_golden(plan, report):
     run_programs(plan, report, "golden")
 
 
+def parts(kind, plan):
+    return [f"{kind}.{program.name.removeprefix(kind + '-')}.*" for program in sorted(plan.bin.glob(kind + "-*"))] or [f"{kind}.programs"]
+
+
 def run_programs(plan, report, kind):
-    programs = sorted(plan.bin.glob(kind + "-*"))
+    is_for_threads = plan.length == "sanitize" and plan.preset == "tsan"
+    programs = sorted(plan.bin.glob(THREADED_PROGRAM if is_for_threads else kind + "-*"))
     # A suite that lost its programs must not look like one that passed.
     if not programs:
         report.failed(f"{kind}.programs", 0, f"there is no {kind}-* program in {plan.bin}")
     wanted = [program for program in programs if report.wants_any_of(f"{kind}.{program.name.removeprefix(kind + '-')}.")]
     wanted.sort(key=lambda program: program.name not in LONGEST_PROGRAMS)
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0)) + 1) as pool:  # some wait for real timers
+    with ThreadPoolExecutor(CORES + 1) as pool:  # some wait for real timers
         list(pool.map(lambda program: run_program(plan, report, program, kind), wanted))
 
 
@@ -51,7 +57,7 @@ def run_program(plan, report, program, kind):
     explained = any(case.find("OverallResultsAsserts").get("test_case_success") != "true" for case in cases)
     if not cases or (not outcome.ok and not explained):
         last = f"after '{cases[-1].get('name')}'\n" if cases else ""
-        report.failed(f"{prefix}.(program)", outcome.seconds, last + outcome.describe())
+        report.broke(f"{prefix}.(program)", outcome.seconds, last + outcome.describe())
 
 
 def parse_cases(document):

@@ -9,6 +9,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
+CORES = len(os.sched_getaffinity(0))
 # A program in the background gets about a fifth of a core.
 BACKGROUND_TIMEOUT_FACTOR = 5
 
@@ -66,13 +67,12 @@ def run_side_by_side(commands, timeout, cwd=None, background=False):
     only the processor time that nothing else wants."""
     if background:
         timeout *= BACKGROUND_TIMEOUT_FACTOR
-    cores = len(os.sched_getaffinity(0))
     running = {}  # number -> (process, its output, when it started)
     outcomes = {}
     started = yielded = 0
     try:
         while yielded < len(commands):
-            while started < len(commands) and len(running) < cores:
+            while started < len(commands) and len(running) < CORES:
                 output = tempfile.TemporaryFile()
                 process = subprocess.Popen(
                     commands[started],

@@ -16,6 +16,7 @@ SCRIPTS = (
 )  # fmt: skip
 # E203 and W503 contradict the form that the scripts have; E731: a lambda may have a name.
 FLAKE8_OPTIONS = ("--max-line-length=160", "--extend-ignore=E203,W503,E731")
+PYTHON_SCRIPT = re.compile(rb"#!.*\bpython")
 PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----")
 # A path of the machine it was written on.
 ABSOLUTE_PATH = re.compile(rb"(?<![\w.$}/])/(?:work|home|root|Users)/[\w.-]+")
@@ -23,21 +24,43 @@ ABSOLUTE_PATH = re.compile(rb"(?<![\w.$}/])/(?:work|home|root|Users)/[\w.-]+")
 
 def run_suite(plan, report):
     files = tracked_files(plan.root)
-    sources = [path for path in files if path.suffix in (".h", ".cpp")]
-    check_format(plan, report, sources)
-    check(report, "style.pragma_once", lambda: without_pragma_once(plan, sources))
-    check(report, "style.no_bugs_in_headers", lambda: headers_with_bugs(plan, sources))
-    check(report, "style.no_private_key", lambda: matching(plan, files, PRIVATE_KEY))
-    check(report, "style.no_absolute_path", lambda: matching(plan, files, ABSOLUTE_PATH))
-    check(report, "style.text_files_end_in_newline", lambda: without_newline(plan, files))
-    check(report, "style.links", lambda: broken_links(plan, [path for path in files if path.suffix == ".md"]))
-    check_scripts(plan, report)
-    check_python(plan, report, files)
-    if report.wants_any_of("style.clang_tidy."):
-        program = clang_tool(report, "style.clang_tidy", "clang-tidy")
-        if program:
-            check_tidy = tidy.check_all if plan.full else tidy.check_changed
-            check_tidy(plan, report, program, [path for path in sources if path.suffix == ".cpp"])
+    for name, find_offenders in searches(plan, files).items():
+        check(report, name, find_offenders)
+    for name, check_with_tool in TOOLS.items():
+        if report.wants(name):
+            check_with_tool(plan, report, name, files)
+    run_tidy(plan, report, tidy.LINT)
+
+
+def parts(plan):
+    files = tracked_files(plan.root)
+    return [*searches(plan, files), *TOOLS, *tidy.cases(plan, tidy.LINT, files)]
+
+
+def run_analyzer(plan, report):
+    run_tidy(plan, report, tidy.ANALYZER)
+
+
+def analyzer_parts(plan):
+    return list(tidy.cases(plan, tidy.ANALYZER, tracked_files(plan.root)))
+
+
+def run_tidy(plan, report, suite):
+    program = report.wants_any_of(suite + ".") and clang_tool(report, suite + ".program", "clang-tidy")
+    if program:
+        tidy.check(plan, report, program, suite, tracked_files(plan.root))
+
+
+def searches(plan, files):
+    """For each case that needs no tool, a function that lists what offends."""
+    return {
+        "style.pragma_once": lambda: without_pragma_once(plan, files),
+        "style.no_bugs_in_headers": lambda: headers_with_bugs(plan, files),
+        "style.no_private_key": lambda: matching(plan, files, PRIVATE_KEY),
+        "style.no_absolute_path": lambda: matching(plan, files, ABSOLUTE_PATH),
+        "style.text_files_end_in_newline": lambda: without_newline(plan, files),
+        "style.links": lambda: broken_links(plan, [path for path in files if path.suffix == ".md"]),
+    }
 
 
 def tracked_files(root):
@@ -154,36 +177,45 @@ def clang_tool(report, case, tool):
     return None
 
 
-def check_format(plan, report, sources):
-    name = "style.clang_format"
-    program = report.wants(name) and clang_tool(report, name, "clang-format")
+def check_format(plan, report, name, files):
+    sources = [path for path in files if path.suffix in (".h", ".cpp")]
+    program = clang_tool(report, name, "clang-format")
     if program:
         outcome = run([program, "--dry-run", "--Werror", "--style=file", *sources], timeout=120, cwd=plan.root)
         if outcome.ok:
             report.passed(name, outcome.seconds)
         else:
             # One line per file instead of clang-format's one per place.
-            files = sorted(set(re.findall(r"^(.+?):\d+:\d+: error:", outcome.output, re.MULTILINE)))
-            names = " ".join(os.path.relpath(path, plan.root) for path in files)
-            report.failed(name, outcome.seconds, f"run: {program} -i {names}" if files else outcome.output)
+            wrong = sorted(set(re.findall(r"^(.+?):\d+:\d+: error:", outcome.output, re.MULTILINE)))
+            names = " ".join(os.path.relpath(path, plan.root) for path in wrong)
+            report.failed(name, outcome.seconds, f"run: {program} -i {names}" if wrong else outcome.output)
 
 
-def check_python(plan, report, files):
-    name = "style.flake8"
-    if not report.wants(name):
-        return
-    scripts = [path for path in files if path.suffix == ".py" or path.read_bytes()[:80].startswith(b"#!/usr/bin/env python3")]
-    outcome = run(["/usr/bin/python3", "-m", "flake8", "--isolated", *FLAKE8_OPTIONS, *scripts], timeout=120, cwd=plan.root)
+def python_files(files):
+    return [path for path in files if path.suffix == ".py" or PYTHON_SCRIPT.match(path.read_bytes()[:80])]
+
+
+def check_python(plan, report, name, files):
+    outcome = run(["/usr/bin/python3", "-m", "flake8", "--isolated", *FLAKE8_OPTIONS, *python_files(files)], timeout=120, cwd=plan.root)
     if outcome.ok:
         report.passed(name, outcome.seconds)
     else:
         report.failed(name, outcome.seconds, outcome.output)
 
 
-def check_scripts(plan, report):
-    name = "style.shellcheck"
-    if not report.wants(name):
-        return
+def check_types(plan, report, name, files):
+    """All Python outside tests/. Each file is checked by itself, since scripts in different folders may have the same name."""
+    command = ["/usr/bin/python3", "-m", "mypy", "--config-file=", "--strict", "--scripts-are-modules", f"--cache-dir={plan.build / 'mypy'}"]
+
+    def find_offenders():
+        paths = [path for path in python_files(files) if not path.is_relative_to(plan.root / "tests")]
+        outcomes = [run([*command, path], timeout=300, cwd=plan.root) for path in paths]
+        return [outcome.describe() for outcome in outcomes if not outcome.ok]
+
+    check(report, name, find_offenders)
+
+
+def check_scripts(plan, report, name, _files):
     scripts = [plan.root / script for script in SCRIPTS]
     libraries = sorted((plan.root / "scripts").glob("*.sh"))
     # A sourced file's variables are set and used in others.
@@ -196,3 +228,6 @@ def check_scripts(plan, report):
         report.passed(name, outcome.seconds)
     else:
         report.failed(name, outcome.seconds, outcome.output)
+
+
+TOOLS = {"style.clang_format": check_format, "style.shellcheck": check_scripts, "style.flake8": check_python, "style.mypy": check_types}

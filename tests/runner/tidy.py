@@ -1,46 +1,58 @@
 """clang-tidy over the sources that the build compiles (the fuzz targets are not among them).
 
-Sources of one target are read together: most of a single source's time goes into headers. At full length all are read, also by the
-static analyzer; a batch without findings is remembered in the build tree, by what the compiler sees of it. Otherwise only the
-sources that changed last are read, without the analyzer, which takes three times as long as all other checks.
+Sources of one target are read together: most of a single source's time goes into headers. At full length all are read, otherwise
+those that changed last. A batch without findings is remembered in the build tree, by what the compiler sees of it. The static
+analyzer takes three times as long as all other checks together, and is a suite of its own.
 """
 
 import hashlib
 import json
-import os
 import re
 import shlex
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from process import run
+from process import CORES, run
 
 # Of the sources that the last hundred commits changed, the latest: two minutes.
 COMMITS = 100
 SOURCES_MAX = 40
 SOURCES_AT_ONCE = 12
 HEADER_FILTER = r"--header-filter=(client|cluster|common|dataserver|proxy|tests)/.*\.(h|cpp)$"
+# The two uses of clang-tidy, as the names of their cases begin.
+LINT = "style.clang_tidy"
+ANALYZER = "analyzer"
 
 
-def check_all(plan, report, program, sources):
-    check_batches(plan, report, program, "all", {str(source) for source in sources}, checks="")
+def checks_of(plan, suite):
+    """What to add to the checks of .clang-tidy."""
+    if suite == LINT:
+        return "-bugprone-suspicious-include,-clang-analyzer-*"
+    return ",".join(["-*", *re.findall(r"-?clang-analyzer-[\w.*-]+", (plan.root / ".clang-tidy").read_text())])
 
 
-def check_changed(plan, report, program, sources):
-    known = {str(source) for source in sources} & compile_commands(plan.build).keys()
-    changed = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in known]
-    check_batches(plan, report, program, "changed", changed[:SOURCES_MAX], checks=",-clang-analyzer-*")
+def folder_of(plan, suite):
+    return plan.build / "tidy" / f"{suite}.{'all' if plan.full else 'changed'}"
 
 
-def check_batches(plan, report, program, kind, paths, checks):
+def cases(plan, suite, sources):
+    """The entry of the compilation database for each batch, by the name of its case."""
+    commands = compile_commands(plan.build)
+    paths = {str(source) for source in sources} & commands.keys()
+    if not plan.full:
+        paths = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in paths][:SOURCES_MAX]
+    folder = folder_of(plan, suite)
+    (folder / "clean").mkdir(parents=True, exist_ok=True)
+    return {f"{folder.name}.{name}": entry for name, entry in write_batches(folder, paths, commands).items()}
+
+
+def check(plan, report, program, suite, sources):
     """One case per batch, as many at a time as there are processors."""
-    folder = plan.build / "tidy" / kind
+    wanted = {case: entry for case, entry in cases(plan, suite, sources).items() if report.wants(case)}
+    folder = folder_of(plan, suite)
     clean = folder / "clean"
-    clean.mkdir(parents=True, exist_ok=True)
-    batches = write_batches(folder, paths, compile_commands(plan.build))
-    wanted = {case: entry for name, entry in batches.items() if report.wants(case := f"style.clang_tidy.{kind}.{name}")}
-    options = ["--quiet", f"-p={folder}", f"--checks=-bugprone-suspicious-include{checks}", HEADER_FILTER]
+    options = ["--quiet", f"-p={folder}", f"--checks={checks_of(plan, suite)}", HEADER_FILTER]
     settings = (plan.root / ".clang-tidy").read_bytes() + run([program, "--version"], timeout=10).output.encode()
 
     def tidy(entry):
@@ -53,7 +65,7 @@ def check_batches(plan, report, program, kind, paths, checks):
             remembered.touch()
         return outcome, outcome.seconds
 
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(CORES) as pool:
         for case, (outcome, seconds) in zip(wanted, pool.map(tidy, wanted.values())):
             if outcome is None or outcome.ok:
                 report.passed(case, seconds)

@@ -4,6 +4,8 @@ target_link_libraries(unit_main PUBLIC ringhold_flags doctest::doctest)
 target_include_directories(unit_main SYSTEM PUBLIC ${DOCTEST_INCLUDE_DIRS})
 target_compile_options(unit_main PRIVATE -Og)
 
+add_custom_target(unit_tests)
+
 # ringhold_unit_test(NAME LINKS target...) builds tests/unit/NAME/*_test.cpp.
 function(ringhold_unit_test name)
   cmake_parse_arguments(ARG "" "" "LINKS" ${ARGN})
@@ -14,6 +16,7 @@ function(ringhold_unit_test name)
   # A failed assertion names its line without debug information.
   target_compile_options(unit-${name} PRIVATE -Og $<$<CONFIG:RelWithDebInfo>:-g0>)
   ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
+  add_dependencies(unit_tests unit-${name})
   add_test(NAME unit-${name} COMMAND unit-${name})
 endfunction()
 

@@ -14,7 +14,7 @@ import subprocess
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, Skip
+from harness.case import SANITIZED, MissedLimit, Skip, expect_limit
 
 TIMEOUT = 60 if SANITIZED else 20
 NEEDED = {"chromium": "chromium", "certutil": "libnss3-tools", "pk12util": "libnss3-tools"}
@@ -83,7 +83,7 @@ class Browser:
             value = self.evaluate(f"Boolean({condition})") if isinstance(condition, str) else condition()
             if value:
                 return value
-            assert time.monotonic() < limit, f"not within {timeout} s: {what}; the page has problems: {self.problems[-5:]}"
+            expect_limit(time.monotonic() < limit, f"not within {timeout} s: {what}; the page has problems: {self.problems[-5:]}")
             self._receive(0.02)
 
     def text(self, selector="body"):
@@ -124,7 +124,8 @@ class Browser:
         limit = time.monotonic() + TIMEOUT
         while number not in self._replies:
             left = limit - time.monotonic()
-            assert left > 0, f"the browser does not answer {method}:\n{self.log()}"
+            if left <= 0:
+                raise MissedLimit(f"the browser does not answer {method}:\n{self.log()}")
             self._receive(left)
         reply = self._replies.pop(number)
         assert "error" not in reply, f"{method}: {reply['error']}"

@@ -1,7 +1,10 @@
 """A case is a function of a test_*.py file, marked with @case; its name is the file's and the function's."""
 
 import os
+import subprocess
 from dataclasses import dataclass
+
+import redis
 
 FULL = bool(os.environ.get("RINGHOLD_TEST_FULL"))
 SANITIZED = bool(os.environ.get("RINGHOLD_TEST_SANITIZED"))
@@ -11,6 +14,23 @@ CASES = []
 
 class Skip(Exception):
     """Raised by a case that cannot run here; its text says why."""
+
+
+class MissedLimit(AssertionError):
+    """Something took too long or too much memory, which a busy machine can cause. No other failure gets a second try."""
+
+
+class CaseTimeout(BaseException):
+    """Not an Exception, so that no handler of a case swallows it."""
+
+
+LIMIT_ERRORS = (MissedLimit, CaseTimeout, TimeoutError, subprocess.TimeoutExpired, redis.TimeoutError)
+
+
+def expect_limit(is_kept, what="a limit of time or memory was missed"):
+    """`assert` for an upper bound on time or memory, and for nothing else."""
+    if not is_kept:
+        raise MissedLimit(what)
 
 
 @dataclass

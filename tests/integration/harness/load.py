@@ -4,6 +4,8 @@ import subprocess
 import threading
 import time
 
+from harness.case import LIMIT_ERRORS, expect_limit
+
 
 class Load:
     """`with Load(node) as load:` each thread sets and gets keys of its own: one writer per key, so a reply is what was
@@ -26,16 +28,18 @@ class Load:
             thread.start()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, kind, *_):
         self._stop.set()
         for thread in self._threads:
             thread.join(30)
             if thread.is_alive():
                 self.problems.append("a client hangs")
+        if kind is not None and issubclass(kind, LIMIT_ERRORS):
+            self.check(requests_min=0)  # a second try must not hide a wrong reply
 
     def check(self, requests_min=50):
         assert not self.problems, f"{len(self.problems)} bad replies, the first: {self.problems[:5]}"
-        assert self.requests >= requests_min, f"only {self.requests} requests were made"
+        expect_limit(self.requests >= requests_min, f"only {self.requests} requests were made")
 
     def _run(self, number):
         client = self.node.redis(**self.options)

@@ -8,14 +8,17 @@ import time
 from pathlib import Path
 
 from harness import workspace
-from harness.case import SANITIZED
+from harness.case import SANITIZED, MissedLimit
 from harness.wait import eventually
 
 READY_TIMEOUT = 60 if SANITIZED else 15
 STOP_TIMEOUT = 30 if SANITIZED else 12
 READY = re.compile(r"^ready addr=(\S+):(\d+)$", re.MULTILINE)
+CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
+SANITIZER_REPORT = re.compile(r"^.*(?:(?:ERROR|WARNING): \w+Sanitizer: |: runtime error: )", re.MULTILINE)
 
 _running = []
+_crashes = []
 
 
 class Server:
@@ -66,7 +69,8 @@ class Server:
 
         limit = time.monotonic() + READY_TIMEOUT
         while not (found := is_ready()):
-            assert time.monotonic() < limit, f"{self.name} is not ready:\n{self.log()[-2000:]}"
+            if time.monotonic() >= limit:
+                raise MissedLimit(f"{self.name} is not ready:\n{self.log()[-2000:]}")
             time.sleep(0.01)
         self.port = int(found.group(2))
 
@@ -91,7 +95,7 @@ class Server:
         try:
             return eventually(find, f"a line like {pattern!r} in the log of {self.name}", timeout).group(0)
         except AssertionError as error:
-            raise AssertionError(f"{error}; it has: {self.log_since(since)[-1500:]!r}") from None
+            raise type(error)(f"{error}; it has: {self.log_since(since)[-1500:]!r}") from None
 
     def alive(self):
         return self.process is not None and self.process.poll() is None
@@ -128,10 +132,18 @@ class Server:
         try:
             status = self.process.wait(timeout)
         except subprocess.TimeoutExpired:
-            raise AssertionError(f"{self.name} does not end:\n{self.log()[-2000:]}") from None
+            raise MissedLimit(f"{self.name} does not end:\n{self.log()[-2000:]}") from None
         _running.remove(self)
         self.process = None
+        self._record_crash(status)
         return status
+
+    def _record_crash(self, status):
+        """Also of a server that the case was about to kill, or never looks at again."""
+        if -status in CRASH_SIGNALS:
+            _crashes.append(f"{self.name} has crashed with {signal.Signals(-status).name}:\n{self.log()[-2000:]}")
+        elif SANITIZED and (found := SANITIZER_REPORT.search(self.log())):
+            _crashes.append(f"a sanitizer has reported on {self.name}:\n{found.string[found.start() :][:6000]}")
 
     # --- What it uses ---
 
@@ -169,6 +181,18 @@ def end_all():
         server.killed = True
         server.process.kill()
         server._reap(10)
+
+
+def any_has_failed():
+    """Whether a server has ended with an error while its case takes it to be running."""
+    return any(server.process.poll() not in (None, 0) and not server.killed for server in _running)
+
+
+def take_crashes():
+    """Describes the crashes of the servers that have ended since the last call."""
+    crashes = _crashes.copy()
+    _crashes.clear()
+    return crashes
 
 
 def recent_logs(lines=25):

@@ -1,6 +1,7 @@
 """A real Redis, for what is compared with it or copied from it."""
 
 import contextlib
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -12,10 +13,16 @@ from harness.case import Skip
 from harness.wait import eventually
 
 
+def debian_redis():
+    """The path of the distribution's Redis, or None. One that was installed by hand, and may be of any version, comes last."""
+    found = (shutil.which(name, path=path) for path in (os.defpath, None) for name in ("redis-check-rdb", "redis-server"))
+    return next(filter(None, found), None)
+
+
 @contextlib.contextmanager
 def redis_server(*options):
     """The redis-server that comes with redis-cli: Debian has it as redis-check-rdb. Gives a client, and its folder."""
-    program = shutil.which("redis-server") or shutil.which("redis-check-rdb")
+    program = debian_redis()
     if program is None:
         raise Skip("there is no redis-server (package redis-tools)")
     folder = workspace.new_folder("redis")

@@ -7,7 +7,7 @@ import time
 
 from harness import certs as certificates
 from harness import workspace
-from harness.case import FULL, SANITIZED
+from harness.case import FULL, LIMIT_ERRORS, SANITIZED
 from harness.cluster import Cluster, dataserver, proxy
 from harness.resp import Connection, ReplyError
 from harness.wait import eventually
@@ -128,7 +128,7 @@ class ReplicatedCluster(Cluster):
         try:
             eventually(is_whole, "every replica is up and has everything", timeout * SLOWER, 0.1)
         except AssertionError as error:
-            raise AssertionError(f"{error}; the status and the leader say {last}") from None
+            raise type(error)(f"{error}; the status and the leader say {last}") from None
         return time.monotonic() - started
 
     def wipe(self, name):
@@ -159,12 +159,14 @@ class Counting:
         self.flows()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, kind, *_):
         self.stopping.set()
         for client in self.clients:
             client.join(30)
             if client.is_alive():
                 self.problems.append(f"{client.key}: the client hangs")
+        if kind is not None and issubclass(kind, LIMIT_ERRORS):
+            self.check_replies()  # a second try must not hide a wrong reply
 
     def flows(self, timeout=15):
         """Until every client has had an answer to something that it asked from now on; returns the seconds."""

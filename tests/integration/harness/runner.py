@@ -15,11 +15,7 @@ import traceback
 from pathlib import Path
 
 from harness import processes, workspace
-from harness.case import CASES, NOTES, Skip
-
-
-class CaseTimeout(BaseException):
-    """Not an Exception, so that no handler of a case swallows it."""
+from harness.case import CASES, LIMIT_ERRORS, NOTES, CaseTimeout, Skip
 
 
 def main():
@@ -65,10 +61,23 @@ def run_case(case, name, channel):
     except (Exception, CaseTimeout) as error:  # noqa: BLE001: everything that a case throws is its failure
         # The logs as they are now, before the servers are ended.
         parts = [*NOTES, traceback.format_exc(), variables(error), processes.recent_logs()]
-        outcome = {"event": "fail", "output": "\n".join(parts)}
+        is_late = is_missed_limit(error) and not processes.any_has_failed()
+        outcome = {"event": "missed" if is_late else "fail", "output": "\n".join(parts)}
     # A case ends its own servers; what is left after a failure goes now.
     processes.end_all()
+    if crashes := processes.take_crashes():
+        outcome = {"event": "fail", "output": "\n".join([*crashes, outcome.get("output", "")])}
     tell(channel, name=name, seconds=time.monotonic() - started, **outcome)
+
+
+def is_missed_limit(error):
+    """False also where the limit was missed while cleaning up after a failed assertion."""
+    if not isinstance(error, LIMIT_ERRORS):
+        return False
+    while error := error.__context__:
+        if isinstance(error, AssertionError) and not isinstance(error, LIMIT_ERRORS):
+            return False
+    return True
 
 
 def variables(error):

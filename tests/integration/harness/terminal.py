@@ -13,6 +13,7 @@ import time
 import unicodedata
 
 from harness import workspace
+from harness.case import expect_limit
 
 _SEQUENCE = re.compile(r"\x1b(?:\[([?0-9;]*)([@-~])|[=>78])")
 
@@ -160,7 +161,7 @@ class Terminal:
         data = text if isinstance(text, bytes) else text.encode()
         limit = time.monotonic() + 30
         while data:
-            assert time.monotonic() < limit, "the program takes no more input"
+            expect_limit(time.monotonic() < limit, "the program takes no more input")
             if select.select([], [self.fd], [], 0)[1]:
                 with contextlib.suppress(BlockingIOError):
                     data = data[os.write(self.fd, data[:1024]) :]
@@ -191,7 +192,7 @@ class Terminal:
         limit = time.monotonic() + timeout
         begin = len(self.raw)
         while text not in self.raw[begin:]:
-            assert time.monotonic() < limit, f"{text!r} was not written: {self.raw[begin:]!r}"
+            expect_limit(time.monotonic() < limit, f"{text!r} was not written: {self.raw[begin:]!r}")
             if select.select([self.fd], [], [], 0.05)[0]:
                 data = os.read(self.fd, 1024)
                 self.raw += data
@@ -215,7 +216,8 @@ class Terminal:
         alive = True
         while not condition(self.screen.lines()):
             shown = "\n".join(self.screen.lines())
-            assert alive and time.monotonic() < limit, f"{what}; the screen:\n{shown}"
+            assert alive, f"{what}; the screen:\n{shown}"
+            expect_limit(time.monotonic() < limit, f"{what}; the screen:\n{shown}")
             alive = self.pump(0.05)
 
     def shows(self, text, timeout=10):
@@ -230,7 +232,7 @@ class Terminal:
         """The exit status."""
         limit = time.monotonic() + timeout
         while self.status is None:
-            assert time.monotonic() < limit, "it does not end:\n" + "\n".join(self.screen.lines())
+            expect_limit(time.monotonic() < limit, "it does not end:\n" + "\n".join(self.screen.lines()))
             self.pump(0.02)
             pid, status = os.waitpid(self.pid, os.WNOHANG)
             if pid:

@@ -1,0 +1,152 @@
+"""tests/runner itself hides nothing. A copy of it runs in a checkout that has only the cases and programs made here."""
+
+import shutil
+import sys
+import textwrap
+
+from harness import workspace
+from harness.case import case
+from harness.processes import run
+
+HEAD = """
+from pathlib import Path
+from harness.case import Skip, case, expect_limit
+from harness.processes import Server
+from harness.wait import eventually
+
+def is_second_try(name):
+    return Path(name).exists() or Path(name).touch()
+"""
+
+# Seed 3 fails by itself. The bug `shy` shows at 3 and 47, `plain` at 5, `blind` never.
+SIMULATOR = """#!/bin/bash
+[[ $2 == list ]] && { printf 'shy\\nplain\\nblind\\n'; exit; }
+failing=(3)
+[[ $4 == shy ]] && failing+=(47)
+[[ $4 == plain ]] && failing+=(5)
+range=${!#}
+for seed in "${failing[@]}"; do
+  if ((${range%..*} <= seed && seed <= ${range#*..})); then echo "seed $seed: FAILED"; exit 1; fi
+done
+"""
+
+
+class Checkout:
+    def __init__(self, **files):
+        """`files`: the text of each file of integration cases."""
+        self.root = workspace.new_folder("checkout")
+        for folder in ("tests/runner", "tests/integration/harness"):
+            shutil.copytree(workspace.ROOT / folder, self.root / folder)
+        (self.root / "build").mkdir()
+        for name, text in files.items():
+            self.write(f"tests/integration/test_{name}.py", HEAD + textwrap.dedent(text))
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def with_canaries(self, text):
+        self.write("build/bin/ringhold-sim", "").chmod(0o755)
+        self.write("build/bin/ringhold-sim-broken", SIMULATOR).chmod(0o755)
+        return self.write("tests/sim/canaries.txt", text)
+
+    def run(self, *arguments, length="quick"):
+        """The lines that it prints. Its exit status must agree with the last."""
+        main = [sys.executable, "-B", "tests/runner/main.py", "--length", length, "--build", "build", "--preset", "release"]
+        result = run([*main, *arguments], timeout=100, cwd=self.root)
+        lines = result.stdout.splitlines()
+        assert lines and result.returncode == (0 if lines[-1].endswith(" 0 failed") else 1), result
+        return lines
+
+
+def named(word, lines):
+    return sorted(line.removeprefix(word).rpartition(".")[2] for line in lines if line.startswith(word))
+
+
+@case(timeout=120)
+def only_a_missed_limit_gets_a_second_try():
+    cases = """
+        def ended_server(how):
+            Server("server", "/bin/sh", ["-c", "ulimit -c 0; " + how], ".").start(wait=False).process.wait()
+
+        @case()
+        def slow_once():
+            expect_limit(is_second_try("slow"))
+
+        @case()
+        def always_slow():
+            eventually(lambda: False, "never", 0)
+
+        @case()
+        def wrong_once():
+            assert is_second_try("wrong")
+
+        @case()
+        def wrong_then_slow():
+            try:
+                assert is_second_try("both")
+            except AssertionError:
+                expect_limit(False)
+
+        @case()
+        def slow_since_a_server_ended():
+            if not is_second_try("ended"):
+                ended_server("exit 1")
+                expect_limit(False)
+
+        @case()
+        def crash_that_nobody_looks_at():
+            ended_server("kill -ABRT $$")
+    """
+    lines = Checkout(some=cases).run("integration")
+    assert named("second try: ", lines) == ["always_slow", "slow_once"], lines
+    assert "slow_once" not in named("failed: ", lines), lines
+    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 5 failed"], lines
+
+
+@case(timeout=120)
+def skips_need_a_list_and_sums_add_up():
+    cases = """
+        @case(variants={"allowed": "needs root", "other_reason": "needs valgrind"})
+        def skipped(reason):
+            raise Skip(reason)
+
+        @case()
+        def fine():
+            pass
+    """
+    checkout = Checkout(some=cases)
+    allowed = checkout.write("allowed", "# a comment\nintegration.some.*: needs root*\n")
+    lines = checkout.run("--allowed-skips", allowed, "--sums", "sums", "integration")
+    assert named("failed: ", lines) == ["other_reason"] and lines[-1] == "1 passed, 1 failed", lines
+    lines = checkout.run("--sums", "sums", "integration")
+    assert lines[-2:] == ["0 needed a second try, 3 skipped", "2 passed, 1 failed"], lines
+
+
+@case(timeout=120)
+def a_canary_counts_only_if_its_seed_passes_without_the_bug():
+    checkout = Checkout()
+    checkout.with_canaries("shy 3 raft\nplain 4 raft\nblind 9 raft\n")
+    lines = checkout.run("--only", "sim.canary.*", "sim")
+    assert named("failed: ", lines) == ["blind", "shy"] and lines[-1] == "1 passed, 2 failed", lines
+
+
+@case(timeout=120)
+def lost_seeds_are_found_anew():
+    checkout = Checkout()
+    path = checkout.with_canaries("# kept\nshy 0 raft\nplain 5 raft\nblind 9 raft\n")
+    lines = checkout.run("--find-seeds", "--only", "sim.canary.shy", "--only", "sim.canary.plain", "sim")
+    assert path.read_text() == "# kept\nshy 47 raft\nplain 5 raft\nblind 9 raft\n"
+    assert "failed: sim.raft.3" in lines and lines[-1] == "2 passed, 1 failed", lines
+
+
+@case(timeout=120)
+def a_run_of_some_minutes_goes_on_where_the_last_stopped():
+    names = [f"file{number}" for number in range(3)]
+    checkout = Checkout(**dict.fromkeys(names, "@case()\ndef fine():\n    pass\n"))
+    # A round has one part for each core.
+    checkout.write("tests/runner/process.py", (checkout.root / "tests/runner/process.py").read_text() + "\nCORES = 1\n")
+    runs = [checkout.run("--minutes", "0.0001", "integration", length="all") for _ in range(4)]
+    assert [[line.split(".")[1] for line in lines if line.startswith("ok ")] for lines in runs] == [[name] for name in [*names, names[0]]], runs
