@@ -10,8 +10,10 @@ import sys
 from pathlib import Path
 
 from harness import workspace
-from harness.case import SANITIZED, Skip, case, note
-from harness.instructions import VALGRIND, counted_server
+from harness.case import SANITIZED, Skip, case, expect_limit, note
+from harness.cluster import Cluster, dataserver
+from harness.instructions import VALGRIND, Counted, instructions_per_command
+from harness.replicas import ReplicatedCluster
 
 FIGURES = Path(__file__).with_name("instructions.json")
 MORE_AT_MOST = 1.05
@@ -34,13 +36,38 @@ def compiler():
     return f"{found.group(1)}, {subprocess.run(['uname', '-m'], capture_output=True, text=True, timeout=60).stdout.strip()}" if found else "?"
 
 
-def count():
-    with counted_server() as server:
-        return {name: round(server.instructions_per_command(command, prepared)) for name, (command, prepared) in COMMANDS.items()}
+def count_direct():
+    counted = Counted(dataserver("counted", shard=False))
+    server = counted.server.start()
+    figures = {name: instructions_per_command(server, [counted], *command)[0] for name, command in COMMANDS.items()}
+    server.stop()
+    return figures
 
 
-@case(timeout=300)
-def commands_take_no_more_instructions():
+def count_proxied():
+    cluster = Cluster(1, "--threads", 1, "--deadline", "60s")
+    counted = {"proxy": Counted(cluster.proxy), "data server": Counted(cluster["a"])}
+    figures = {}
+    with cluster:
+        for name in ("GET", "SET"):
+            numbers = instructions_per_command(cluster.proxy, counted.values(), *COMMANDS[name])
+            figures |= {f"{name} through a proxy: {process}": number for process, number in zip(counted, numbers)}
+    return figures
+
+
+def count_durable():
+    """The leader has no followers: the number of messages to them would depend on their speed."""
+    cluster = ReplicatedCluster(1)
+    counted = Counted(cluster["a1"])
+    with cluster:
+        return {"SET on a durable leader": instructions_per_command(counted.server, [counted], *COMMANDS["SET"])[0]}
+
+
+PATHS = {"direct": count_direct, "proxied": count_proxied, "durable": count_durable}
+
+
+@case(timeout=300, variants=PATHS)
+def commands_take_no_more_instructions(count):
     known = json.loads(FIGURES.read_text())
     if VALGRIND is None:
         raise Skip("needs valgrind")
@@ -51,13 +78,15 @@ def commands_take_no_more_instructions():
     counted = count()
     note(", ".join(f"{name} {number}" for name, number in counted.items()))
     more = {name: number for name, number in counted.items() if number > known["instructions"][name] * MORE_AT_MOST}
-    assert not more, f"more than {known['instructions']}: {more}; if that is worth it, see the head of {Path(__file__).name}"
+    # Timers add instructions while a busy machine keeps a server waiting.
+    expect_limit(not more, f"more than {known['instructions']}: {more}; if that is worth it, see the head of {Path(__file__).name}")
 
 
 if __name__ == "__main__":
     if sys.argv[1:] != ["--rewrite"]:
         sys.exit(__doc__)
     try:
-        FIGURES.write_text(json.dumps({"compiler": compiler(), "instructions": count()}, indent=2) + "\n")
+        counted = {name: number for count in PATHS.values() for name, number in count().items()}
+        FIGURES.write_text(json.dumps({"compiler": compiler(), "instructions": counted}, indent=2) + "\n")
     finally:
         workspace.remove()

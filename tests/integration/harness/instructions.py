@@ -1,12 +1,11 @@
-"""How many instructions of its own a data server needs for a command, counted by valgrind: the same on a busy machine."""
+"""How many instructions of its own a server needs for a command, counted by valgrind: the same on a busy machine."""
 
-import contextlib
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
-from harness.cluster import dataserver
-from harness.resp import encode
+from harness.resp import ReplyError, encode
 
 VALGRIND = shutil.which("valgrind")
 _POSITIONS = re.compile(r"[+*\-\d]")
@@ -33,41 +32,44 @@ def own_cost(path, program):
     return total
 
 
-class CountedServer:
-    """A stand-alone data server under callgrind."""
+class Counted:
+    """A server under callgrind; it is started by whoever made it."""
 
-    def __init__(self):
-        self.server = dataserver("counted", shard=False)
-        self.out = self.server.folder / "callgrind.out"
-        self.server.command = [VALGRIND, "--tool=callgrind", f"--callgrind-out-file={self.out}", *self.server.command]
-        self.server.start()
+    def __init__(self, server):
+        self.server = server
+        self.program = Path(server.command[0]).name
+        self.out = server.folder / f"callgrind.{server.name}"
+        server.command = [VALGRIND, "--tool=callgrind", f"--callgrind-out-file={self.out}", *server.command]
         self.dumps = 0
 
-    def instructions_per_command(self, command, prepared=(), batches=200, together=16):
-        """`command(i)` is the i-th command; `together` of them are sent at once."""
+    def begin(self):
+        self._control("--zero")
 
-        def run(client, first, last):
-            for batch in range(first, last):
-                client.send(b"".join(encode(*command(batch * together + i)) for i in range(together)))
-                for _ in range(together):
-                    client.reply()
-
-        with self.server.connect(timeout=60) as client:
-            for words in prepared:
-                client.command(*words)
-            run(client, 0, 10)
-            self.control("--zero")
-            run(client, 10, 10 + batches)
-            self.control("--dump")
+    def end(self):
+        """The instructions since begin()."""
+        self._control("--dump")
         self.dumps += 1
-        return own_cost(self.out.with_name(f"{self.out.name}.{self.dumps}"), "ringhold-dataserver") / (batches * together)
+        return own_cost(self.out.with_name(f"{self.out.name}.{self.dumps}"), self.program)
 
-    def control(self, what):
+    def _control(self, what):
         subprocess.run(["callgrind_control", what, str(self.server.process.pid)], check=True, capture_output=True, timeout=60)
 
 
-@contextlib.contextmanager
-def counted_server():
-    counted = CountedServer()
-    yield counted
-    counted.server.stop()
+def instructions_per_command(node, counted, command, prepared=(), batches=200, together=16):
+    """For each of the `counted` servers. `command(i)` is the i-th command; `together` of them are sent to `node` at once."""
+
+    def run(client, first, last):
+        for batch in range(first, last):
+            client.send(b"".join(encode(*command(batch * together + i)) for i in range(together)))
+            for _ in range(together):
+                reply = client.reply()
+                assert not isinstance(reply, ReplyError), reply
+
+    with node.connect(timeout=60) as client:
+        for words in prepared:
+            client.command(*words)
+        run(client, 0, 10)
+        for server in counted:
+            server.begin()
+        run(client, 10, 10 + batches)
+        return [round(server.end() / (batches * together)) for server in counted]
