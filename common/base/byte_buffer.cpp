@@ -62,7 +62,7 @@ void ByteBuffer::grow(std::size_t n) {
   const std::size_t capacity = std::max({kSmallest, capacity_ * 2, live + n});
   if (is_large(capacity)) return grow_pages(n);
   char* data = static_cast<char*>(std::malloc(capacity));
-  INVARIANT(data != nullptr);
+  if (data == nullptr) allocation_failed();
   if (live > 0) std::memcpy(data, data_ + begin_, live);
   std::free(data_);
   data_ = data;

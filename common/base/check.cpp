@@ -11,4 +11,13 @@ void check_failed(const char* condition, const char* file, int line) {
   std::abort();
 }
 
+// Neither allocates nor runs destructors: there is no memory for that.
+void allocation_failed() {
+  std::fputs(
+      "fatal: out of memory: the system has refused an allocation; give this process more memory or, on a "
+      "data server, set a lower --max-memory\n",
+      stderr);
+  std::_Exit(EXIT_FAILURE);
+}
+
 }  // namespace ringhold

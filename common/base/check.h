@@ -8,6 +8,9 @@ namespace ringhold {
 // Prints the place and the condition on stderr, then aborts.
 [[noreturn]] void check_failed(const char* condition, const char* file, int line);
 
+// Ends the process with status 1, and says on stderr that the system has refused memory. That is no bug.
+[[noreturn]] void allocation_failed();
+
 }  // namespace ringhold
 
 #define INVARIANT(condition)                                    \

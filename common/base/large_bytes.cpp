@@ -19,7 +19,7 @@ constexpr std::size_t kHugePageBytes = 2 * limits::kMiB;
 // New memory that begins `offset` behind the beginning of a huge page.
 char* map_at(std::size_t offset, std::size_t bytes, int protection) {
   void* room = ::mmap(nullptr, bytes + kHugePageBytes, protection, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  INVARIANT(room != MAP_FAILED);
+  if (room == MAP_FAILED) allocation_failed();
   char* memory = static_cast<char*>(room);
   const std::size_t before = (offset - reinterpret_cast<std::uintptr_t>(memory)) % kHugePageBytes;
   pages::unmap(memory, before);
@@ -43,7 +43,7 @@ char* remap(char* memory, std::size_t old_bytes, std::size_t new_bytes) {
   if (::mremap(memory, old_bytes, new_bytes, 0) != MAP_FAILED) return memory;
   char* place = map_at(reinterpret_cast<std::uintptr_t>(memory) % kHugePageBytes, new_bytes, PROT_NONE);
   void* moved = ::mremap(memory, old_bytes, new_bytes, MREMAP_MAYMOVE | MREMAP_FIXED, place);
-  INVARIANT(moved != MAP_FAILED);
+  if (moved == MAP_FAILED) allocation_failed();
   return place;
 }
 

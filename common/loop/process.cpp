@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <csignal>
 #include <limits>
+#include <new>
 #include <utility>
 
 #include "common/base/check.h"
@@ -12,6 +13,7 @@
 namespace ringhold {
 
 void prepare_process() {
+  std::set_new_handler(allocation_failed);
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ,
               SIG_IGN);  // a file at its size limit (ulimit -f) is an error of the write, like a full disk

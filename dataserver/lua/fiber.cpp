@@ -61,7 +61,7 @@ std::size_t page_bytes() {
 Fiber::Fiber(std::size_t stack_bytes) : stack_bytes_(stack_bytes) {
   memory_ = mmap(nullptr, stack_bytes_ + page_bytes(), PROT_READ | PROT_WRITE,
                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-  INVARIANT(memory_ != MAP_FAILED);
+  if (memory_ == MAP_FAILED) allocation_failed();
   // A stack that is too small ends the process, rather than write over other memory.
   INVARIANT(mprotect(memory_, page_bytes(), PROT_NONE) == 0);
 }

@@ -42,7 +42,7 @@ void CountedHeap::release(void* memory, std::size_t size) {
 
 void* CountedHeap::allocate_apart(std::size_t size) {
   void* memory = std::malloc(size);
-  INVARIANT(memory != nullptr);
+  if (memory == nullptr) allocation_failed();
   used_bytes_ += size;
   return memory;
 }
@@ -60,7 +60,7 @@ void* CountedHeap::resize(void* memory, std::size_t old_size, std::size_t new_si
     return moved;
   }
   void* moved = std::realloc(memory, new_size);
-  INVARIANT(moved != nullptr);
+  if (moved == nullptr) allocation_failed();
   used_bytes_ += new_size;
   used_bytes_ -= old_size;
   return moved;

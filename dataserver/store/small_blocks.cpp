@@ -56,7 +56,7 @@ SmallBlocks::~SmallBlocks() {
 
 void SmallBlocks::add_slab(Slab*& open, std::size_t size) {
   void* memory = take_slab(kSlabAlignment, kSlabBytes);
-  INVARIANT(memory != nullptr);
+  if (memory == nullptr) allocation_failed();
   open = ::new (memory) Slab{.capacity = static_cast<std::uint16_t>((kSlabBytes - sizeof(Slab)) / size)};
   ++slabs_;
 }
