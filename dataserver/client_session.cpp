@@ -243,7 +243,8 @@ void DataSession::run_here(const Call& call) {
                                  client().id,
                                  call.slot,
                                  /*is_followed=*/true,
-                                 runs_scripts(row)};
+                                 runs_scripts(row),
+                                 executor_.growth(call)};
     if (const std::string why = executor_.refused(call, command.command.arguments.size(), stamp);
         !why.empty()) {
       error(why);

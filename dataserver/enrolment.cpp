@@ -159,6 +159,7 @@ void Enrolment::begin(const raft::Membership& founders, const Done& done) {
   ReplicaOptions options;
   options.deadline = node_.options.deadline;
   options.scripts = {&node_.scripts, &node_.work};
+  options.scripts.memory = [&node = node_] { return node.memory_bound(); };
   options.driver.directory = directory_;
   options.driver.address = node_.self.text();
   options.driver.reads = read_mode(node_.options.reads);

@@ -79,11 +79,6 @@ bool is_about_server(const CommandRow& row) {
          row.id == CommandId::kSetParameters;
 }
 
-// A transaction that needs memory which is not there is no transaction any more.
-std::string_view out_of_memory(const Call& call) {
-  return is_transaction(*call.row) ? kTransactionOutOfMemory : kOutOfMemory;
-}
-
 }  // namespace
 
 bool Executor::goes_by_log(const Call& call, std::uint64_t sender) {
@@ -109,12 +104,13 @@ std::string Executor::refused(const Call& call, std::size_t bytes, const Stamp& 
                                                                    : "numbered databases";
     return fmt::format("ERR not all replicas of this shard know {} yet: upgrade the others first", what);
   }
+  if (has_too_many_words(call)) return std::string(kTooManyWords);
   if (bytes >
       limits::kReplicaCommandBytesMax + limits::kMiB)  // a value of that size, its key and its options
     return fmt::format("ERR a command to a shard with --data-dir is limited to {} MB",
                        limits::kReplicaCommandBytesMax / limits::kMiB);
   // One that was executed already takes no room, and gets the reply that it had.
-  if (!has_room(call) && !node_.replica->has_executed(stamp)) return std::string(out_of_memory(call));
+  if (!has_room(call) && !node_.replica->has_executed(stamp)) return std::string(no_room_error(*call.row));
   if (call.row->id != CommandId::kFunctionLoad && call.row->id != CommandId::kFunctionRestore) return {};
   if (node_.replica->has_executed(stamp)) return {};
   // Which libraries there will be, only the log knows: it refuses a name that is taken.
@@ -134,7 +130,7 @@ std::string_view Executor::encode(std::span<const std::string_view> args) {
 
 std::unique_ptr<ReplySource> Executor::run(const Call& call, ReplyWriter& reply, const Caller& caller) {
   if (!has_room(call)) {
-    reply.error(out_of_memory(call));
+    reply.error(no_room_error(*call.row));
     return nullptr;
   }
   if (node_.replica != nullptr) {
@@ -157,6 +153,7 @@ std::unique_ptr<ReplySource> Executor::run(const Call& call, ReplyWriter& reply,
                          .scripts = &node_.scripts,
                          .functions = &node_.functions(),
                          .messages = &messages,
+                         .bounds = {.memory_ceiling = MemoryBound{node_.options.max_memory, {}}.ceiling()},
                          .owner = caller.owner,
                          .may_reply_slowly = caller.takes_slow_replies};
   run_handler(*call.row, context);

@@ -16,6 +16,7 @@
 #include "common/command/lookup_error.h"
 #include "common/resp/reply_source.h"
 #include "common/resp/reply_writer.h"
+#include "dataserver/commands/memory_bound.h"
 #include "dataserver/node.h"
 
 namespace ringhold {
@@ -34,6 +35,9 @@ struct Call {
 inline constexpr std::string_view kNoStamps =
     "ERR this shard is not durable, so it cannot deduplicate commands: send the command without a stamp";
 
+inline constexpr std::string_view kTooManyWords =
+    "ERR not all replicas of this shard accept so many words yet: upgrade the others first";
+
 class Executor {
  public:
   explicit Executor(Node& node) : node_(node) {}
@@ -51,6 +55,16 @@ class Executor {
   std::string_view encode(std::span<const std::string_view> args);
   // Why a command that has to go by the log cannot be taken; empty: it can. `bytes` are its arguments'.
   std::string refused(const Call& call, std::size_t bytes, const Stamp& stamp);
+  // Whether some replica of the shard could not decode it from the log: kTooManyWords.
+  bool has_too_many_words(const Call& call) const {
+    constexpr std::size_t kWordsOfTurn = 2;  // in front of a command that has waited
+    return call.args.size() + (call.row->has(kBlocking) ? kWordsOfTurn : 0) > limits::kArgumentsMax &&
+           node_.is_durable() && node_.log_level() < kLevelOfBounds;
+  }
+  // For ReplicaCommand.
+  Growth growth(const Call& call) const {
+    return node_.options.max_memory == 0 ? Growth::kNone : growth_of(*call.row, call.args);
+  }
   // Writes exactly one reply, or returns what will write it. Precondition: the row's routing is kKeys, kSplit
   // or kScatter (then: this server's keys only).
   struct Caller {
@@ -71,7 +85,9 @@ class Executor {
 
  private:
   // False: it would add to a store that is full; it is answered with kOutOfMemory.
-  bool has_room(const Call& call) { return !call.row->has(kDenyOom) || node_.make_room(call.args); }
+  bool has_room(const Call& call) {
+    return node_.options.max_memory == 0 || !needs_room(*call.row, call.args) || node_.make_room(call.args);
+  }
   // Whether a read of all keys may meet one that is due now, and was not at the log's time.
   bool may_see_due_keys(UnixMs logged, UnixMs now);
 

@@ -50,7 +50,9 @@ void KeyEvents::set_wanted(bool wanted) {
 void KeyEvents::on_event(KeyEvent what, const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts by deleting.
-  if (what == KeyEvent::kDel && node_.logged_eviction.is_evicting(name)) what = KeyEvent::kEvicted;
+  const bool is_for_room = node_.replica != nullptr && node_.replica->is_evicting();
+  if (what == KeyEvent::kDel && (is_for_room || node_.logged_eviction.is_evicting(name)))
+    what = KeyEvent::kEvicted;
   const auto [event, which] = described(what);
   add(event, which, std::move(name), events_.size());
 }

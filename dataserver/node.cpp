@@ -184,6 +184,10 @@ bool Node::can_evict() const {
          (options.eviction == Eviction::kVolatileLru && store.evictable(Evictable::kVolatile) > 0);
 }
 
+MemoryBound Node::memory_bound() const {
+  return {options.max_memory, can_evict() ? std::optional(evictable()) : std::nullopt};
+}
+
 bool Node::make_room(std::span<const std::string_view> args) {
   const std::uint64_t bound = options.max_memory;
   if (bound == 0) return true;

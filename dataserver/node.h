@@ -104,6 +104,7 @@ struct Node {
   bool make_room(std::span<const std::string_view> args);
   // Whether keys may be evicted when memory is at its limit.
   bool can_evict() const;
+  MemoryBound memory_bound() const;
   // Another slice of eviction, while memory is above its bound; true if there is more to do.
   bool evict_slice();
   // Whether the command, and all later ones of its client, must wait for on_room, because the disk or

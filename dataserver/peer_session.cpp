@@ -155,7 +155,7 @@ bool PeerSession::must_wait(const Frame& frame) {
   const bool reads_wait = leads && !node_.replica->may_read(timer_.read_at());
   if (!reads_wait && !node_.somebody_may_wait()) return false;
   CommandMessage message;
-  if (!read_message(frame.body, message) || !decode_arguments(message.arguments, args_)) return false;
+  if (!read_message(frame.body, message) || !decode_peer_arguments(message.arguments, args_)) return false;
   const CommandLookup found = find_command(args_);
   if (found.row == nullptr) return false;
   if (node_.must_wait(*found.row, message.database)) return true;
@@ -270,7 +270,8 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
   if (message.session == 0 && message.deadline < node_.log_time())
     return {std::nullopt, ReplyStatus::kTooLate, {}};
   // One client's invalid command must not close the link of all others: it gets an error reply.
-  if (!decode_arguments(message.arguments, args_)) return Verdict::refuse("ERR no arguments, or too many");
+  if (!decode_peer_arguments(message.arguments, args_))
+    return Verdict::refuse("ERR no arguments, or too many");
   const CommandLookup found = find_command(args_);
   if (found.row == nullptr) return Verdict::refuse(found.error);
   const CommandRow& row = *found.row;
@@ -281,6 +282,7 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
   }
   const Result<Call> call = executor_.read(row, args_, message.database);
   if (!call) return Verdict::refuse(call.error().message);
+  if (executor_.has_too_many_words(*call)) return Verdict::refuse(std::string(kTooManyWords));
   const bool is_spread = !message.database.is_whole();
   if (!call->keys.empty()) {
     const bool may_run = executor_.owned_since(*call, message.version);
@@ -339,6 +341,7 @@ bool PeerSession::submit(const Call& call, const CommandMessage& message) {
   }
   ReplicaCommand command{{message.resp, {}, message.arguments, call.database}, sender, call.slot};
   command.runs_scripts = runs_scripts(row);
+  command.growth = executor_.growth(call);
   if (!row.is_read_only()) command.command.stamp = stamp_of(message);
   note_submitted(call, message);
   if (is_merged_by_keys(row)) submitted_.back().arguments = message.arguments;

@@ -204,7 +204,9 @@ void Waiters::execute(std::uint64_t id, const std::vector<std::string_view>& arg
   node_.replica->submit({{wait.resp, stamp, executor.encode(args), database},
                          wait.sender,
                          call->slot,
-                         /*is_followed=*/false},
+                         /*is_followed=*/false,
+                         /*runs_scripts=*/false,
+                         executor.growth(*call)},
                         *this, id);
   call_behind(row, args, database);
 }

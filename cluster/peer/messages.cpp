@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/wire/frame.h"
 
@@ -547,9 +548,17 @@ bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& a
   WireReader in(encoded);
   const std::uint64_t count = in.varint();
   // Each argument takes at least its length byte, so a hostile count cannot make this loop long.
-  if (!in.ok() || count == 0 || count > limits::kArgumentsMax || count > in.left()) return false;
+  if (!in.ok() || count == 0 || count > in.left()) return false;
+  if (broken(Bug::kAddedWordsNotDecoded) && count > limits::kArgumentsMax) return false;
   for (std::uint64_t i = 0; i < count; ++i) args.push_back(in.bytes());
   return in.done();
+}
+
+bool decode_peer_arguments(std::string_view encoded, std::vector<std::string_view>& args) {
+  // Each takes a byte at least.
+  const std::size_t count_max = limits::inner_arguments_max();
+  if (encoded.size() > count_max && WireReader(encoded).varint() > count_max) return false;
+  return decode_arguments(encoded, args);
 }
 
 std::array<std::string_view, 4> first_arguments(std::string_view encoded) {

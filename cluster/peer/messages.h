@@ -356,8 +356,10 @@ std::optional<HandOver> decode_hand_over(std::string_view encoded);
 
 // A command's arguments: a count, then each with its length.
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args);
-// False unless `encoded` is exactly that, with at least one argument and at most limits::kArgumentsMax.
+// False unless `encoded` is exactly that, with at least one argument. Reads whatever encode_arguments writes.
 bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args);
+// The same for bytes from a peer: false, too, if there are more than limits::inner_arguments_max().
+bool decode_peer_arguments(std::string_view encoded, std::vector<std::string_view>& args);
 // A command's name and the three arguments after it; empty ones where it has none, or the bytes are
 // malformed.
 std::array<std::string_view, 4> first_arguments(std::string_view encoded);

@@ -43,6 +43,12 @@ enum class Bug {
   kWatchNotChecked,            // EXEC executes its commands though a watched key has changed
   kWatchOverlooksExpiry,       // a watched key whose time is over counts as unchanged
   kWatchForgottenInSnapshot,   // a replica that was restored knows no changes of watched keys
+  kReadScriptNotCounted,       // for WATCH, a leader does not count a read-only script that its log counts
+  kChangedKeysUnbounded,       // one command records more changed keys than a snapshot may have
+  kMemoryCheckedTooEarly,      // --max-memory is checked only before the commands in front are applied
+  kTransactionReplyUnbounded,  // the reply to EXEC may have any size
+  kAddedWordsNotDecoded,       // a command that has grown beyond a client's limit of words cannot be decoded
+  kReadKeptByLeader,           // only the leader keeps the reply to a read that has waited
   kScriptSeenBeforeCommit,     // what a script has written is read before it is in the log
   kScriptRepliedBeforeCommit,  // its client hears of it before
   kDeposedKeepsScriptWrites,   // a leader that is deposed meanwhile does not take it back

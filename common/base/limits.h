@@ -26,12 +26,32 @@ inline constexpr std::size_t kLargeBytesMin = 4 * kMiB;
 inline constexpr std::size_t kBulkBytesMax = 512 * kMiB;
 // Redis takes 1M arguments; a pipelining client that sends more in one command is broken.
 inline constinit Knob kArgumentsMax = 1024 * kKiB;
+// The words of a transaction's commands, and the keys that a client watches.
+inline std::size_t transaction_words_max() {
+  return kArgumentsMax / 4;
+}
+inline std::size_t watched_keys_max() {
+  return kArgumentsMax / 2;
+}
+// A command on its way to a shard has more words than its client has sent: a few in front, and in a
+// transaction up to three for each word and for each watched key.
+inline std::size_t inner_arguments_max() {
+  return 3 * (transaction_words_max() + watched_keys_max()) + 16;
+}
 // Commands between MULTI and EXEC. A shard executes this many in less than 100 ms, during which other clients
 // wait: EXEC of plain SET, INCR, HSET or LPUSH takes 10 to 25 ms of CPU on a cache, and 17 to 47 ms on a
 // durable shard. Libraries that send thousands in one transaction stay far below. On durable shards,
 // kReplicaCommandBytesMax also applies.
 inline constinit Knob kTransactionCommandsMax = 64 * kKiB;
 inline constexpr std::size_t kTransactionBytesMax = 512 * kMiB;
+// The names of the keys that a client watches. EXEC carries them twice, in one frame with its commands.
+inline constexpr std::size_t kWatchedBytesMax = 32 * kMiB;
+// The reply to a write; in a transaction, the replies to all writes, and apart from those the replies to all
+// reads. Every replica builds them, also at each start, and the leader holds three copies. Where twice the
+// largest value is more, that is the bound: see write_reply_bytes_max().
+inline constinit Knob kTransactionReplyBytesMax = 64 * kMiB;
+// No bound on the sum of many replies refuses or drops one of this size: a status, a number, an error.
+inline constexpr std::size_t kSmallReplyBytes = 256;
 // A WATCH is valid for at least this long. Libraries such as RQ need milliseconds.
 inline constexpr auto kWatchTime = std::chrono::milliseconds(60'000);
 // Changed keys that are recorded while clients use WATCH; they take 6 MB. Beyond that, all watched keys count
@@ -345,6 +365,17 @@ inline constexpr std::int64_t kPackedItemsMax = 16383;
 inline constexpr std::size_t kEvictKeysPerSlice = 2000;
 // If memory exceeds its limit by more than 1/16, commands wait until eviction has caught up.
 inline constexpr std::uint64_t kOverMemoryPart = 16;
+// A transaction or script that has begun may go this much further before its commands are refused. The
+// largest transaction of plain writes that a durable shard accepts needs less.
+inline constinit Knob kMemoryOverdraftBytes = 64 * kMiB;
+// What plain writes add to the store is at most so many times their size in the log: a set's member of four
+// bytes takes about 60.
+inline constexpr std::uint64_t kGrowthPerByte = 16;
+// Slices of eviction or expiry in a row, where a batch of commands needs the room at once: up to 100 ms.
+inline constexpr int kSlicesInOneStep = 64;
+// While more than this waits to be freed, a command frees as much as it allocates: a transaction or a batch
+// can replace a large value many times before the next slice.
+inline constinit Knob kFreeBacklogBytes = 16 * kMiB;
 
 // --- Scripts ---
 // A script pauses for other work after this many steps, about 10 ms. See lua::StepBudget.
@@ -361,8 +392,11 @@ inline constexpr int kScriptLeadersMax = 2;
 inline constexpr std::size_t kScriptMemoryBytesMax = 2 * kGiB;
 // The reply of a script, which could be infinite: tables may contain themselves.
 inline constexpr std::size_t kScriptReplyBytesMax = kBulkBytesMax;
-// The writes of one script on a durable shard, where they are one unit in the log.
-inline constexpr std::size_t kScriptWritesBytesMax = 256 * kMiB;
+// The writes of one script on a durable shard, where they are one unit in the log. Less with a small
+// --max-memory: see MemoryBound.
+inline constinit Knob kScriptWritesBytesMax = 256 * kMiB;
+// The messages of one script, which are kept until it ends. A subscriber cannot take more at once.
+inline constinit Knob kScriptMessagesBytesMax = kMessagesWaitingMax;
 // Scripts that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts for
 // each call, the least recently used ones are dropped.
 inline constinit Knob kScriptsMax = 10'000;
@@ -455,6 +489,9 @@ inline constexpr auto kFencePatience = std::chrono::seconds(1);
 // Replies that are kept because a write may be sent again. Beyond that, stamped writes wait until some
 // replies are acknowledged or their deadlines have passed.
 inline constinit Knob kReplyRecordsBytesMax = 64 * kMiB;
+// Replies that a leader has made while it applies entries, and has not handed to their sessions yet. Beyond
+// that, large ones become errors: a pipeline can ask for the same large value a thousand times.
+inline constinit Knob kHeldRepliesBytesMax = 256 * kMiB;
 // Unacknowledged entries are sent again after this time. Broken links are detected earlier; this is for
 // undetected losses.
 inline constexpr auto kResendAfter = std::chrono::seconds(3);

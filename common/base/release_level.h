@@ -10,7 +10,7 @@
 //   5  commands that wait, and their turns in the log; HyperLogLogs; streams, in snapshots too;
 //      SET with IFEQ
 //   6  geo commands; RESTORE; functions
-//   7  bounds on what applying an entry may cost
+//   7  bounds on what applying an entry may cost; the counts of WATCH begin anew
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log

@@ -70,6 +70,8 @@ void ReplyWriter::integer(std::int64_t value) {
 }
 
 void ReplyWriter::bulk(std::string_view bytes) {
+  if (bytes.size() > limits::kSmallReplyBytes && is_beyond_end()) [[unlikely]]
+    return;
   char* const begin = out_->prepare(kHeaderBytesMax + bytes.size() + 2);
   char* const at = put(put_header(begin, '$', bytes.size()), bytes);
   out_->commit(static_cast<std::size_t>(put_crlf(at) - begin));

@@ -20,6 +20,12 @@ class ReplyWriter {
   RespVersion version() const { return version_; }
   ByteBuffer& out() { return *out_; }
 
+  // A bound on out().size(). Once it is passed, long bulk strings are left out: whoever has set the bound
+  // must replace the reply then.
+  std::size_t end_max() const { return end_max_; }
+  void set_end_max(std::size_t size) { end_max_ = size; }
+  bool is_beyond_end() const { return out_->size() > end_max_; }
+
   void simple(std::string_view text);  // +text; text must hold no CR or LF
   void ok() { out_->append("+OK\r\n"); }
   // -ERR …; `text` includes its prefix word. CR and LF inside become spaces, so that bytes of a client can be
@@ -60,6 +66,7 @@ class ReplyWriter {
 
   ByteBuffer* out_;
   RespVersion version_;
+  std::size_t end_max_ = SIZE_MAX;
 };
 
 }  // namespace ringhold

@@ -108,6 +108,8 @@ void RespSession::watch(const CommandRow& row, Args args) {
     return reply().error("ERR WATCH inside MULTI is not allowed");
   if (transaction_ != nullptr && !transaction_->may_watch(client_.database))
     return reply().error("ERR keys of another database are being watched: UNWATCH them first");
+  if (!transaction().has_room_to_watch(args.subspan(1)))
+    return reply().error("ERR too many keys are watched: watch fewer for one transaction");
   to_watch_.assign(args.begin() + 1, args.end());
   hold();
   execute(row, args);

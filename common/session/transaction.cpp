@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bitset>
+#include <set>
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
@@ -71,7 +72,7 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   for (const std::string_view arg : args) size += arg.size();
   // What the session answers, it answers in one turn.
   if (size > limits::kTransactionBytesMax || commands_.size() >= limits::kTransactionCommandsMax ||
-      ends_.size() + args.size() > limits::kArgumentsMax / 4 ||
+      ends_.size() + args.size() > limits::transaction_words_max() ||
       (*place == Place::kSession && session_commands_ >= limits::kInFlightCommandsMax))
     return "ERR the transaction is too large: split it";
   if (*place == Place::kShard && (!may_watch(database) || used_.value_or(database) != database))
@@ -103,8 +104,18 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   return {};
 }
 
+bool Transaction::has_room_to_watch(Args keys) const {
+  std::set<std::string_view> added;
+  std::size_t bytes = watched_bytes_;
+  for (const std::string_view key : keys) {
+    if (!watched_.contains(key) && added.insert(key).second) bytes += key.size();
+  }
+  return watched_.size() + added.size() <= limits::watched_keys_max() && bytes <= limits::kWatchedBytesMax;
+}
+
+// As in Redis, a key is watched since the first WATCH that names it.
 void Transaction::watch(std::string_view key, std::string_view state, Database database) {
-  watched_.push_back({std::string(key), std::string(state)});
+  if (watched_.emplace(key, state).second) watched_bytes_ += key.size();
   watched_in_ = database;
 }
 
@@ -155,7 +166,7 @@ void Transaction::add_keys(Database database) {
     all_.push_back(key);
   };
   for (const std::uint32_t key : keys_) add(argument(key));
-  for (const Watched& watched : watched_) add(watched.key);
+  for (const auto& [key, state] : watched_) add(key);
   if (all_.size() == 2) all_.emplace_back();  // any key will do
 }
 
@@ -167,9 +178,9 @@ Transaction::Args Transaction::arguments(Database database) {
   add_keys(database);
   all_[1] = text_of(all_.size() - 2);
   all_.push_back(text_of(watched_.size()));
-  for (const Watched& watched : watched_) {
-    all_.push_back(watched.key);
-    all_.push_back(watched.state);
+  for (const auto& [key, state] : watched_) {
+    all_.push_back(key);
+    all_.push_back(state);
   }
   for (const Command& command : commands_) {
     if (command.place == Place::kSession) continue;

@@ -12,6 +12,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -47,9 +49,14 @@ class Transaction {
   // --- WATCH ---
   // Whether keys of this database can be watched: those of another one may be on another shard.
   bool may_watch(Database database) const { return !watches() || watched_in_ == database; }
+  // Whether EXEC can carry these keys beside those that are watched.
+  bool has_room_to_watch(Args keys) const;
   void watch(std::string_view key, std::string_view state, Database database);
   bool watches() const { return !watched_.empty(); }
-  void unwatch() { watched_.clear(); }
+  void unwatch() {
+    watched_.clear();
+    watched_bytes_ = 0;
+  }
 
   // --- EXEC ---
   // The row and the arguments of the combined command; valid until the next change.
@@ -84,10 +91,6 @@ class Transaction {
     CommandId id{};
     Place place = Place::kShard;
   };
-  struct Watched {
-    std::string key;
-    std::string state;
-  };
 
   static std::optional<Place> place_of(const CommandRow& row, Args args, bool is_spread);
   std::string_view argument(std::size_t index) const;
@@ -103,7 +106,9 @@ class Transaction {
   std::vector<std::uint32_t> ends_;  // the end of each argument in bytes_
   std::vector<Command> commands_;
   std::vector<std::uint32_t> keys_;  // indexes of the arguments that are keys
-  std::vector<Watched> watched_;
+  // The state of each watched key.
+  std::map<std::string, std::string, std::less<>> watched_;
+  std::size_t watched_bytes_ = 0;      // of those keys
   Database watched_in_;                // the database of those keys
   std::optional<Database> used_;       // that of the commands for the shard; none: there are none yet
   std::optional<Database> selected_;   // by the last SELECT

@@ -7,6 +7,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "dataserver/commands/command_cost.h"
 
 namespace ringhold {
 
@@ -224,6 +225,7 @@ class Teller {
 void run_handler(const CommandRow& row, CommandContext& context) {
   const Handler handler = store_handler(row.id);
   INVARIANT(handler != nullptr);
+  const CommandCost cost(row, context);
   const KeyEventListener* listener = context.store.event_listener();
   if (listener == nullptr || !row.is_write()) [[likely]]
     return handler(context);

@@ -8,7 +8,7 @@
 
 namespace ringhold {
 
-// Calls the command's handler, which it must have. While nobody listens to key events, nothing else.
+// Calls the command's handler, which it must have, within the bounds of CommandCost, and tells its events.
 void run_handler(const CommandRow& row, CommandContext& context);
 
 // For what a handler does beside that: a read may make a consumer.

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/base/byte_buffer.h"
+#include "common/base/limits.h"
 #include "common/base/release_level.h"
 
 namespace ringhold {
@@ -21,17 +22,25 @@ class CommandWrites {
   using Args = std::span<const std::string_view>;
 
   // `level`: the level that all replicas support.
-  explicit CommandWrites(std::uint64_t seed, ReleaseLevel level = kOwnLevel) : seed_(seed), level_(level) {}
+  explicit CommandWrites(std::uint64_t seed, ReleaseLevel level = kOwnLevel,
+                         std::size_t bytes_max = limits::kScriptWritesBytesMax)
+      : seed_(seed), level_(level), bytes_max_(bytes_max) {}
 
   // Adds a command that is about to be executed; returns its seed.
   std::uint64_t add(Args args);
+  // That command has had no effect.
+  void remove_last();
+  // If so, a script may not write any more.
+  bool is_full() const { return bytes_.size() > bytes_max_; }
   std::string_view bytes() const { return bytes_.view(); }
   ReleaseLevel level() const { return level_; }
 
  private:
   std::uint64_t seed_;
   ReleaseLevel level_;
+  std::size_t bytes_max_;
   ByteBuffer bytes_;
+  std::size_t last_at_ = 0;
 };
 
 // Reads the list.

@@ -9,6 +9,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/dump_payload.h"
@@ -201,7 +202,13 @@ void restore(CommandContext& context) {
   if (type && !type_row(*type).can_be_dumped)
     return context.reply.error(fmt::format("ERR {} cannot be restored", type_row(*type).plural));
   // Nothing is changed for a payload that turns out to be wrong in the middle.
-  if (!type || !payload.read([](const dumps::Item& /*item*/) {})) return context.reply.error(kBadData);
+  std::uint64_t bytes = 0;  // a small payload may unpack to much
+  const auto count = [&bytes, type](const dumps::Item& item) {
+    constexpr std::size_t kMemberBytes = 32;
+    bytes += item.name.size() + item.value.size() + (type == ValueType::kList ? 1 : kMemberBytes);
+  };
+  if (!type || !payload.read(count)) return context.reply.error(kBadData);
+  if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
 
   const bool is_over = *deadline != kNoDeadline && *deadline <= context.now;
   if (before) context.store.erase(key, before, is_over ? KeyEvent::kDel : KeyEvent::kNone);

@@ -25,6 +25,19 @@ class ScriptRunner;
 struct SentMessage;
 class Store;
 
+// What a command may cost. The commands within a transaction or script have the bounds of the whole.
+struct CostBounds {
+  // MemoryBound::ceiling(); 0: there is none. Replicas count their memory differently, so it is set only
+  // where one server decides: on a cache, and on a leader that runs ahead of its log.
+  std::uint64_t memory_ceiling = 0;
+  // Of the reply to a write, for one that was executed before under another bound; 0: the usual one.
+  std::size_t recorded_reply_bytes_max = 0;
+
+  // Whether a command may build a value of this size. Most need not ask: theirs is no larger than its
+  // sources.
+  bool allows_value(std::uint64_t bytes) const { return memory_ceiling == 0 || bytes <= memory_ceiling; }
+};
+
 // Everything that a command on keys can use. Its effect must depend on nothing else, because every replica
 // executes the same log entry at a different time.
 struct CommandContext {
@@ -48,6 +61,7 @@ struct CommandContext {
   CommandWrites* writes = nullptr;
   // Collects the messages that transactions and scripts publish; null: another replica sends them.
   std::vector<SentMessage>* messages = nullptr;
+  CostBounds bounds = {};
   // Can hand on the arguments' memory; may be null.
   BytesOwner* owner = nullptr;
   // Whether the handler may set slow_reply, a reply that the caller writes later.

@@ -86,7 +86,9 @@ void lcs(CommandContext& context) {
   IntText scratch_b;
   const std::string_view text_a = a ? a.entry->text(scratch_a) : "";
   const std::string_view text_b = b ? b.entry->text(scratch_b) : "";
-  if (lcs_table_bytes(text_a.size(), text_b.size()) > limits::kLcsTableBytesMax) {
+  // Every replica executes a transaction's reads, so there the table may be no larger than a reply.
+  const std::size_t table_max = std::min(limits::kLcsTableBytesMax, context.reply.end_max());
+  if (lcs_table_bytes(text_a.size(), text_b.size()) > table_max) {
     return context.reply.error(
         "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
   }

@@ -90,10 +90,12 @@ void pop_first(CommandContext& context, ListEnd end) {
     List list(context.store, key, context.now, Use::kWrite);
     if (reply_if_wrong_type(context, list)) return;
     if (list.empty()) continue;
+    BoundedReply bound(context.reply);
     context.reply.array(2);
     context.reply.bulk(key);
     reply_item(context, list.at(end == ListEnd::kFront ? 0 : list.size() - 1));
-    return list.drop(end, 1);
+    if (!bound.is_over()) list.drop(end, 1);
+    return;
   }
   context.reply.null_array();
 }

@@ -42,7 +42,7 @@ void pop(CommandContext& context, ListEnd end, std::string_view command) {
   BoundedReply bound(context.reply);
   if (has_count) return pop_items(context, bound, list, end, count);
   reply_item(context, list.at(end == ListEnd::kFront ? 0 : list.size() - 1));
-  list.drop(end, 1);
+  if (!bound.is_over()) list.drop(end, 1);
 }
 
 // Where a command says: negative counts from the end. Empty if there is no such item.

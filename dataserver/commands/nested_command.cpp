@@ -2,8 +2,11 @@
 
 #include <string>
 
+#include "common/command/lookup_error.h"
+#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_writes.h"
+#include "dataserver/commands/memory_bound.h"
 #include "dataserver/commands/sent_message.h"
 
 namespace ringhold {
@@ -14,6 +17,35 @@ void reply_time(CommandContext& context) {
   context.reply.array(2);
   context.reply.bulk(std::to_string(context.now / 1000));
   context.reply.bulk(std::to_string(context.now % 1000 * 1000));
+}
+
+// A transaction's messages are among its arguments, but a script can make any number.
+void publish_later(const CommandRow& row, CommandContext& context) {
+  if (context.messages == nullptr) return context.reply.integer(0);
+  std::vector<SentMessage>& messages = *context.messages;
+  const std::size_t before = messages.empty() ? 0 : messages.back().bytes_so_far;
+  if (context.in_script && before > limits::kScriptMessagesBytesMax)
+    return context.reply.error("ERR the script has published too much: publish less per call");
+  messages.push_back({row.id == CommandId::kPublish ? ChannelKind::kChannel : ChannelKind::kShard,
+                      std::string(context.args[1]), std::string(context.args[2]),
+                      before + sizeof(SentMessage) + context.args[1].size() + context.args[2].size()});
+  context.reply.integer(0);
+}
+
+// A transaction's plain writes add little more than its arguments, so these are never refused halfway.
+bool passes_ceiling(const CommandRow& row, const CommandContext& context) {
+  const std::uint64_t ceiling = context.bounds.memory_ceiling;
+  if (ceiling == 0 || context.store.live_bytes() <= ceiling) return false;
+  return growth_of(row, context.args) >= (context.in_script ? Growth::kByArguments : Growth::kAny);
+}
+
+// A write that a bound refuses is not recorded: replicas would not refuse it.
+void run_and_record(const CommandRow& row, CommandContext& context) {
+  const std::size_t start = context.reply.out().size();
+  context.seed = context.writes->add(context.args);
+  run_handler(row, context);
+  const std::string_view reply = context.reply.out().view().substr(start);
+  if (is_error(reply, kTooLargeToReply) || is_error(reply, kOutOfMemory)) context.writes->remove_last();
 }
 
 }  // namespace
@@ -31,11 +63,7 @@ bool run_nested(const CommandRow& row, CommandContext& context) {
       return true;
     case CommandId::kPublish:
     case CommandId::kSpublish:
-      if (context.messages != nullptr)
-        context.messages->push_back(
-            {row.id == CommandId::kPublish ? ChannelKind::kChannel : ChannelKind::kShard,
-             std::string(context.args[1]), std::string(context.args[2])});
-      context.reply.integer(0);
+      publish_later(row, context);
       return true;
     case CommandId::kUnwatch:
       context.reply.ok();
@@ -45,9 +73,13 @@ bool run_nested(const CommandRow& row, CommandContext& context) {
   }
   const Handler handler = row.has(kInternal) ? nullptr : store_handler(row.id);
   if (handler == nullptr) return false;
-  if (context.writes != nullptr && !row.is_read_only() && !is_script(row))
-    context.seed = context.writes->add(context.args);
-  run_handler(row, context);
+  if (passes_ceiling(row, context)) {
+    context.reply.error(kOutOfMemory);
+  } else if (context.writes != nullptr && !row.is_read_only() && !is_script(row)) {
+    run_and_record(row, context);
+  } else {
+    run_handler(row, context);
+  }
   return true;
 }
 

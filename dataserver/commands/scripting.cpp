@@ -2,6 +2,7 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/script_names.h"
+#include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
@@ -52,6 +53,11 @@ void script_load(CommandContext& context) {
 }
 
 void script_writes(CommandContext& context) {
+  // No write may be refused here that the leader has executed, perhaps with the shorter replies of the other
+  // version of RESP.
+  CostBounds bounds = context.bounds;
+  if (bounds.recorded_reply_bytes_max == 0)
+    bounds.recorded_reply_bytes_max = 3 * write_reply_bytes_max(context.store);
   ByteBuffer ignored;
   WrittenCommands commands(context.args[3]);
   for (CommandWrites::Args args; commands.next(args);) {
@@ -63,7 +69,8 @@ void script_writes(CommandContext& context) {
                        .store = context.store,
                        .now = context.now,
                        .seed = context.seed.split(),
-                       .clustered = context.clustered};
+                       .clustered = context.clustered,
+                       .bounds = bounds};
     if (row == nullptr || !run_nested(*row, one)) return context.reply.error(kNonsense);
   }
   commands.ok() ? context.reply.raw(context.args[2]) : context.reply.error(kNonsense);

@@ -1,6 +1,7 @@
 // A message that a transaction or a script publishes. It is sent once their writes are committed.
 #pragma once
 
+#include <cstddef>
 #include <string>
 
 #include "common/base/channel_kind.h"
@@ -11,6 +12,7 @@ struct SentMessage {
   ChannelKind kind = ChannelKind::kChannel;
   std::string channel;
   std::string text;
+  std::size_t bytes_so_far = 0;  // the memory of this one and of its command's earlier ones
 };
 
 }  // namespace ringhold

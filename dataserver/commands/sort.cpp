@@ -8,6 +8,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
@@ -105,9 +106,12 @@ void store_sorted(CommandContext& context, const SortArguments& parsed, std::vec
     items = std::move(elements);
   } else {
     sorting::Lookups lookups(context.store, context.now);
+    std::uint64_t bytes = 0;  // of each item here, and in the list
     for (const std::string& element : elements) {
       for (const std::string_view pattern : parsed.gets) {
         items.push_back(lookups.value_of(pattern, element).value_or(""));
+        bytes += sizeof(std::string) + 2 * items.back().size();
+        if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
       }
       if (lookups.are_too_much()) return context.reply.error(kTooMuch);
     }

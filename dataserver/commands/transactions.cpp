@@ -1,10 +1,14 @@
 // WATCH, and what EXEC becomes: TRANSACT numkeys key ... watched [key state ...] [arguments argument ...] ...
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/bug.h"
 #include "common/command/command_table.h"
 #include "common/command/transact_arguments.h"
+#include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/store/changed_keys.h"
@@ -38,6 +42,42 @@ void watch(CommandContext& context) {
   context.reply.bulk(states);
 }
 
+// Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:
+// whether a write fits must be the same on all replicas, and the reply to a read may differ (MEMORY USAGE).
+class ReplyAllowance {
+ public:
+  explicit ReplyAllowance(const Store& store)
+      : for_reads_(write_reply_bytes_max(store)), for_writes_(for_reads_) {}
+
+  void run(const CommandRow& row, CommandContext& context) {
+    if (broken(Bug::kTransactionReplyUnbounded)) return run_queued(row, context);
+    ReplyWriter& reply = context.reply;
+    // SORT and the like reply at length only where they store nothing.
+    std::size_t& left = row.is_read_only() || row.keys.store_flags != 0 ? for_reads_ : for_writes_;
+    if (left == 0 && (row.is_read_only() || is_script(row))) return reply.error(kTooLargeToReply);
+    const std::size_t start = reply.out().size();
+    const std::size_t end_max = start + std::max(left, limits::kSmallReplyBytes);
+    // A script cannot be refused halfway, nor can a write that a release without this bound has executed.
+    const bool is_recorded = context.bounds.recorded_reply_bytes_max != 0 && !row.is_read_only();
+    if (!is_script(row) && !is_recorded) reply.set_end_max(end_max);
+    run_queued(row, context);
+    reply.set_end_max(SIZE_MAX);
+    if (is_recorded && reply.out().size() > end_max) replace_large_reply(row, reply, start);
+    const std::string_view written = reply.out().view().substr(start);
+    // Further reads would be built only to be thrown away.
+    const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);
+    left -= is_spent ? left : std::min(left, written.size());
+  }
+
+ private:
+  static void run_queued(const CommandRow& row, CommandContext& context) {
+    if (!run_nested(row, context)) context.reply.error("ERR Command not allowed inside a transaction");
+  }
+
+  std::size_t for_reads_;
+  std::size_t for_writes_;
+};
+
 // Nothing is executed before all of it is understood. An error of one command is its reply, and the others
 // are executed.
 void transact(CommandContext& context) {
@@ -52,6 +92,7 @@ void transact(CommandContext& context) {
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   context.reply.array(commands.size());
   const Database database = context.store.database();
+  ReplyAllowance allowance(context.store);
   for (const Queued& queued : commands) {
     CommandContext one{.args = queued.args,
                        .reply = context.reply,
@@ -62,10 +103,11 @@ void transact(CommandContext& context) {
                        .scripts = context.scripts,
                        .functions = context.functions,
                        .writes = context.writes,
-                       .messages = context.messages};
+                       .messages = context.messages,
+                       .bounds = context.bounds};
     // Others may have selected theirs while a script was running.
     context.store.select(database);
-    if (!run_nested(*queued.row, one)) context.reply.error("ERR Command not allowed inside a transaction");
+    allowance.run(*queued.row, one);
   }
 }
 

@@ -25,6 +25,7 @@ class BatchAhead final : public OutcomeTaker {
   std::uint64_t origin() const { return origin_; }
   raft::Term term() const { return term_; }
   void take(ReplyStatus status, std::string_view reply) override {
+    held_bytes_ += reply.size();
     outcomes_.push_back({status, /*is_back=*/false, std::string(reply), {}, {}});
   }
   void take_back(const BatchCommand& command) override {
@@ -32,8 +33,13 @@ class BatchAhead final : public OutcomeTaker {
         {{}, /*is_back=*/true, std::string(command.arguments), command.stamp, command.database});
   }
   void take_messages(const std::vector<SentMessage>& messages) override {
+    held_bytes_ += messages.back().bytes_so_far;
     messages_.insert(messages_.end(), messages.begin(), messages.end());
   }
+  std::size_t held_bytes() const override { return held_bytes_; }
+  // The commands of clients that it consists of.
+  void count_command() { ++commands_; }
+  std::size_t commands() const { return commands_; }
   // The last command's reply.
   std::string_view reply() const { return outcomes_.back().text; }
   // Records the slots that the command writes to.
@@ -72,6 +78,8 @@ class BatchAhead final : public OutcomeTaker {
   std::vector<Outcome> outcomes_;
   std::vector<SentMessage> messages_;
   std::bitset<kAllSlots> touched_;
+  std::size_t held_bytes_ = 0;
+  std::size_t commands_ = 0;
 };
 
 }  // namespace ringhold

@@ -86,7 +86,8 @@ void Replica::submit(const ReplicaCommand& command, ReplicaClient& client, std::
     writes_.begin(command.sender, *waiting.counted);
   }
   open_.waiting.push_back(std::move(waiting));
-  open_.runs_scripts = open_.runs_scripts || command.runs_scripts;
+  open_.runs_ahead = open_.runs_ahead || command.runs_scripts;
+  open_.growth = std::max(open_.growth, command.growth);
   // One turn may bring many megabytes: an entry that has to be cut is copied once more.
   if (writer_.bytes() >= batch_bytes()) close_batch();
   close_at_turn_end();
@@ -126,7 +127,7 @@ void Replica::begin_batch() {
 void Replica::close_batch() {
   if (writer_.empty() || !leads() || !parts_.empty()) return;
   if (is_running_ahead()) return;
-  if (open_.runs_scripts) return run_ahead();
+  if (must_run_ahead()) return run_ahead();
   if (batches_.size() >= kBatchesUnderWay && writer_.bytes() < batch_bytes()) return;
   const Batch& batch = seal_batch();
   add_parts(batch.origin, batch.payload);
@@ -152,7 +153,7 @@ void Replica::add_parts(std::uint64_t origin, const raft::Payload& payload) {
 
 void Replica::propose_behind(std::string payload, ProposalDone done) {
   if (leads() && (!writer_.empty() || is_running_ahead())) {
-    if (open_.runs_scripts || is_running_ahead()) {
+    if (must_run_ahead() || is_running_ahead()) {
       behind_scripts_.push_back([this, payload = std::move(payload), done = std::move(done)]() mutable {
         propose_behind(std::move(payload), std::move(done));
       });
@@ -217,7 +218,7 @@ void Replica::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::Prop
   }
   const auto batch = find_batch(origin);
   const bool is_over = taking_ != nullptr && taking_->origin == origin;
-  if (end == raft_io::ProposalEnd::kRefused && batch != batches_.end() && batch->runs_scripts)
+  if (end == raft_io::ProposalEnd::kRefused && batch != batches_.end() && batch->runs_ahead)
     state_.give_up_ahead();
   if (end != raft_io::ProposalEnd::kApplied && batch != batches_.end()) {
     Batch ended = std::move(*batch);
@@ -317,7 +318,7 @@ void Replica::end_one(Waiting& waiting, CommandEnd end, std::string_view text, c
 void Replica::tell_clients() {
   tells_soon_ = false;
   telling_.swap(ends_);
-  std::string texts = std::exchange(texts_, {});
+  ByteBuffer texts = std::exchange(texts_, {});
   const Guard::Watch life = guard_.watch();
   for (std::size_t i = 0; i < telling_.size(); ++i) {
     const End& end = telling_[i];
@@ -327,7 +328,7 @@ void Replica::tell_clients() {
       moved_.pop_front();
     }
     if (end.client == nullptr) continue;
-    const std::string_view text = std::string_view(texts).substr(end.text_at, end.text_bytes);
+    const std::string_view text = texts.view().substr(end.text_at, end.text_bytes);
     end.client->on_end(end.tag, end.end, text, stamp);
     if (life.expired()) return;
   }
@@ -459,7 +460,8 @@ void Replica::give_up_old() {
     if (writer_.empty()) begin_batch();
     writer_.add(command);
     open_.waiting.push_back(std::move(waiting));
-    open_.runs_scripts = batch.runs_scripts;
+    open_.runs_ahead = batch.runs_ahead;
+    open_.growth = batch.growth;
   }
 }
 

@@ -55,6 +55,7 @@ struct ReplicaCommand {
   std::optional<Slot> slot;  // nullopt: several slots, by the command's keys
   bool is_followed = true;   // later reads by this sender of this slot must see it
   bool runs_scripts = false;
+  Growth growth = Growth::kNone;  // needed only if memory has a bound
 };
 
 // Callbacks to the data server.
@@ -176,6 +177,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   raft_io::WallTime wall_time() const { return driver_.wall_time(); }
   std::chrono::milliseconds clock_ahead() const { return driver_.clock_ahead(); }
 
+  // See ReplicatedStore.
+  bool is_evicting() const { return state_.is_evicting(); }
+
   // For WATCH.
   ChangedKeys& changed_keys() { return state_.changed_keys(); }
   FunctionLibraries& functions() { return state_.functions(); }
@@ -207,10 +211,11 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   };
   struct Batch {
     std::uint64_t origin = 0;
-    raft::Payload payload;  // the whole batch, as sent by the clients
-    bool runs_scripts = false;
-    bool is_running = false;  // its scripts are running, and it is not in the log yet
-    raft::Term term;          // in which the scripts began
+    raft::Payload payload;          // the whole batch, as sent by the clients
+    bool runs_ahead = false;        // see must_run_ahead
+    Growth growth = Growth::kNone;  // the most of its commands
+    bool is_running = false;        // its scripts are running, and it is not in the log yet
+    raft::Term term;                // in which the scripts began
     std::vector<Waiting> waiting;
     MonoTime closed_at{};
   };
@@ -239,6 +244,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void take(ReplyStatus status, std::string_view reply) override;
   void take_back(const BatchCommand& command) override;
   void take_messages(const std::vector<SentMessage>& messages) override;
+  std::size_t held_bytes() const override { return texts_.size(); }
   void on_slots() override { owner_.on_slots(); }
   void on_long_command(std::chrono::milliseconds time) override { announce_silence(time); }
   Id128 own_shard() const override { return driver_.identity().shard; }
@@ -255,7 +261,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   Batch& seal_batch();
   void add_parts(std::uint64_t origin, const raft::Payload& payload);
   // --- scripts ---
+  bool must_run_ahead();
   bool may_run_ahead() const;
+  void put_back(Batch& batch, std::size_t executed);
   void run_ahead();
   void propose_ahead(std::uint64_t origin, std::string in_log);
   void propose_behind_scripts();
@@ -301,7 +309,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
 
   std::vector<End> ends_;  // outcomes to be reported
   std::vector<End> telling_;
-  std::string texts_;
+  ByteBuffer texts_;
   std::deque<Stamp> moved_;  // stamps of the commands in ends_ and telling_ that have moved, in their order
   bool tells_soon_ = false;
   bool somebody_waits_ = false;

@@ -1,4 +1,5 @@
-// Batches with scripts: run by the leader before they are in the log. See ReplicatedStore::run_ahead.
+// Batches that the leader runs before they are in the log. See ReplicatedStore::run_ahead.
+#include <iterator>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -14,6 +15,19 @@ namespace {
 // As long as a write to a fast disk takes.
 constexpr std::chrono::milliseconds kAheadPause{1};
 }  // namespace
+
+// The open batch must if it has scripts, or if it may take the store beyond its bound: replicas count their
+// memory differently, so only the leader can say where it ends. Once true, it stays so for that batch.
+bool Replica::must_run_ahead() {
+  if (open_.runs_ahead || open_.growth == Growth::kNone) return open_.runs_ahead;
+  const MemoryBound memory = options_.scripts.memory();
+  if (memory.bytes_max == 0 || log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly))
+    return false;
+  const std::uint64_t most =
+      store_.live_bytes() + limits::kGrowthPerByte * (proposed_bytes_ + writer_.bytes());
+  open_.runs_ahead = open_.growth == Growth::kAny || most > memory.refuses_above();
+  return open_.runs_ahead;
+}
 
 // They run on the state behind all that is in the log.
 bool Replica::may_run_ahead() const {
@@ -55,6 +69,7 @@ void Replica::propose_ahead(std::uint64_t origin, std::string in_log) {
   }
   // The time for a majority starts after the scripts.
   for (Waiting& waiting : batch->waiting) waiting.since = world_.clock.turn_time();
+  put_back(*batch, state_.commands_ahead());
   if (broken(Bug::kScriptRepliedBeforeCommit)) {
     taking_ = &*batch;
     taken_ = 0;
@@ -64,6 +79,24 @@ void Replica::propose_ahead(std::uint64_t origin, std::string in_log) {
   add_parts(origin, raft::make_payload(std::move(in_log)));
   propose_parts();
   propose_behind_scripts();
+}
+
+// The commands that were not executed come first in the open batch.
+void Replica::put_back(Batch& batch, std::size_t executed) {
+  if (executed == batch.waiting.size()) return;
+  const std::string later = writer_.take();
+  begin_batch();
+  BatchCommand command;
+  BatchReader sent(*batch.payload);
+  for (std::size_t index = 0; sent.next(command); ++index) {
+    if (index >= executed) writer_.add(command);
+  }
+  for (BatchReader behind(later); behind.next(command);) writer_.add(command);
+  const auto rest = batch.waiting.begin() + static_cast<std::ptrdiff_t>(executed);
+  open_.waiting.insert(open_.waiting.begin(), std::make_move_iterator(rest),
+                       std::make_move_iterator(batch.waiting.end()));
+  batch.waiting.erase(rest, batch.waiting.end());
+  open_.runs_ahead = true;
 }
 
 void Replica::propose_behind_scripts() {

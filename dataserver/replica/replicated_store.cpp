@@ -11,6 +11,7 @@
 #include "common/command/command_table.h"
 #include "common/command/wait_time.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/expected_time.h"
 #include "dataserver/commands/handler.h"
@@ -127,6 +128,11 @@ void ReplicatedStore::apply_level(std::string_view payload) {
   const std::optional<ReleaseLevel> level = decode_level_payload(payload);
   INVARIANT(level.has_value());
   if (*level > known_) return stop_at(fmt::format("what releases of level {} write", *level));
+  // Replicas of earlier releases may have counted differently: see LaggingWatches.
+  if (log_level_ < kLevelOfBounds && *level >= kLevelOfBounds) {
+    changed_keys_.end();
+    lagging_watches_ = {};
+  }
   set_log_level(std::max(log_level_, *level));
 }
 
@@ -148,7 +154,7 @@ void ReplicatedStore::apply_batch(std::string_view payload) {
   KeysAhead ahead(store_, BatchKeys(payload));
   for (BatchCommand command; batch.next(command);) {
     ahead.step();
-    run(head, command, ++seed, taker);
+    run(head, command, ++seed, taker, {});
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   INVARIANT(batch.ok());
@@ -158,11 +164,25 @@ void ReplicatedStore::begin_batch(const BatchHead& head) {
   log_time_ = std::max(log_time_, head.wall_ms);
   store_.keep_due_after(log_time_);
   records_.advance(log_time_);
+  reclaim_if_grown();
 }
 
-void ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed,
-                          OutcomeTaker* taker, CommandWrites* writes) {
-  if (is_stopped_) return;
+// The leader has admitted writes because keys had expired. A replica that applies hours of log at once has to
+// remove these as it goes, or it would need room for all of them together.
+void ReplicatedStore::reclaim_if_grown() {
+  reclaimed_to_ = std::min(reclaimed_to_, store_.live_bytes());
+  if (store_.live_bytes() - reclaimed_to_ <= limits::kFreeBacklogBytes) return;
+  for (int slice = 0; slice < limits::kSlicesInOneStep && store_.live_bytes() > reclaimed_to_; ++slice) {
+    if (!store_.expire_slice(log_time_, limits::kExpirySliceKeys).more) break;
+  }
+  reclaimed_to_ = store_.live_bytes();
+}
+
+// All that happens here beside the handler goes by the command as it stands in the log, so that a leader that
+// runs ahead comes to the same state as the replicas that apply its entry.
+bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed,
+                          OutcomeTaker* taker, const Lead& lead) {
+  if (is_stopped_) return false;
   const Stamp& stamp = command.stamp;
   if (stamp.session != 0) {
     const ReplyRecords::Answer known = records_.look_up(stamp, std::max(log_time_, moves_.stamps_from()));
@@ -170,21 +190,28 @@ void ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
       const bool is_repeated = known.verdict == ReplyRecords::Verdict::kRepeated;
       if (taker != nullptr)
         taker->take(is_repeated ? ReplyStatus::kDone : ReplyStatus::kTooLate, known.reply);
-      return;
+      return false;
     }
   }
   INVARIANT(decode_arguments(command.arguments, args_));
   const CommandLookup found = find_command(args_);
-  if (found.row == nullptr) return stop_at(fmt::format("the command '{}'", args_.front()));
+  if (found.row == nullptr) {
+    stop_at(fmt::format("the command '{}'", args_.front()));
+    return false;
+  }
   if (moves_.fence() && meets_fence(*found.row, command.database)) {
     if (taker != nullptr) taker->take_back(command);
-    return;
+    return false;
   }
+  const bool is_logged_as_writes = lead.writes != nullptr && !broken(Bug::kReadScriptNotCounted);
+  const bool is_read = found.row->is_read_only() && !is_logged_as_writes;
   // Reads are in the log only for their order: only the replica that proposed them needs the result.
-  if (taker == nullptr && found.row->is_read_only()) return;
+  if (taker == nullptr && is_read) return true;
   const bool is_by_clock = broken(Bug::kIdleByOwnClock) && found.row->id == CommandId::kXautoclaim;
   const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
-  if (!found.row->is_read_only()) changed_keys_.begin_command(now);
+  if (!is_read) changed_keys_.begin_command(now);
+  const bool is_old_write = log_level_ < kLevelOfBounds && !is_read;
+  if (is_old_write) lagging_watches_.before(*found.row, command, args_, changed_keys_.moment(), parts_term_);
   const auto time = expected_time(*found.row, args_, store_, command.database);
   if (time >= limits::kLongCommand) taker_.on_long_command(time);
   store_.select(command.database);
@@ -198,21 +225,45 @@ void ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
                          .clustered = head.clustered && !command.database.is_whole(),
                          .changed = &changed_keys_,
                          // What stands in the log runs no script, on any replica.
-                         .scripts = writes == nullptr ? nullptr : scripts_.runner,
+                         .scripts = lead.writes == nullptr ? nullptr : scripts_.runner,
                          .functions = &functions_,
-                         .writes = writes,
-                         .messages = taker == nullptr ? nullptr : &messages_};
-  run_handler(*found.row, context);
+                         .writes = lead.writes,
+                         .messages = taker == nullptr ? nullptr : &messages_,
+                         .bounds = {.memory_ceiling = lead.memory_ceiling}};
+  // Replicas of earlier releases execute it whatever the size of its reply.
+  if (is_old_write && lead.writes == nullptr)
+    context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
+  const std::uint64_t live_before = store_.live_bytes();
+  lead.is_refused ? reply.error(no_room_error(*found.row)) : run_handler(*found.row, context);
+  if (is_old_write && found.row->id == CommandId::kWatch)
+    lagging_watches_.after_watch(std::span(args_).subspan(1), command.database, changed_keys_.moment(),
+                                 parts_term_);
   // A client that gets nothing keeps waiting, and will use the same stamp again.
   const bool waits_on =
       found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken(Bug::kTurnForgotten));
-  if (stamp.session != 0 && !waits_on) records_.record(stamp, reply_.view());
+  const bool is_kept = !waits_on && (!is_read || broken(Bug::kReadKeptByLeader));
+  if (stamp.session != 0 && is_kept) records_.record(stamp, reply_.view());
   if (!messages_.empty()) taker->take_messages(std::exchange(messages_, {}));
-  if (taker != nullptr) taker->take(ReplyStatus::kDone, reply_.view());
+  if (taker != nullptr)
+    deliver(*found.row, command.arguments.size() + live_before - std::min(live_before, store_.live_bytes()),
+            *taker);
   if (reply_.capacity() > limits::kMiB) {
     reply_.clear();
     reply_.release_if_empty();
   }
+  return true;
+}
+
+// Only this replica's client is concerned, so the decision may go by this replica's memory. What a command
+// has taken out of the store is always delivered: it exists nowhere else.
+void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker) {
+  constexpr std::uint64_t kFraming = 8;  // a small element is so many times larger in a reply
+  if (reply_.size() > limits::kSmallReplyBytes && reply_.size() > kFraming * paid_bytes &&
+      ahead_ == nullptr && taker.held_bytes() > limits::kHeldRepliesBytesMax) {
+    ReplyWriter error(reply_, RespVersion::k2);
+    replace_large_reply(row, error, 0);
+  }
+  taker.take(ReplyStatus::kDone, reply_.view());
 }
 
 // By compare-and-set: if two leaders that did not know of each other made topologies, the first one counts.
@@ -403,6 +454,7 @@ void ReplicatedStore::drop_keys(std::uint64_t seed) {
   }
   ahead_.reset();
   is_lost_ = false;
+  lagging_watches_ = {};
   store_.flush();
   // Else there would be room for both, the old keys and the new ones: nothing is freed in between.
   while (store_.free_slice(limits::kFreeSliceEntries)) {

@@ -23,8 +23,10 @@
 #include "common/reactor/world.h"
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/commands/function_libraries.h"
+#include "dataserver/commands/memory_bound.h"
 #include "dataserver/commands/sent_message.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/replica/lagging_watches.h"
 #include "dataserver/replica/reply_records.h"
 #include "dataserver/replica/slot_moves.h"
 #include "dataserver/replica/touched_slots.h"
@@ -47,6 +49,8 @@ class OutcomeTaker {
   virtual void take_messages(const std::vector<SentMessage>& /*messages*/) {}
   // A command had no effect, because its slot is being handed over to another shard. It must be sent again.
   virtual void take_back(const BatchCommand& /*command*/) {}
+  // The memory of the outcomes that it has taken and not handed on yet.
+  virtual std::size_t held_bytes() const { return 0; }
 };
 
 // The replica, which may have proposed the batch that is being applied. It must not change the store or call
@@ -73,10 +77,11 @@ class ReplyTaker : public OutcomeTaker {
   virtual void on_state_lost() {}
 };
 
-// What commands that run scripts need; outlives the store.
+// What a leader needs to run ahead of its log; outlives the store.
 struct ScriptMeans {
   ScriptRunner* runner = nullptr;
   LongWork* work = nullptr;
+  std::function<MemoryBound()> memory = [] { return MemoryBound{}; };
 };
 
 class ReplicatedStore final : public raft_io::StateMachine {
@@ -102,11 +107,16 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // --- scripts ---
   // Only the leader runs scripts, before it proposes their batch; the log then contains their writes. Until
   // that batch is applied, the state is ahead of the log; if another entry is committed instead, the state
-  // must be rebuilt.
+  // must be rebuilt. In the same way the leader decides which commands fit into --max-memory.
 
   // Executes a batch of this replica's clients after everything in the log, and returns the payload to
   // propose for it. It may take long: see LongWork. Precondition: !is_ahead().
   std::string run_ahead(std::string_view payload, raft::Term term);
+  // How many of the batch's commands that was: it stops when they have written or replied much. Precondition:
+  // is_ahead().
+  std::size_t commands_ahead() const;
+  // Whether the command that is being executed is the leader's own, to make room.
+  bool is_evicting() const { return is_evicting_; }
   bool is_ahead() const { return ahead_ != nullptr; }
   // Whether a snapshot is waiting for a moment at which the state is not ahead.
   bool is_snapshot_settling() const { return job_ != nullptr && job_->is_settling(); }
@@ -139,9 +149,21 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void apply_batch(std::string_view payload);
   bool is_busy() const;
   void begin_batch(const BatchHead& head);
-  // `taker`: of an own command, or null. `writes`: see CommandContext.
-  void run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed, OutcomeTaker* taker,
-           CommandWrites* writes = nullptr);
+  void reclaim_if_grown();
+  // What only a leader that runs ahead knows about a command.
+  struct Lead {
+    CommandWrites* writes = nullptr;  // if set, the log gets these instead of the command
+    std::uint64_t memory_ceiling = 0;
+    bool is_refused = false;  // for lack of memory
+  };
+  // `taker`: of an own command, or null. False if the stamp or a fence keeps it from being executed.
+  bool run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed, OutcomeTaker* taker,
+           const Lead& lead);
+  // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.
+  void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
+  // These add what they execute to `log`.
+  void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
+  void evict_ahead(const BatchHead& head, BatchWriter& log);
   bool take_ahead(const BatchHead& head);
   void lose_state();
   void drop_keys(std::uint64_t seed);
@@ -165,10 +187,14 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_stopped_ = false;            // because of an unknown entry
   std::unique_ptr<BatchAhead> ahead_;  // null: the state is that of the log
   bool is_lost_ = false;
+  bool is_evicting_ = false;
   UnixMs log_time_ = 0;
+  std::uint64_t reclaimed_to_ =
+      0;  // the least of live_bytes() since reclaim_if_grown last looked for due keys
   ReplyRecords records_;
   SlotMoves moves_{store_};
   ChangedKeys changed_keys_{store_};
+  LaggingWatches lagging_watches_;
   FunctionLibraries functions_;
   std::string topology_;  // encoded
   TopologyVersion topology_version_;

@@ -1,9 +1,11 @@
-// Scripts in a ReplicatedStore: run by the leader, ahead of the log.
+// What the leader executes ahead of the log: scripts, and commands that may pass --max-memory.
 #include <utility>
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
+#include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/replicated_store.h"
@@ -34,34 +36,98 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
   store_.set_value_bytes_max(head.value_bytes_max);
   BatchWriter log;
   log.begin(head);
-  std::uint64_t seed = head.seed;
+  // A few words of a script may write, publish or return megabytes: the rest then goes into the next batch.
   for (BatchCommand command; batch.next(command);) {
-    std::vector<std::string_view> args;
-    INVARIANT(decode_arguments(command.arguments, args));
-    const CommandRow& row = *find_command(args).row;
-    if (!runs_scripts(row)) {
-      ahead.touch(row, args, command.database);
-      run(head, command, ++seed, &ahead);
-      log.add(command);
-      continue;
-    }
-    CommandWrites writes(++seed, log_level_);
-    run(head, command, seed, &ahead, &writes);
-    std::vector<std::uint32_t> keys;
-    INVARIANT(key_positions(row, args, keys).ok());
-    const std::string_view in_log[] = {command_row(CommandId::kScriptWrites).name, args[keys.front()],
-                                       ahead.reply(), writes.bytes()};
-    WrittenCommands commands(writes.bytes());
-    for (CommandWrites::Args one; commands.next(one);)
-      ahead.touch(*find_command(one).row, one, command.database);
-    ByteBuffer written;
-    encode_arguments(written, in_log);
-    command.arguments = written.view();
-    log.add(command);
+    run_one_ahead(head, command, log);
+    ahead.count_command();
+    if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   INVARIANT(batch.ok());
   return log.take();
+}
+
+namespace {
+
+// As apply_batch counts.
+std::uint64_t seed_of_next(const BatchHead& head, const BatchWriter& log) {
+  return head.seed + log.commands() + 1;
+}
+
+}  // namespace
+
+// Where the leader has decided something that replicas cannot, the log gets the outcome instead of the
+// command: for scripts, for transactions of which a part may be refused, and for what was refused for lack of
+// memory.
+void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log) {
+  std::vector<std::string_view> args;
+  INVARIANT(decode_arguments(command.arguments, args));
+  const CommandRow& row = *find_command(args).row;
+  std::vector<std::uint32_t> keys;
+  const bool has_keys = key_positions(row, args, keys).ok() && !keys.empty();
+  const bool is_bounded = scripts_.memory().bytes_max != 0 && has_keys && !row.is_read_only() &&
+                          !broken(Bug::kMemoryCheckedTooEarly);
+  const Growth growth = is_bounded ? growth_of(row, args) : Growth::kNone;
+  if (growth != Growth::kNone || (is_bounded && runs_scripts(row))) evict_ahead(head, log);
+
+  const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
+  const std::uint64_t seed = seed_of_next(head, log);
+  CommandWrites writes(seed, log_level_, memory.script_writes_max());
+  Lead lead{.memory_ceiling = memory.ceiling()};
+  if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
+  if (growth != Growth::kNone && needs_room(row, args)) {
+    lead.is_refused = store_.live_bytes() > memory.refuses_above();
+  } else if (growth != Growth::kNone && lead.writes == nullptr) {
+    lead.is_refused = store_.live_bytes() > memory.ceiling();
+  }
+  if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
+  if (!run(head, command, seed, ahead_.get(), lead)) return log.add(command);
+  const std::string_view reply = ahead_->reply();
+  if (lead.writes == nullptr && !lead.is_refused && !is_error(reply, kOutOfMemory)) return log.add(command);
+
+  WrittenCommands commands(writes.bytes());
+  for (CommandWrites::Args one; commands.next(one);)
+    ahead_->touch(*find_command(one).row, one, command.database);
+  // Replicas need the reply only to keep it.
+  const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
+  INVARIANT(has_keys);
+  const std::string_view in_log[] = {command_row(CommandId::kScriptWrites).name, args[keys.front()],
+                                     is_kept ? reply : std::string_view(), writes.bytes()};
+  ByteBuffer written;
+  encode_arguments(written, in_log);
+  command.arguments = written.view();
+  log.add(command);
+}
+
+// LoggedEviction would come only behind the whole batch.
+void ReplicatedStore::evict_ahead(const BatchHead& head, BatchWriter& log) {
+  for (int slice = 0; slice < limits::kSlicesInOneStep; ++slice) {
+    const MemoryBound memory = scripts_.memory();
+    if (!memory.evictable || store_.live_bytes() <= memory.bytes_max) return;
+    const std::vector<NamedKey> keys = store_.least_used(log_time_, store_.live_bytes() - memory.bytes_max,
+                                                         limits::kEvictKeysPerSlice, *memory.evictable);
+    if (keys.empty()) return;
+    const Database database = keys.front().database;  // others have their turn next
+    std::vector<std::string_view> args = {"unlink"};
+    for (const NamedKey& key : keys) {
+      if (key.database == database) args.emplace_back(key.name);
+    }
+    ByteBuffer encoded;
+    encode_arguments(encoded, args);
+    const BatchCommand unlink{.arguments = encoded.view(), .database = database};
+    const std::uint64_t before = store_.size();
+    ahead_->touch(command_row(CommandId::kUnlink), args, database);
+    is_evicting_ = true;
+    run(head, unlink, seed_of_next(head, log), nullptr, {});
+    is_evicting_ = false;
+    log.add(unlink);
+    if (store_.size() == before) return;  // their slots are being handed over
+    store_.count_evicted(before - store_.size());
+  }
+}
+
+std::size_t ReplicatedStore::commands_ahead() const {
+  return ahead_->commands();
 }
 
 bool ReplicatedStore::take_ahead(const BatchHead& head) {

@@ -10,14 +10,14 @@ namespace ringhold {
 namespace {
 // Sessions are looked through so often, in log time: those that are over go.
 constexpr UnixMs kSweepMs = 1000;
-// Of a larger reply only that there was one: a few of them would fill what all clients share. (A replica's
-// largest value still fits.)
-std::size_t reply_kept_max() {
-  return limits::kReplicaCommandBytesMax + limits::kKiB;
-}
 // Of a session, beside its records: with what the map and the queue need for it.
 constexpr std::size_t kSessionBytes = 768;
 }  // namespace
+
+// A few larger ones would fill what all clients share. A replica's largest value still fits.
+std::size_t ReplyRecords::reply_kept_max() {
+  return limits::kReplicaCommandBytesMax + limits::kKiB;
+}
 
 ReplyRecords::Session& ReplyRecords::session_of(std::uint64_t id) {
   const auto [session, is_new] = sessions_.try_emplace(id);
@@ -64,7 +64,10 @@ void ReplyRecords::record(const Stamp& stamp, std::string_view reply) {
   Session& session = session_of(stamp.session);
   const auto place = place_of(session, stamp.sequence);
   if (place != session.records.end() && place->sequence == stamp.sequence) return;
-  const std::string_view kept = reply.size() > reply_kept_max() ? std::string_view() : reply;
+  // The leader holds back writes at kReplyRecordsBytesMax, but cannot know the replies of those under way.
+  const bool is_full = bytes_ > limits::kReplyRecordsBytesMax + reply_kept_max();
+  const std::size_t kept_max = is_full ? limits::kSmallReplyBytes : reply_kept_max();
+  const std::string_view kept = reply.size() > kept_max ? std::string_view() : reply;
   const auto record = session.records.insert(place, {stamp.sequence, stamp.deadline, std::string(kept)});
   bytes_ += cost(*record);
   ++records_;

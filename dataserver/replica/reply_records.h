@@ -39,6 +39,8 @@ class ReplyRecords {
   bool has(const Stamp& stamp) const;
   // Precondition: look_up(stamp) has just said kNew.
   void record(const Stamp& stamp, std::string_view reply);
+  // Of a larger reply, it keeps only that there was one; when it is full, of all but small ones.
+  static std::size_t reply_kept_max();
 
   std::size_t bytes() const { return bytes_; }
   std::size_t size() const { return records_; }

@@ -68,7 +68,8 @@ void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& repl
                      .clustered = context_.clustered,
                      .in_script = true,
                      .writes = context_.writes,
-                     .messages = context_.messages};
+                     .messages = context_.messages,
+                     .bounds = context_.bounds};
   if (!run_nested(row, one)) reply.error(kNotAllowed);
 }
 
@@ -95,7 +96,7 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   // What has begun to write comes to its end.
   if (!rights_.may_add && row.has(kDenyOom) && !has_written_)
     return "OOM command not allowed when used memory > 'maxmemory'.";
-  if (context_.writes != nullptr && context_.writes->bytes().size() > limits::kScriptWritesBytesMax)
+  if (context_.writes != nullptr && context_.writes->is_full())
     return "ERR the script has exceeded the write limit of a durable shard: write less per call";
   if (context_.writes != nullptr && row.is_write() && level_of(row, args) > context_.writes->level())
     return kNotKnownYet;

@@ -14,9 +14,17 @@ namespace ringhold {
 void ChangedKeys::next_command(UnixMs now) {
   if (now > until_) return end();
   ++command_;
-  if (changed_.size() < limits::kChangedKeysMax) return;
+  if (!is_full()) return;
   changed_.clear();
   known_since_ = command_;
+}
+
+bool ChangedKeys::is_full() const {
+  return changed_.size() >= limits::kChangedKeysMax;
+}
+
+void ChangedKeys::on_change(const HashedKey& key) {
+  if (!is_full() || broken(Bug::kChangedKeysUnbounded)) changed_[id_of(key)] = command_;
 }
 
 void ChangedKeys::end() {
@@ -40,15 +48,26 @@ bool ChangedKeys::exists(const HashedKey& key, UnixMs now) const {
 }
 
 std::string ChangedKeys::state_of(std::string_view key, UnixMs now) {
-  return fmt::format("{}.{}.{}", era_, command_, exists(store_.hash(key), now) ? 1 : 0);
+  return with_moment(exists(store_.hash(key), now) ? "1" : "0", moment());
 }
 
-bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, UnixMs now) {
+std::string ChangedKeys::with_moment(std::string_view state, const Moment& moment) {
+  return fmt::format("{}.{}.{}", moment.era, moment.command, state.ends_with("1") ? 1 : 0);
+}
+
+std::optional<ChangedKeys::Moment> ChangedKeys::moment_of(std::string_view state) {
   const std::size_t first = std::min(state.find('.'), state.size());
   const std::size_t second = std::min(state.find('.', first + 1), state.size());
   const auto command = parse_uint64(state.substr(std::min(first + 1, state.size()), second - first - 1));
+  const auto era = parse_uint64(state.substr(0, first));
+  if (!era || !command) return std::nullopt;
+  return Moment{*era, *command};
+}
+
+bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, UnixMs now) {
   if (broken(Bug::kWatchNotChecked)) return true;
-  if (era_ == 0 || parse_uint64(state.substr(0, first)) != era_ || !command || *command < known_since_)
+  const std::optional<Moment> watched = moment_of(state);
+  if (era_ == 0 || !watched || watched->era != era_ || watched->command < known_since_ || is_full())
     return false;
   const HashedKey hashed = store_.hash(key);
   const bool has_gone = state.ends_with("1") && !exists(hashed, now);
@@ -56,7 +75,7 @@ bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, Uni
   const auto changed = changed_.find(id_of(hashed));
   if (broken(Bug::kWatchCheckedBeforeLog) && changed != changed_.end() && changed->second + 1 == command_)
     return true;
-  return changed == changed_.end() || changed->second <= *command;
+  return changed == changed_.end() || changed->second <= watched->command;
 }
 
 void ChangedKeys::write(WireWriter& out) const {
@@ -81,10 +100,13 @@ bool ChangedKeys::read(WireReader& in) {
   command_ = in.varint();
   known_since_ = in.varint();
   const std::uint64_t keys = in.varint();
-  if (!in.ok() || era == 0 || keys > limits::kChangedKeysMax) return false;
+  if (!in.ok() || era == 0) return false;
+  if (broken(Bug::kChangedKeysUnbounded) && keys > limits::kChangedKeysMax) return false;
   for (std::uint64_t i = 0; i < keys && in.ok(); ++i) {
     const std::uint64_t id = in.u64();
-    changed_[id] = in.varint();
+    const std::uint64_t command = in.varint();
+    // Releases below kLevelOfBounds write more. A full table means the same, whatever is in it.
+    if (!is_full()) changed_[id] = command;
   }
   if (!in.ok()) return false;
   era_ = era;

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -39,6 +40,17 @@ class ChangedKeys final : private ChangeListener {
   // The era ends.
   void end();
 
+  // A moment in the history of changes. A key's state begins with one.
+  struct Moment {
+    std::uint64_t era = 0;
+    std::uint64_t command = 0;
+  };
+  Moment moment() const { return {era_, command_}; }
+  // Nullopt if the state is malformed.
+  static std::optional<Moment> moment_of(std::string_view state);
+  // The same state of a key, at another moment.
+  static std::string with_moment(std::string_view state, const Moment& moment);
+
   // For snapshots. Nothing need be written if it is idle.
   bool is_idle() const { return era_ == 0; }
   void write(WireWriter& out) const;
@@ -49,7 +61,9 @@ class ChangedKeys final : private ChangeListener {
   }
 
  private:
-  void on_change(const HashedKey& key) override { changed_[id_of(key)] = command_; }
+  void on_change(const HashedKey& key) override;
+  // If so, changes may be missing; the next command forgets them all.
+  bool is_full() const;
   static std::uint64_t id_of(const HashedKey& key) {
     return std::uint64_t{key.slot.value} << HashOrder::kBits | key.order.value;
   }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "tests/unit/shrunk_limit.h"
 #include "tests/unit/topology/fake_world.h"
 
 namespace ringhold {
@@ -441,6 +442,19 @@ TEST_CASE_FIXTURE(MixedTransactionFixture, "a transaction uses the keys of one d
   CHECK(session->client().database.number == 0);
   CHECK(answer_with(1, "*1\r\n+PONG\r\n") == "*1\r\n+PONG\r\n");
   CHECK(session->client().database.number == 3);
+}
+
+TEST_CASE_FIXTURE(MixedTransactionFixture,
+                  "WATCH merges repeats, and refuses more keys than EXEC can carry") {
+  const testing::ShrunkLimit two_keys(limits::kArgumentsMax, 4);
+  answer("WATCH a a\r\n");
+  CHECK(answer_with(0, "$3\r\ns s\r\n") == "+OK\r\n");
+  answer("WATCH a b\r\n");
+  CHECK(answer_with(1, "$3\r\nt t\r\n") == "+OK\r\n");
+  CHECK(answer("WATCH c\r\n").starts_with("-ERR too many keys are watched"));
+  CHECK(session->under_way.size() == 2);
+  answer("UNWATCH\r\nWATCH c\r\n");
+  CHECK(session->under_way.size() == 3);
 }
 
 TEST_CASE_FIXTURE(TransactionFixture, "clients do not know what a transaction becomes") {

@@ -1,0 +1,68 @@
+// CommandCost: bounds what one handler leaves behind, whatever the command: its reply, and deleted values
+// that are not freed yet. It lives on the stack while the handler runs.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "common/base/limits.h"
+#include "common/command/command_table.h"
+#include "dataserver/commands/handler.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+// A write that does not use BoundedReply learns too late that its reply does not fit.
+inline constexpr std::string_view kReplyDropped =
+    "ERR the command was executed, but its reply is too large; ask for less at a time";
+
+// The bound on the reply to a write. It depends only on what a log entry says, so replicas agree on it.
+inline std::size_t write_reply_bytes_max(const Store& store) {
+  const std::size_t bytes =
+      std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * store.options().value_bytes_max);
+  return std::min(bytes, limits::kRequestBytesMax);
+}
+
+// Replaces the reply that begins at `start` by the error for one that is too large.
+void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start);
+
+class CommandCost {
+ public:
+  CommandCost(const CommandRow& row, CommandContext& context)
+      : row_(row),
+        context_(context),
+        start_(context.reply.out().size()),
+        outer_end_max_(context.reply.end_max()),
+        used_bytes_(context.store.used_bytes()) {
+    // Transactions and scripts bound the replies of their commands, and their own.
+    if ((row.flags & (kInternal | kNoScript)) != 0 && !row.has(kBlocking)) return;
+    context.reply.set_end_max(std::min(outer_end_max_, start_ + reply_bytes_max()));
+  }
+  ~CommandCost() {
+    if (context_.reply.is_beyond_end()) [[unlikely]]
+      replace_large_reply(row_, context_.reply, start_);
+    context_.reply.set_end_max(outer_end_max_);
+    if (context_.store.freeing_bytes() > limits::kFreeBacklogBytes) [[unlikely]]
+      free_as_much_as_allocated();
+  }
+  CommandCost(const CommandCost&) = delete;
+  CommandCost& operator=(const CommandCost&) = delete;
+
+ private:
+  std::size_t reply_bytes_max() const {
+    if (row_.is_read_only()) return limits::kRequestBytesMax;
+    const std::size_t recorded = context_.bounds.recorded_reply_bytes_max;
+    return recorded != 0 ? recorded : write_reply_bytes_max(context_.store);
+  }
+  void free_as_much_as_allocated();
+
+  const CommandRow& row_;
+  CommandContext& context_;
+  std::size_t start_;
+  std::size_t outer_end_max_;
+  std::uint64_t used_bytes_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,52 @@
+// --max-memory: the bound, and how much a command may add to the store.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "common/base/limits.h"
+#include "common/command/command_table.h"
+#include "dataserver/store/eviction.h"
+
+namespace ringhold {
+
+struct MemoryBound {
+  std::uint64_t bytes_max = 0;         // of Store::live_bytes(); 0: there is no bound
+  std::optional<Evictable> evictable;  // nullopt: no key may be evicted now
+
+  // Above this, not even a transaction or script that has begun adds to the store; 0: there is no bound.
+  std::uint64_t ceiling() const {
+    return bytes_max == 0 ? 0
+                          : bytes_max + bytes_max / limits::kOverMemoryPart + limits::kMemoryOverdraftBytes;
+  }
+  // Above this, a command that needs room is refused. Precondition: there is a bound.
+  std::uint64_t refuses_above() const { return evictable ? ceiling() : bytes_max; }
+  // Every replica holds a script's writes several times, so they may be no more than the shard can store.
+  std::size_t script_writes_max() const {
+    const std::uint64_t most = limits::kScriptWritesBytesMax;
+    return bytes_max == 0 ? most
+                          : std::min(most, std::max<std::uint64_t>(bytes_max, limits::kMemoryOverdraftBytes));
+  }
+};
+
+// Ascending.
+enum class Growth : std::uint8_t {
+  kNone,         // it is not refused for lack of memory
+  kByArguments,  // in proportion to its arguments: limits::kGrowthPerByte
+  kAny,          // a few words may add megabytes: COPY, SETRANGE, SUNIONSTORE
+};
+
+// Of a transaction: the most of its commands. Scripts count as kNone: their calls are checked one by one.
+Growth growth_of(const CommandRow& row, std::span<const std::string_view> args);
+
+// Whether the command is refused when memory is at its bound; a transaction is if one of its commands is.
+bool needs_room(const CommandRow& row, std::span<const std::string_view> args);
+
+// The error for that.
+std::string_view no_room_error(const CommandRow& row);
+
+}  // namespace ringhold

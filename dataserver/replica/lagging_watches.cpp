@@ -1,0 +1,84 @@
+#include "dataserver/replica/lagging_watches.h"
+
+#include <xxhash.h>
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+#include "common/command/transact_arguments.h"
+
+namespace ringhold {
+
+namespace {
+
+std::uint64_t hash_of_watched(std::string_view key, Database database) {
+  return XXH3_64bits_withSeed(key.data(), key.size(), database.number);
+}
+
+}  // namespace
+
+void LaggingWatches::forget_unless_current(const ChangedKeys::Moment& now, raft::Term term) {
+  if (now.era != era_ || term != term_) {
+    *this = {};
+    era_ = now.era;
+    term_ = term;
+    known_from_ = now.command;
+  }
+  if (unused_.size() < limits::kChangedKeysMax) return;
+  unused_.clear();
+  known_from_ = now.command;
+}
+
+void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
+                            std::vector<std::string_view>& args, const ChangedKeys::Moment& now,
+                            raft::Term term) {
+  if (now.era == 0) return;
+  forget_unless_current(now, term);
+  if (row.id == CommandId::kScriptWrites && command.stamp.session == 0 && args[3].empty()) ++scripts_;
+  if (!is_transaction(row)) return;
+  const std::span<const std::string_view> watched = TransactArguments(args).watched();
+  if (watched.empty()) return;
+  const auto first = static_cast<std::size_t>(watched.data() - args.data());
+  correct(std::span(args).subspan(first, watched.size()), command.database);
+}
+
+void LaggingWatches::after_watch(std::span<const std::string_view> keys, Database database,
+                                 const ChangedKeys::Moment& now, raft::Term term) {
+  forget_unless_current(now, term);
+  for (const std::string_view key : keys) unused_[{hash_of_watched(key, database), now.command}] = scripts_;
+}
+
+void LaggingWatches::correct(std::span<std::string_view> watched, Database database) {
+  states_.clear();
+  std::map<std::uint64_t, std::uint64_t> found;  // by what the leader told: one WATCH may name many keys
+  for (std::size_t i = 0; i < watched.size(); i += 2) {
+    std::string_view& state = watched[i + 1];
+    const auto told = ChangedKeys::moment_of(state);
+    if (!told || told->era != era_ || told->command < known_from_) continue;
+    const std::uint64_t key = hash_of_watched(watched[i], database);
+    const auto [count, is_new] = found.try_emplace(told->command);
+    if (is_new) count->second = find(key, told->command);
+    unused_.erase({key, count->second});
+    if (count->second != told->command)
+      state = states_.emplace_back(ChangedKeys::with_moment(state, {era_, count->second}));
+  }
+}
+
+// The lag grows by at most one with each script. Once there is a lag, clients do use read-only scripts, so
+// the latest WATCH within that bound is taken. If there is none, the leader lagged before the first known
+// command.
+std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t told) {
+  const auto is_of_key = [&](auto watch) { return watch != unused_.end() && watch->first.first == key; };
+  auto best = unused_.lower_bound({key, told});
+  if (!is_of_key(best)) return told;
+  const bool is_exact = lag_ == 0 && best->first.second == told;
+  for (auto next = std::next(best); !is_exact && is_of_key(next); best = next++) {
+    const std::uint64_t scripts_since = std::max(next->second, scripts_at_lag_) - scripts_at_lag_;
+    if (next->first.second - told > lag_ + scripts_since) break;
+  }
+  lag_ = best->first.second - told;
+  scripts_at_lag_ = best->second;
+  return best->first.second;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,237 @@
+// What applying an entry may cost: memory of keys, replies, words.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "common/resp/reply_parser.h"
+#include "tests/unit/replica/two_replicas.h"
+#include "tests/unit/shrunk_limit.h"
+
+namespace ringhold::testing {
+namespace {
+
+constexpr std::size_t kLarge = 80'000;
+constexpr std::size_t kBound = 10 * kLarge;
+
+std::size_t count_of(const Replies& replies, std::string_view start) {
+  return static_cast<std::size_t>(
+      std::count_if(replies.begin(), replies.end(),
+                    [start](const std::string& reply) { return reply.starts_with(start); }));
+}
+
+Replies elements_of(const std::string& reply) {
+  const auto elements = split_aggregate(reply);
+  REQUIRE(elements.ok());
+  return {elements->begin(), elements->end()};
+}
+
+// With the large value "k". The bound on replies is twice the largest value: room for two of it.
+struct BoundedShard : TwoReplicas {
+  explicit BoundedShard(ReleaseLevel level = kOwnLevel) : TwoReplicas(level) {
+    apply_one({"SET", "k", large});
+  }
+
+  // `command` 40 times, with another key instead of "*".
+  static std::vector<Words> repeated(const Words& command) {
+    std::vector<Words> commands(40, command);
+    for (std::size_t i = 0; i < commands.size(); ++i)
+      std::replace(commands[i].begin(), commands[i].end(), std::string("*"), "key" + std::to_string(i));
+    return commands;
+  }
+
+  const std::string large = std::string(kLarge, 'x');
+  const ShrunkLimit replies{limits::kTransactionReplyBytesMax, 1};
+  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, 2 * kLarge};
+  const ShrunkLimit backlog{limits::kFreeBacklogBytes, kLarge};
+};
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: a batch ends at --max-memory, at the same command on all replicas") {
+  leader->memory = {kBound, {}};
+  stamps = true;
+  Words command;
+  SUBCASE("COPY") {
+    command = {"COPY", "k", "*"};
+  }
+  SUBCASE("SETRANGE") {
+    command = {"SETRANGE", "*", "80000", "x"};
+  }
+  SUBCASE("BITOP") {
+    command = {"BITOP", "NOT", "*", "k"};
+  }
+  SUBCASE("SET") {
+    command = {"SET", "*", large};
+  }
+  SUBCASE("a transaction") {
+    command = transaction({{"COPY", "k", "*"}});
+  }
+  SUBCASE("a transaction with a script") {
+    command = transaction({{"SET", "*", large}, {"EVAL", "return 1", "0"}}, {}, "TRANSACT_SCRIPTS");
+  }
+  const Replies got = run_ahead(repeated(command));
+  CHECK(count_of(got, "-") >= 30);
+  CHECK(count_of(got, "-") <= 35);
+  CHECK(got.back().find("OOM command not allowed") != std::string::npos);
+  CHECK(follower->store.live_bytes() < kBound + 2 * kLarge);
+  CHECK(agree());
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: with eviction, keys go between the commands of a batch") {
+  leader->memory = {kBound, Evictable::kAll};
+  std::vector<Words> commands = repeated({"SETRANGE", "*", "80000", "x"});
+  commands.push_back({"SADD", "s", "a", "b", "c", "d", "e", "f", "g", "h"});
+  commands.push_back({"SPOP", "s", "4"});
+  CHECK(count_of(run_ahead(commands), "-") == 0);
+  CHECK(leader->store.stats().evicted >= 30);
+  CHECK(follower->store.used_bytes() < kBound + 4 * kLarge);
+  // Random picks have the same seeds behind the leader's own commands.
+  apply({{"SORT", "s", "ALPHA", "STORE", "l"}, {"SDIFFSTORE", "copy", "s"}});
+  leader->leads = false;
+  follower->leads = true;
+  apply({{"LRANGE", "l", "0", "-1"}});
+  leader->leads = true;
+  CHECK(apply_one({"LRANGE", "l", "0", "-1"}) == follower->replies.front());
+  CHECK(agree());
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: a transaction or script goes beyond --max-memory, but not far") {
+  leader->memory = {kBound, {}};
+  SUBCASE("a transaction, whose plain writes are all executed") {
+    std::vector<Words> commands = repeated({"COPY", "k", "*"});
+    commands.push_back({"INCR", "n"});
+    const Replies got = elements_of(run_ahead({transaction(commands)}).front());
+    CHECK(count_of(got, "-OOM") >= 25);
+    CHECK(follower->get("n") == "1");
+  }
+  SUBCASE("a script") {
+    const Replies got =
+        run_ahead({script("for i = 1, 40 do redis.call('SETRANGE', 'key' .. i, 80000, 'x') end")});
+    CHECK(got.front().starts_with("-OOM"));
+  }
+  CHECK(follower->store.live_bytes() > kBound + kLarge);
+  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 2 * kLarge);
+  CHECK(agree());
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: SORT does not store a list that is larger than all memory") {
+  leader->memory = {kBound, {}};
+  apply({{"SET", "value:a", large},
+         {"RPUSH", "l", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a", "a"}});
+  const Words sort = {"SORT", "l", "BY", "nosort", "GET", "value:*", "STORE", "sorted"};
+  CHECK(run_ahead({sort}).front().starts_with("-OOM"));
+  CHECK(run_ahead({transaction({sort})}).front().starts_with("*1\r\n-OOM"));
+  CHECK(follower->store.size() == 3);
+}
+
+TEST_CASE_FIXTURE(BoundedShard,
+                  "bounds: values that were replaced or have expired do not pile up in a replay") {
+  SUBCASE("replaced") {
+    apply({transaction(repeated({"COPY", "k", "copy", "REPLACE"}))});
+  }
+  SUBCASE("expired") {
+    for (const Words& copy : repeated({"COPY", "k", "*"})) {
+      apply({copy, {"PEXPIRE", copy.back(), "10"}});
+      now += 20;
+    }
+  }
+  CHECK(follower->store.used_bytes() < 8 * kLarge);
+}
+
+TEST_CASE("bounds: reads that do not fit into the reply to EXEC are errors, and its writes are executed") {
+  for (const ReleaseLevel level : {kLevelOfFunctions, kOwnLevel}) {
+    BoundedShard shard(level);
+    shard.stamps = true;
+    std::vector<Words> commands = BoundedShard::repeated({"GET", "k"});
+    commands.push_back({"INCR", "n"});
+    const Replies got = elements_of(shard.apply_one(transaction(commands)));
+    CHECK(count_of(got, "$80000") == 2);
+    CHECK(count_of(got, "-ERR the reply is too large") == 38);
+    CHECK(got.back() == ":1\r\n");
+    CHECK(shard.agree());
+  }
+}
+
+TEST_CASE("bounds: an element that does not fit into a reply stays, unless an earlier release took it") {
+  for (const ReleaseLevel level : {kLevelOfFunctions, kOwnLevel}) {
+    BoundedShard shard(level);
+    const bool is_old = level < kLevelOfBounds;
+    const auto fill = [&shard] {
+      shard.apply_one({"DEL", "l"});
+      shard.apply(std::vector<Words>(5, {"RPUSH", "l", shard.large}));
+    };
+    for (const Words& pop : {Words{"LPOP", "l"}, Words{"BRPOP", "l", "0"}}) {
+      fill();
+      const Replies got = elements_of(shard.apply_one(transaction(std::vector<Words>(4, pop))));
+      CHECK(count_of(got, is_old ? "-ERR the command was executed" : "-ERR the reply is too large") == 2);
+      CHECK(shard.apply_one({"LLEN", "l"}) == (is_old ? ":1\r\n" : ":3\r\n"));
+    }
+    fill();
+    CHECK(shard.apply_one({"LPOP", "l", "5"}).starts_with(is_old ? "*5" : "-ERR the reply is too large"));
+    fill();
+    CHECK(shard.run_ahead({script("return redis.pcall('LPOP', 'l', 5)")}).front().starts_with("-ERR"));
+    CHECK(shard.follower->store.size() == 2);
+  }
+}
+
+TEST_CASE_FIXTURE(BoundedShard,
+                  "bounds: the reply to any write is bounded, also if its handler does not care") {
+  apply({{"XADD", "s", "1-1", "f", large},
+         {"XGROUP", "CREATE", "s", "g", "0"},
+         {"XREADGROUP", "GROUP", "g", "a", "STREAMS", "s", ">"}});
+  Words claim = {"XCLAIM", "s", "g", "b", "0"};
+  claim.resize(50, "1-1");
+  CHECK(apply_one(claim).starts_with("-ERR the command was executed"));
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up") {
+  SUBCASE("for retries") {
+    const ShrunkLimit kept(limits::kReplyRecordsBytesMax, kLarge);
+    const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+    stamps = true;
+    apply(repeated({"GETEX", "k"}));
+    CHECK(follower->state.records().size() == 40);
+    CHECK(follower->state.records().bytes() < 4 * kLarge);
+    CHECK(agree());
+  }
+  SUBCASE("for clients, but what is popped is delivered") {
+    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    apply_one({"RPUSH", "l", large});
+    std::vector<Words> commands = repeated({"GET", "k"});
+    commands.push_back({"LPOP", "l"});
+    const Replies got = apply(commands);
+    CHECK(count_of(got, "-ERR the reply is too large") == 38);
+    CHECK(got.back().starts_with("$80000"));
+  }
+}
+
+TEST_CASE_FIXTURE(BoundedShard,
+                  "bounds: a batch ends behind scripts that have written, returned or published much") {
+  const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+  for (const char* text : {"redis.call('SET', 'a', redis.call('GET', 'k'))", "return redis.call('GET', 'k')",
+                           "redis.call('PUBLISH', 'c', redis.call('GET', 'k'))"}) {
+    CAPTURE(text);
+    CHECK(run_ahead(repeated(script(text))).size() == 2);
+    CHECK(last_entry_bytes < 3 * kLarge);
+  }
+}
+
+TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write without end") {
+  const ShrunkLimit messages(limits::kScriptMessagesBytesMax, 1000);
+  leader->memory = {kBound, {}};
+  const Replies got =
+      run_ahead({script("for i = 1, 100 do redis.call('PUBLISH', 'c', 'm') end"),
+                 script("for i = 1, 100 do redis.call('SET', 'a', redis.call('GET', 'k')) end")});
+  CHECK(got.front().starts_with("-ERR the script has published too much"));
+  CHECK(got.back().starts_with("-ERR the script has exceeded the write limit"));
+  CHECK(last_entry_bytes < kBound + 2 * kLarge);
+}
+
+TEST_CASE_FIXTURE(TwoReplicas, "bounds: a command in the log is applied, however many words it has") {
+  const ShrunkLimit words(limits::kArgumentsMax, 8);
+  CHECK(apply_one(transaction(std::vector<Words>(20, {"INCR", "k"}))).starts_with("*20"));
+  CHECK(follower->get("k") == "20");
+}
+
+}  // namespace
+}  // namespace ringhold::testing
