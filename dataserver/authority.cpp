@@ -64,9 +64,11 @@ bool Authority::has_made_topology(const TopologyPtr& before) const {
 }
 
 void Authority::take(const EditMessage& message, const Done& done) {
-  const Say say = [done, request = message.request, ask = message.ask](EditStatus status,
-                                                                       const std::string& text) {
-    done({request, status, text, ask});
+  const ReleaseLevel own = node_.is_durable() ? node_.log_level() : kOwnLevel;
+  const ReleaseLevel level = message.ask == EditAsk::kArrival ? own : kFirstLevel;
+  const Say say = [done, request = message.request, ask = message.ask, level](EditStatus status,
+                                                                              const std::string& text) {
+    done({request, status, text, ask, level});
   };
   switch (message.ask) {
     case EditAsk::kEdit:

@@ -260,6 +260,9 @@ bool Node::awaits_log() const {
 
 bool Node::awaits_level(const CommandRow& row, Database database) const {
   if (replica == nullptr) return false;
+  // Until then, sets of slots that have moved may have a member twice.
+  if (log_level() < kLevelOfOneOrder && replica->coming_level() >= kLevelOfOneOrder && store.has_slot_seeds())
+    return true;
   const ReleaseLevel needed = database.is_whole() ? std::max(row.level, kLevelOfDatabases) : row.level;
   return needed > log_level() && needed <= replica->coming_level();
 }

@@ -56,7 +56,8 @@ MoveFacts SlotMover::facts() const {
     return bytes;
   };
   if (copy_ != nullptr) {
-    const bool is_late = walked_at_ && node_.world.clock.turn_time() - *walked_at_ >= limits::kMovePatience;
+    const bool is_late = walked_at_ && node_.world.clock.turn_time() - *walked_at_ >= limits::kMovePatience &&
+                         !copy_->is_within_value();
     facts.left = copy_->is_done()                     ? MoveFacts::Left::kNothing
                  : copy_->is_nearly_done() || is_late ? MoveFacts::Left::kLittle
                                                       : MoveFacts::Left::kMuch;
@@ -212,7 +213,7 @@ void SlotMover::carry_out(MoveStep step) {
     }
     case MoveStep::kCopy: {
       SlotCopy::Piece piece = copy_->next(node_.log_time());
-      if (piece.begins_again) walked_at_.reset();
+      if (piece.begins_again && broken(Bug::kFlushRestartsCopies)) walked_at_.reset();
       if (copy_->is_walked() && !walked_at_) walked_at_ = node_.world.clock.turn_time();
       return send_keys(std::move(piece), is_handing_over() && copy_->is_done());
     }
@@ -263,6 +264,7 @@ void SlotMover::send(MoveStep step, const std::function<std::string(Arrival&)>& 
       [this, step](const EditResultMessage& result) {
         if (result.status == EditStatus::kApplied) {
           core_.on_taken(step);
+          if (step == MoveStep::kOpen && copy_ != nullptr) copy_->set_target_level(result.level);
           if (step == MoveStep::kCopy) rest_for_clients();
         } else {
           log::warn("slots that were to move are offered again: {}", result.message);
@@ -279,7 +281,7 @@ void SlotMover::send(MoveStep step, const std::function<std::string(Arrival&)>& 
 void SlotMover::rest_for_clients() {
   const std::uint64_t commands = node_.stats.traffic().client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
-  if (!has_clients || is_handing_over()) return;
+  if (!has_clients || is_handing_over() || copy_ == nullptr || copy_->is_behind_edits()) return;
   const auto took = node_.world.clock.turn_time() - asked_since_;
   const auto rest = 2 * static_cast<std::int64_t>(core_.set()->givers) * took;
   if (walked_at_ && !catches_up(took + rest)) return;

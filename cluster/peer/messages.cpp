@@ -486,7 +486,9 @@ void write_message(ByteBuffer& out, const EditResultMessage& message) {
   writer.varint(message.request);
   writer.u8(static_cast<std::uint8_t>(message.status));
   writer.bytes(message.message);
-  if (message.ask != EditAsk::kEdit) writer.u8(static_cast<std::uint8_t>(message.ask));
+  if (message.ask == EditAsk::kEdit) return;
+  writer.u8(static_cast<std::uint8_t>(message.ask));
+  if (message.level != kFirstLevel) writer.u8(message.level);
 }
 
 bool read_message(std::string_view body, EditResultMessage& message) {
@@ -495,6 +497,7 @@ bool read_message(std::string_view body, EditResultMessage& message) {
   if (!read_enum(in, EditStatus::kNotReady, message.status)) return false;
   message.message = in.bytes();
   if (in.left() > 0) read_enum(in, EditAsk::kArrival, message.ask);
+  message.level = read_level(in);
   return in.ok();
 }
 

@@ -298,6 +298,8 @@ struct EditResultMessage {
   // The `ask` of the EditMessage, as the receiver understood it. Servers of earlier releases always answer
   // kEdit.
   EditAsk ask = EditAsk::kEdit;
+  // In answers to kArrival: what all replicas of the answering shard support.
+  ReleaseLevel level = kFirstLevel;
 };
 
 void write_message(ByteBuffer& out, const HelloMessage& message);

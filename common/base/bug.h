@@ -78,6 +78,13 @@ enum class Bug {
   kRepliesLeftBehind,          // replies to writes that may be sent again do not move along
   kExpiredByTargetsClock,      // a deadline means the other shard's log time after a move
   kSnapshotWithoutKeysToCome,  // a snapshot lacks the keys that have arrived for slots to come
+  kPackedByShardsSeed,         // in a slot that has moved, small and large values are ordered differently
+  kMemberTwiceRefused,         // a snapshot with a set that has a member twice cannot be read
+  kMovedDeadlineOverflows,     // a deadline near 2^63 is over when its key has moved
+  kChangedValueSentWhole,      // a large value that changes while it moves is sent again in full
+  kValueEditLost,              // ... or the last of its changes is not sent
+  kFlushRestartsCopies,        // a move, a snapshot or a backup begins again at every FLUSHDB
+  kExpiredBehindFence,         // a key expires at the shard that hands it over, and again at the next
   kScanOverTwoTopologies,      // the parts of a command on all keys do not mean each slot once
   kPickedByTargetsSeed,        // the order of keys and members changes when their slot moves
   // Databases, transactions, messages, waiting clients, streams

@@ -475,6 +475,14 @@ inline constinit Knob kMoveBytesMax = 16 * kMiB;
 // Otherwise several messages are compared, since one may have waited in a busy process.
 inline constexpr auto kSameClockMax = std::chrono::milliseconds(40);
 inline constexpr int kClockComparisons = 5;
+// Of a value that is larger than this, the edits are sent when it changes during a move; a smaller one is
+// sent again. Following a value takes about 200 bytes.
+inline constinit Knob kMoveEditedBytesMin = 4 * kKiB;
+// A piece has up to this many times kMovePieceBytes of edits: they must leave faster than clients make them.
+inline constexpr std::size_t kMoveEditPieces = 8;
+// Edits that wait to be sent may take this much memory, and a quarter of the keys' on top. Beyond that, a
+// value is sent again instead.
+inline constinit Knob kMoveEditsBytesMax = 64 * kMiB;
 // While the last changed keys are sent, the slots are not served: this many keys take a few milliseconds.
 inline constinit Knob kMoveChangedMax = 500;
 inline constinit Knob kMoveChangedBytesMax = kMiB;

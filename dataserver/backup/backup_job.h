@@ -9,10 +9,10 @@
 // memory for old values is bounded: see writes_must_wait(). If anything fails, FILE.new is removed, FILE is
 // unchanged, and the server continues.
 //
-// A flush restarts the job at `create`, because deleted data should not come back. If the flush has left no
-// keys, the new backup shows the empty store at that moment. It needs no walk, so another flush cannot
-// disturb it, and every job ends, no matter how often FLUSHALL is called. Later writes are left to the next
-// job.
+// A flush that leaves no keys restarts the job at `create`, because deleted data should not come back. The
+// new backup shows the empty store at that moment. It needs no walk, so another flush cannot disturb it.
+// After any other flush the job goes on, and shows the keys as they were. So every job ends, no matter how
+// often FLUSHALL or FLUSHDB is called. Later writes are left to the next job.
 //
 // Lives on the data server's loop. Destroying it leaves FILE.new behind, like a crash; the next job replaces
 // it.
@@ -48,8 +48,8 @@ class BackupJob final : private BackupObserver {
     std::function<std::uint64_t()> served;
     // The file's format version, if all keys are in database 0.
     std::uint32_t version = kBackupVersionOneDatabase;
-    // After FLUSHALL, the job walks the store again as of a later moment, instead of showing the moment of
-    // the flush. For snapshots, whose moment must be between two turns.
+    // After FLUSHALL, the job goes on with its walk, instead of showing the moment of the flush. For
+    // snapshots, whose moment must be between two turns.
     bool walk_after_flush = false;
     // Whether the store is in a state that may be saved now. If empty, it always is.
     std::function<bool()> is_settled;

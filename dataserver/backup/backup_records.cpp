@@ -48,6 +48,8 @@ void read_key(ArchiveReader& archive, BackupRecord& record) {
   if (type >= kValueTypes) throw cereal::Exception("a value has an unknown type");
   record.type = static_cast<ValueType>(type);
   record.deadline = archive.number<std::int64_t>();
+  // One that has overflowed in a move of an earlier release, for which the key had expired.
+  if (record.deadline < std::numeric_limits<UnixMs>::min() / 2) record.deadline = kLongAgo;
   if (record.deadline < kNoDeadline) throw cereal::Exception("a deadline is negative");
   record.idle_s = archive.number<std::uint32_t>();
   record.key = archive.run();

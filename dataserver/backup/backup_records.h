@@ -45,6 +45,9 @@ struct BackupHeader {
   std::string snapshot;  // of a replica: the snapshot's description from raft_io; empty in other backups
 };
 
+// A deadline that is over, except in a store of keys that are arriving, whose time is 0.
+inline constexpr UnixMs kLongAgo = 1;
+
 // A key's attributes, without its items.
 struct BackupKey {
   ValueType type = ValueType::kString;

@@ -44,7 +44,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
 }
 
 bool KeyPacker::is_full() const {
-  return large_ || !parts_.empty() || encoder_.bytes() >= limits::kMovePieceBytes;
+  return has_parts() || encoder_.bytes() >= limits::kMovePieceBytes;
 }
 
 KeyPiece KeyPacker::take() {

@@ -29,6 +29,8 @@ class KeyPacker {
   void add(const Entry& entry, Database database, UnixMs log_time);
   // Whether there is enough data for a piece.
   bool is_full() const;
+  // Whether the last value that was added comes in parts, and not all have been taken.
+  bool has_parts() const { return large_ || !parts_.empty(); }
   bool empty() const { return encoder_.empty() && parts_.empty() && !large_; }
   // The next piece. Precondition: !empty()
   KeyPiece take();

@@ -107,6 +107,22 @@ std::size_t count_entries(const std::vector<std::string>& items) {
 
 // --- in ---
 
+UnixMs shifted_time(std::uint64_t time, UnixMs later) {
+  return std::max<UnixMs>(static_cast<UnixMs>(time + static_cast<std::uint64_t>(later)), 0);
+}
+
+void shift_stream_times(std::vector<std::string>& items, UnixMs later) {
+  for (std::string& item : items) {
+    if (!item.starts_with(kConsumer) && !item.starts_with(kPending)) continue;
+    WireReader in(std::string_view(item).substr(1));
+    ItemWriter out(item.front());
+    if (item.front() == kPending) out.id(read_id(in));
+    out.number(in.varint());
+    out.number(static_cast<std::uint64_t>(shifted_time(in.varint(), later)));
+    if (in.ok()) item = out.end(in.rest());
+  }
+}
+
 namespace {
 
 // Takes items into a stream, in their order; false where one makes no sense.

@@ -44,6 +44,11 @@ class StreamReader final : public SlowReader {
   std::list<Part> parts_;
 };
 
+// A time of a consumer or a pending entry, on a clock that is `later` ms ahead.
+UnixMs shifted_time(std::uint64_t time, UnixMs later);
+// Shifts all such times in these items.
+void shift_stream_times(std::vector<std::string>& items, UnixMs later);
+
 // See value_items.h.
 void visit_stream(const Entry& entry, const std::function<void(std::string_view)>& visit);
 std::size_t count_entries(const std::vector<std::string>& items);

@@ -3,6 +3,7 @@
 #include <bit>
 #include <cmath>
 
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/chunked_list.h"
@@ -102,10 +103,16 @@ Result<void> add_list(Store& store, std::string_view key, const std::vector<std:
   return {};
 }
 
-Result<void> add_set(Store& store, std::string_view key, const std::vector<std::string>& items, UnixMs now) {
+Result<void> add_set(Store& store, std::string_view key, const std::vector<std::string>& items, UnixMs now,
+                     Repeats repeats) {
   if (items.empty()) return {};
   const std::vector<std::string_view> members(items.begin(), items.end());
-  if (sets::add(store, key, members, now) != items.size()) return Error{"a set has the same member twice"};
+  const bool refuses = repeats == Repeats::kRefuse || broken(Bug::kMemberTwiceRefused);
+  if (!refuses && store.level() < kLevelOfOneOrder) {
+    sets::add_with_repeats(store, key, members, now);
+  } else if (sets::add(store, key, members, now) != items.size() && refuses) {
+    return Error{"a set has the same member twice"};
+  }
   return {};
 }
 
@@ -166,7 +173,7 @@ void visit_items(const Entry& entry, const VisitItem& visit) {
 }
 
 Result<void> add_items(Store& store, ValueType type, std::string_view key,
-                       const std::vector<std::string>& items, UnixMs now) {
+                       const std::vector<std::string>& items, UnixMs now, Repeats repeats) {
   const Place place = store.find(key, now, Use::kWrite);
   if (place && place.entry->type() != type) return Error{"a key has values of two types"};
   switch (type) {
@@ -175,7 +182,7 @@ Result<void> add_items(Store& store, ValueType type, std::string_view key,
     case ValueType::kList:
       return add_list(store, key, items, now);
     case ValueType::kSet:
-      return add_set(store, key, items, now);
+      return add_set(store, key, items, now, repeats);
     case ValueType::kZset:
       return add_zset(store, key, items, now);
     case ValueType::kHash:

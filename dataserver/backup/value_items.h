@@ -30,9 +30,16 @@ using VisitItem = std::function<void(std::string_view)>;
 // Visits all items of the value.
 void visit_items(const Entry& entry, const VisitItem& visit);
 
+// What becomes of a member that a set has twice (store/repeated_members.h).
+enum class Repeats : std::uint8_t {
+  kByLevel,  // it is kept once; twice in a store of an earlier level
+  kRefuse,
+};
+
 // Adds items to the value of a key, which has this type or does not exist; for a string, appends bytes.
-// Errors: a score that is not a number, a field without a value, the same member twice.
+// Errors: a score that is not a number, a field without a value, a field or a scored member twice.
 Result<void> add_items(Store& store, ValueType type, std::string_view key,
-                       const std::vector<std::string>& items, UnixMs now);
+                       const std::vector<std::string>& items, UnixMs now,
+                       Repeats repeats = Repeats::kByLevel);
 
 }  // namespace ringhold

@@ -4,6 +4,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bit_arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/bit_fields.h"
@@ -112,21 +113,27 @@ void read_fields(CommandContext& context, const std::vector<Step>& steps) {
   }
 }
 
-void write_field(Entry& string, const Step& step, std::int64_t value) {
-  const std::uint64_t at = step.offset & 7U;
-  char* bytes = string.edit_text(step.offset / 8, (at + step.type.bits + 7) / 8);
-  bitmaps::write_field(bytes, step.type, at, value);
-}
-
-void run_step(CommandContext& context, Entry& string, const Step& step) {
+// Returns whether the field has been written, if `is_grown`; else whether it has changed.
+bool run_step(CommandContext& context, const HashedKey& key, Place& place, const Step& step, bool is_grown) {
   IntText unused;
-  const std::int64_t before = bitmaps::read_field(string.text(unused), step.type, step.offset);
-  if (step.action == Action::kGet) return context.reply.integer(before);
+  const std::string_view text = place.entry->text(unused);
+  const std::int64_t before = bitmaps::read_field(text, step.type, step.offset);
+  if (step.action == Action::kGet) {
+    context.reply.integer(before);
+    return false;
+  }
   const auto after = step.action == Action::kSet ? bitmaps::fit(step.type, step.value, step.overflow)
                                                  : bitmaps::add(step.type, before, step.value, step.overflow);
-  if (!after) return context.reply.null();
-  write_field(string, step, *after);
+  if (!after) {
+    context.reply.null();
+    return false;
+  }
+  const std::uint64_t at = step.offset & 7U;
+  const Store::TextPart part{step.offset / 8, (at + step.type.bits + 7) / 8};
+  bitmaps::write_field(context.store.resize_string(key, place, text.size(), part, context.now), step.type, at,
+                       *after);
   context.reply.integer(step.action == Action::kSet ? before : *after);
+  return is_grown || *after != before;
 }
 
 // The string becomes long enough for all fields, even if none of them takes its value.
@@ -135,10 +142,14 @@ void change_fields(CommandContext& context, const std::vector<Step>& steps, std:
   Place place = context.store.find(key, context.now, Use::kWrite);
   if (place && place.entry->type() != ValueType::kString) return context.reply.error(errors::kWrongType);
   if (bytes_needed > bitmaps::string_bytes_max(context.store)) return context.reply.error(errors::kBitOffset);
-  const std::size_t size = std::max<std::size_t>(place ? place.entry->text_size() : 0, bytes_needed);
+  const std::size_t old_size = place ? place.entry->text_size() : 0;
+  const std::size_t size = std::max<std::size_t>(old_size, bytes_needed);
   context.store.resize_string(key, place, size, {}, context.now);
   context.reply.array(steps.size());
-  for (const Step& step : steps) run_step(context, *place.entry, step);
+  bool is_changed = false;
+  for (const Step& step : steps)
+    is_changed = run_step(context, key, place, step, size > old_size) || is_changed;
+  if (is_changed) tell_key_event(context, "setbit", KeyEventClass::kString, context.args[1]);
 }
 
 void bitfield(CommandContext& context) {

@@ -48,7 +48,7 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
       });
     }
     case ValueType::kSet: {
-      const SetMembers members(entry, context.store.seed(context.store.hash(key).slot));
+      const SetMembers members(entry, context.store.member_seed(key));
       writer.begin(entry.type(), members.size());
       return members.for_each(write);
     }

@@ -50,7 +50,7 @@ void pick_fields(CommandContext& context, const Fields& fields, const RandomArgu
     });
   }
   const PackedItems items = fields.items();
-  const auto hashed = HashedItems::of(items, 2, context.store.options().seed);
+  const auto hashed = HashedItems::of(items, 2, context.store.member_seed(context.args[1]));
   pick(hashed, how, context.seed.value(),
        [&](const HashedItems::Item* item) { visit(item->name, items.at(items.next(item->position))); });
 }

@@ -9,6 +9,7 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/set_replies.h"
+#include "dataserver/store/repeated_members.h"
 #include "dataserver/store/sets.h"
 
 namespace ringhold::handlers {
@@ -21,9 +22,12 @@ enum class SetOperation : std::uint8_t { kIntersection, kUnion, kDifference };
 
 // Empty after replying with an error.
 std::optional<sets::Result> combine(CommandContext& context, std::span<const std::string_view> keys,
-                                    SetOperation operation, std::size_t count_max) {
-  const auto found = members_or_error(context, keys);
+                                    SetOperation operation, std::size_t count_max, bool is_stored = false) {
+  auto found = members_or_error(context, keys);
   if (!found) return std::nullopt;
+  if (is_stored) {
+    for (SetMembers& set : *found) sets::order_for_write(context.store, set);
+  }
   const auto size_of = [&found](std::size_t i) { return (*found)[i].size(); };
   if (refuse_repeated(context, keys, kRepeatedMembersMax, size_of)) return std::nullopt;
   switch (operation) {
@@ -58,7 +62,7 @@ void reply_combined(CommandContext& context, SetOperation operation) {
 }
 
 void store_combined(CommandContext& context, SetOperation operation) {
-  const auto result = combine(context, context.args.subspan(2), operation, kNoLimit);
+  const auto result = combine(context, context.args.subspan(2), operation, kNoLimit, /*is_stored=*/true);
   if (!result) return;
   const std::size_t size = result->members.size();
   sets::replace(context.store, context.args[1],

@@ -11,6 +11,7 @@
 #include "dataserver/commands/scan_options.h"
 #include "dataserver/commands/set_replies.h"
 #include "dataserver/store/member_scan.h"
+#include "dataserver/store/repeated_members.h"
 #include "dataserver/store/sets.h"
 
 namespace ringhold::handlers {
@@ -36,6 +37,12 @@ void pick_members(const SetMembers& set, const RandomArguments& how, std::uint64
 void remove_members(CommandContext& context, std::span<const std::string> members) {
   const std::vector<std::string_view> views(members.begin(), members.end());
   sets::remove(context.store, context.args[1], views, context.now);
+}
+
+std::optional<SetMembers> members_to_pop(CommandContext& context) {
+  auto set = members_or_error(context, context.args[1], Use::kWrite);
+  if (set) sets::order_for_write(context.store, *set);
+  return set;
 }
 
 void pop_few(CommandContext& context, BoundedReply& bound, const SetMembers& set, std::size_t count) {
@@ -71,7 +78,7 @@ void pop_most(CommandContext& context, BoundedReply& bound, const SetMembers& se
 void pop_count(CommandContext& context, std::size_t count) {
   // Redis's border between the two ways; it shows in the encoding of what is left.
   constexpr std::size_t kFew = 5;
-  const auto set = members_or_error(context, context.args[1], Use::kWrite);
+  const auto set = members_to_pop(context);
   if (!set) return;
   BoundedReply bound(context.reply);
   if (count >= set->size()) {
@@ -116,7 +123,7 @@ void spop(CommandContext& context) {
     if (count) pop_count(context, static_cast<std::size_t>(*count));
     return;
   }
-  const auto set = members_or_error(context, args[1], Use::kWrite);
+  const auto set = members_to_pop(context);
   if (!set) return;
   if (set->empty()) return context.reply.null();
   BoundedReply bound(context.reply);

@@ -113,12 +113,12 @@ class Claim {
   // None: it has been with its consumer for too short a time. It is of `had`.
   bool take(const StreamId& id, const std::optional<PendingEntry>& had) {
     if (had && idle_min > 0 && idle_ms(context_, *had) < idle_min) return false;
-    StreamConsumer* consumer = group_.consumer(context_.args[3]);
+    const StreamConsumer* consumer = group_.consumer(context_.args[3]);
     if (consumer == nullptr) {
       consumer = &group_.add_consumer(heap_, context_.args[3], context_.now);
       tell_key_event(context_, "xgroup-createconsumer", KeyEventClass::kStream, context_.args[1]);
     }
-    consumer->seen_at = context_.now;
+    group_.set_seen_at(consumer->number, context_.now);
     PendingEntry entry = had ? *had : PendingEntry{.id = id};
     entry.consumer = consumer->number;
     entry.delivered_at = delivered_at;
@@ -183,7 +183,7 @@ bool take_claim_option(CommandContext& context, std::size_t& at, ClaimOptions& o
   } else if (equals_ignore_case(word, "idle") && has_more) {
     const auto idle = claim_number(context, ++at, "IDLE");
     if (!idle) return false;
-    options.delivered_at = context.now - *idle;
+    options.delivered_at = context.now - std::max<std::int64_t>(*idle, 0);
   } else if (equals_ignore_case(word, "time") && has_more) {
     const auto time = claim_number(context, ++at, "TIME");
     if (!time) return false;

@@ -171,12 +171,12 @@ void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id
 // What has been replied with has been delivered.
 void note_delivered(CommandContext& context, const ReadArguments& arguments, StreamPart& part) {
   part.stream.edit([&](CountedHeap& heap, StreamValue& stream) {
-    StreamConsumer* consumer = part.group->consumer(arguments.consumer);
+    const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
     if (consumer == nullptr) {
       consumer = &part.group->add_consumer(heap, arguments.consumer, context.now);
       tell_key_event(context, "xgroup-createconsumer", KeyEventClass::kStream, part.key);
     }
-    consumer->seen_at = context.now;
+    part.group->set_seen_at(consumer->number, context.now);
     if (part.is_history) {
       for (const StreamId& id : ids_of(consumer->pending, part.from, part.count)) {
         if (!stream.entries().find(id)) continue;

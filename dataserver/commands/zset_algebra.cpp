@@ -60,7 +60,7 @@ std::optional<std::span<const std::string_view>> find_sources(CommandContext& co
       context.reply.error(errors::kWrongType);
       return std::nullopt;
     }
-    request.sources.emplace_back(place.entry, context.store.options().seed);
+    request.sources.emplace_back(place.entry, context.store.member_seed(key));
   }
   const auto size_of = [&request](std::size_t i) { return request.sources[i].size(); };
   if (refuse_repeated(context, args.subspan(1, keys), kRepeatedMembersMax, size_of)) return std::nullopt;

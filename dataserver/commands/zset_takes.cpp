@@ -142,7 +142,7 @@ void pick_members(CommandContext& context, const ZsetView& view, const RandomArg
                 [&visit](const Element* element) { visit(element->name(), score_of(*element)); });
   }
   const PackedItems items = view.packed().items();
-  const auto hashed = HashedItems::of(items, 2, context.store.options().seed);
+  const auto hashed = HashedItems::of(items, 2, context.store.member_seed(context.args[1]));
   pick(hashed, how, context.seed.value(), [&](const HashedItems::Item* item) {
     IntText scratch;
     visit(item->name.text(scratch), item_score(items.at(items.next(item->position))));

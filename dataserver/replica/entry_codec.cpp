@@ -152,14 +152,15 @@ void write_keys(WireWriter& writer, const Arrival& arrival) {
   }
   writer.bytes(arrival.entries);
   writer.bytes(arrival.part);
-  if (whole == 0 && arrival.functions.empty()) return;
+  if (whole == 0 && arrival.functions.empty() && arrival.edits.empty()) return;
   writer.varint(static_cast<std::uint64_t>(whole));
   for (const Arrival::Gone& key : arrival.gone) {
     if (!in_whole(key)) continue;
     writer.u8(key.database.number);
     writer.bytes(key.name);
   }
-  if (!arrival.functions.empty()) writer.bytes(arrival.functions);
+  if (!arrival.functions.empty() || !arrival.edits.empty()) writer.bytes(arrival.functions);
+  if (!arrival.edits.empty()) writer.bytes(arrival.edits);
 }
 
 void read_keys(WireReader& in, Arrival& arrival) {
@@ -174,6 +175,7 @@ void read_keys(WireReader& in, Arrival& arrival) {
     arrival.gone.push_back({database, in.bytes()});
   }
   if (in.left() > 0) arrival.functions = in.bytes();
+  if (in.left() > 0) arrival.edits = in.bytes();
 }
 
 }  // namespace

@@ -14,6 +14,8 @@
 //     keys     u8 2 | u8 1: nothing that came before counts | varint count, bytes ...: keys that are gone
 //              | bytes: entries | bytes: a part (bodies of backup_records.h; empty: none)
 //              | if there are any: varint count, u8 database and bytes ...: likewise, of whole databases
+//              | if there are any: bytes: functions | bytes: edits (apply_edits.h), from kLevelOfValueEdits
+//              on
 //     end      u8 3 | varint log time there | bytes: replies to writes that may be sent again
 //              | the last keys, as in that step
 //
@@ -126,7 +128,7 @@ struct Arrival {
   TopologyVersion number;    // of kOpen, like the slots
   SlotSet slots;
   std::vector<std::uint64_t> seeds;  // of kOpen, for each of the slots: Store::seed
-  bool begins_again = false;         // of kKeys and kEnd, like the next three
+  bool begins_again = false;         // of kKeys and kEnd, like the next four
   struct Gone {
     Database database;
     std::string_view name;
@@ -134,6 +136,7 @@ struct Arrival {
   std::vector<Gone> gone;
   std::string_view entries;
   std::string_view part;
+  std::string_view edits;
   std::string_view replies;    // of kEnd
   std::string_view functions;  // likewise, as FunctionLibraries writes them; empty: none
 };

@@ -17,6 +17,7 @@
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/repeated_members.h"
 
 namespace ringhold {
 
@@ -66,6 +67,7 @@ TopologyPtr topology_of(std::string_view encoded) {
 ReplicatedStore::ReplicatedStore(const World& world, Store& store, ReplyTaker& taker, ReleaseLevel known,
                                  const ScriptMeans& scripts)
     : world_(world), store_(store), taker_(taker), scripts_(scripts), known_(known) {
+  store_.set_level(log_level_);
   store_.keep_due_after(log_time_);
 }
 
@@ -133,11 +135,13 @@ void ReplicatedStore::apply_level(std::string_view payload) {
     changed_keys_.end();
     lagging_watches_ = {};
   }
+  if (log_level_ < kLevelOfOneOrder && *level >= kLevelOfOneOrder) sets::remove_repeated_members(store_);
   set_log_level(std::max(log_level_, *level));
 }
 
 void ReplicatedStore::set_log_level(ReleaseLevel level) {
   log_level_ = level;
+  store_.set_level(level);
   taker_.on_log_level(level);
 }
 

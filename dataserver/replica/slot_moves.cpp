@@ -8,7 +8,9 @@
 #include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "dataserver/backup/apply_edits.h"
 #include "dataserver/backup/key_pieces.h"
+#include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
 
 namespace ringhold {
@@ -72,7 +74,7 @@ void SlotMoves::note_owned(const Id128& own) {
 void SlotMoves::apply_topology(TopologyPtr topology, const Id128& own, bool keys_move) {
   topology_ = std::move(topology);
   note_owned(own);
-  if (fence_ && (own_ == nullptr || own_->settled != fence_->number)) fence_.reset();
+  if (fence_ && (own_ == nullptr || own_->settled != fence_->number)) set_fence({});
   if (!keys_move) return;
   for_each_slot(~owned_, [this](Slot slot) {
     if (store_.slot_size(slot) > 0 && topology_->has_owner(slot)) store_.drop_slot(slot);
@@ -112,7 +114,7 @@ void SlotMoves::drop(const SlotSet& slots) {
 void SlotMoves::reset(TopologyPtr topology, const Id128& own) {
   topology_ = std::move(topology);
   note_owned(own);
-  fence_.reset();
+  set_fence({});
   arriving_.clear();
   hidden_.reset();
   stamps_from_ = 0;
@@ -120,10 +122,15 @@ void SlotMoves::reset(TopologyPtr topology, const Id128& own) {
 
 // --- slots that go ---
 
+void SlotMoves::set_fence(const std::optional<Fence>& fence) {
+  fence_ = fence;
+  store_.keep_due_in(fence ? fence->slots : SlotSet());
+}
+
 void SlotMoves::apply_fence(const Fence& fence) {
   const bool is_current = own_ != nullptr && own_->settled == fence.number;
   if (!is_current || fence_ || (fence.slots & ~owned_).any()) return;
-  fence_ = fence;
+  set_fence(fence);
 }
 
 void SlotMoves::begin_again() {
@@ -131,7 +138,7 @@ void SlotMoves::begin_again() {
   SlotSet leaving;
   for (std::uint32_t unit = 0; unit < topology_->units(); ++unit)
     leaving[unit] = owned_[unit] && &topology_->shards[topology_->wanted_of_unit(unit)] != own_;
-  if (leaving.any()) fence_ = Fence{{}, own_->settled, leaving};
+  if (leaving.any()) set_fence(Fence{{}, own_->settled, leaving});
 }
 
 // --- slots that come ---
@@ -195,9 +202,9 @@ bool SlotMoves::take_keys(const Arrival& arrival, Arriving& arriving) {
     if (const Place place = keys.find(key, 0, Use::kWrite); place) keys.erase(key, place);
   }
   if (!arrival.entries.empty()) {
-    const auto records = decode_backup_entries(arrival.entries);
+    auto records = decode_backup_entries(arrival.entries);
     if (!records) return false;
-    for (const BackupRecord& record : *records) {
+    for (BackupRecord& record : *records) {
       if (!take_record(record, true, true, arriving)) return false;
     }
   }
@@ -211,25 +218,45 @@ bool SlotMoves::take_keys(const Arrival& arrival, Arriving& arriving) {
     record.items = std::move(items);
     if (!take_record(record, part->first, part->last, arriving)) return false;
   }
+  if (!take_edits(arrival.edits, arriving)) return false;
   while (keys.free_slice(limits::kFreeSliceEntries)) {
   }
   return true;
 }
 
-bool SlotMoves::take_record(const BackupRecord& record, bool is_first, bool is_last,
-                            const Arriving& arriving) {
+bool SlotMoves::take_record(BackupRecord& record, bool is_first, bool is_last, const Arriving& arriving) {
   Store& keys = hidden();
   keys.select(record.database);
   const HashedKey key = keys.hash(record.key);
   if (!arriving.slots[unit_of(key.slot)]) return false;
   // Keys do not expire here yet: the other shard's log still decides that.
   if (const Place old = keys.find(key, 0, Use::kWrite); old && is_first) keys.erase(key, old);
-  if (!add_items(keys, record.type, record.key, record.items, 0)) return false;
+  const bool moves_times = store_.level() >= kLevelOfMovedTimes;
+  if (record.type == ValueType::kStream && moves_times && arriving.later != 0)
+    shift_stream_times(record.items, arriving.later);
+  // As replicas of earlier releases do: the step fails.
+  const Repeats repeats = store_.level() < kLevelOfOneOrder ? Repeats::kRefuse : Repeats::kByLevel;
+  if (!add_items(keys, record.type, record.key, record.items, 0, repeats)) return false;
   if (!is_last) return true;
   Place place = keys.find(key, 0, Use::kWrite);
   if (!place) return false;
-  if (record.deadline != kNoDeadline) keys.set_deadline(key, place, record.deadline + arriving.later);
+  if (record.deadline != kNoDeadline)
+    keys.set_deadline(key, place, shifted_deadline(record.deadline, arriving.later, store_.level()));
   place.entry->touch(arriving.log_time - std::int64_t{record.idle_s} * 1000);
+  return true;
+}
+
+bool SlotMoves::take_edits(std::string_view edits, const Arriving& arriving) {
+  for (WireReader in(edits); in.left() > 0;) {
+    const std::optional<EditedKey> edited = read_edited_key(in);
+    if (!edited || !arriving.slots[unit_of(slot_of(edited->name, edited->database))] ||
+        !apply_edits(hidden(), *edited, arriving.later))
+      return false;
+    // Looking for it at time 0 has made it seem unused for long.
+    const Place place = hidden().find(edited->name, 0, Use::kWrite);
+    if (!place) return false;
+    place.entry->touch(arriving.log_time);
+  }
   return true;
 }
 
@@ -296,7 +323,7 @@ bool SlotMoves::read(WireReader& in, UnixMs log_time) {
     store_.set_seed(first_slot_of(static_cast<std::uint32_t>(unit)), seed);
   }
   stamps_from_ = static_cast<UnixMs>(in.varint());
-  fence_ = decode_fence(in.bytes());
+  set_fence(decode_fence(in.bytes()));
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     const auto open = decode_arrival(in.bytes());
     if (!open) return false;

@@ -84,7 +84,10 @@ class SlotMoves {
   void open(const Arrival& arrival);
   // False if the step is malformed.
   bool take_keys(const Arrival& arrival, Arriving& arriving);
-  bool take_record(const BackupRecord& record, bool is_first, bool is_last, const Arriving& arriving);
+  bool take_record(BackupRecord& record, bool is_first, bool is_last, const Arriving& arriving);
+  bool take_edits(std::string_view edits, const Arriving& arriving);
+  // Due keys stay behind a fence.
+  void set_fence(const std::optional<Fence>& fence);
   // adopt: moves the received keys of these slots into the store. drop: deletes the slots' keys.
   void adopt(const SlotSet& slots);
   void drop(const SlotSet& slots);

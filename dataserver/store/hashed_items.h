@@ -19,7 +19,7 @@ class HashedItems {
     std::size_t position;  // whatever its maker said
   };
 
-  // `seed` is StoreOptions::seed.
+  // `seed` is Store::member_seed.
   explicit HashedItems(std::uint64_t seed) : seed_(seed) {}
   // Hashes every `step`th packed item, beginning with the first; positions are those in `items`.
   static HashedItems of(const PackedItems& items, std::size_t step, std::uint64_t seed);

@@ -91,8 +91,12 @@ void HashEditor::unpack() {
 [[gnu::noinline]] bool HashEditor::put_in_table(std::string_view field, std::string_view value) {
   if (!is_table()) unpack();
   bool is_new = false;
-  store_.edit(key_,
-              [&](CountedHeap& heap) { put_member(heap, table_of(*place_.entry), field, value, is_new); });
+  store_.edit(
+      key_,
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kPutMember, {}, field, value});
+      },
+      [&](CountedHeap& heap) { put_member(heap, table_of(*place_.entry), field, value, is_new); });
   return is_new;
 }
 
@@ -150,8 +154,14 @@ bool HashEditor::remove_packed(std::string_view field) {
 bool HashEditor::remove_from_table(std::string_view field) {
   MemberTable& table = table_of(*place_.entry);
   const MemberTable::Place found = table.find(field);
-  if (found) store_.edit(key_, [&](CountedHeap& heap) { table.erase(heap, found); });
-  return static_cast<bool>(found);
+  if (!found) return false;
+  store_.edit(
+      key_,
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kRemoveMember, {}, field});
+      },
+      [&](CountedHeap& heap) { table.erase(heap, found); });
+  return true;
 }
 
 }  // namespace

@@ -19,9 +19,9 @@ std::size_t List::size() const {
 
 // --- changing ---
 
-template <typename Edit>
-auto List::edit(Edit&& edit) {
-  return store_.edit(key_, [&](CountedHeap& heap) {
+template <typename Describe, typename Edit>
+auto List::edit(Describe&& describe, Edit&& edit) {
+  return store_.edit(key_, describe, [&](CountedHeap& heap) {
     return edit(heap, static_cast<ChunkedList&>(*place_.entry->collection()));
   });
 }
@@ -59,7 +59,11 @@ void List::push(ListEnd end, std::span<const std::string_view> values) {
     }
     unpack();
   }
-  edit([&](CountedHeap& heap, ChunkedList& list) {
+  const auto describe = [&](ValueEdits& edits) {
+    for (const std::string_view value : values)
+      edits.add({ValueEdit::kPush, {end == ListEnd::kBack}, {}, value});
+  };
+  edit(describe, [&](CountedHeap& heap, ChunkedList& list) {
     for (const std::string_view value : values) list.push(heap, end, StringValue::encode(value));
   });
 }
@@ -87,7 +91,11 @@ void List::set(std::size_t index, std::string_view value) {
     }
     unpack();
   }
-  edit([&](CountedHeap& heap, ChunkedList& list) { list.set(heap, index, item); });
+  edit(
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kSetItem, {index}, {}, value});
+      },
+      [&](CountedHeap& heap, ChunkedList& list) { list.set(heap, index, item); });
 }
 
 void List::insert(std::size_t index, std::string_view value) {
@@ -103,7 +111,11 @@ void List::insert(std::size_t index, std::string_view value) {
     }
     unpack();
   }
-  edit([&](CountedHeap& heap, ChunkedList& list) { list.insert(heap, index, item); });
+  edit(
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kInsertItem, {index}, {}, value});
+      },
+      [&](CountedHeap& heap, ChunkedList& list) { list.insert(heap, index, item); });
 }
 
 std::size_t List::remove(std::string_view value, ListEnd from, std::size_t count_max) {
@@ -118,8 +130,11 @@ std::size_t List::remove(std::string_view value, ListEnd from, std::size_t count
   if (found == 0) return 0;
   const PackedItem wanted(StringValue::encode(value));
   if (is_packed()) return remove_packed(first, wanted, count_max);
-  const std::size_t removed =
-      edit([&](CountedHeap& heap, ChunkedList& list) { return list.remove(heap, first, wanted, count_max); });
+  const std::size_t removed = edit(
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kRemoveItems, {!from_front, count_max}, {}, value});
+      },
+      [&](CountedHeap& heap, ChunkedList& list) { return list.remove(heap, first, wanted, count_max); });
   if (chunked().size() == 0) store_.erase(key_, std::exchange(place_, {}));
   return removed;
 }
@@ -142,7 +157,11 @@ void List::drop(ListEnd end, std::size_t count) {
   if (count == 0 || empty()) return;
   if (count >= size()) return store_.erase(key_, std::exchange(place_, {}));
   if (is_packed()) return drop_packed(end, count);
-  ChunkedList* part = edit([&](CountedHeap& heap, ChunkedList& list) { return list.cut(heap, end, count); });
+  ChunkedList* part = edit(
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kDropItems, {end == ListEnd::kBack, count}});
+      },
+      [&](CountedHeap& heap, ChunkedList& list) { return list.cut(heap, end, count); });
   if (part != nullptr) store_.discard(key_, part);
 }
 

@@ -70,8 +70,8 @@ class List {
   const ChunkedList& chunked() const { return static_cast<const ChunkedList&>(*place_.entry->collection()); }
   template <typename Visit>
   void walk_items(std::size_t index, ListEnd towards, Visit&& visit) const;
-  template <typename Edit>
-  auto edit(Edit&& edit);
+  template <typename Describe, typename Edit>
+  auto edit(Describe&& describe, Edit&& edit);
 
   bool fits_packed(std::size_t bytes, std::size_t items) const;
   void unpack();

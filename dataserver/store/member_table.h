@@ -36,7 +36,7 @@ class MemberTable {
     explicit operator bool() const { return element != nullptr; }
   };
 
-  // `seed` is StoreOptions::seed.
+  // `seed` is that of the key's slot.
   explicit MemberTable(std::uint64_t seed) : seed_(seed) {}
   MemberTable(const MemberTable&) = delete;
   MemberTable& operator=(const MemberTable&) = delete;

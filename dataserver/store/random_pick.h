@@ -1,5 +1,5 @@
 // Uniform random picks from the members of a hash, a set or a sorted set. What is picked follows from the
-// members, the store's seed and the sequence's, whether the value is packed or a table.
+// members, the slot's seed and the sequence's, whether the value is packed or a table.
 //
 // How: the hash space is cut in as many equal bins as there are members, rounded up to a power of two. A
 // random bin and a random index below 16 are drawn; if the bin, in the order of (hash, name), has a member of

@@ -1,4 +1,5 @@
 // Intersections, unions and differences of sets. All of it is pure; results are views of the sets.
+// The sets must be ordered by one seed, as those of one slot or one whole database are.
 #pragma once
 
 #include <cstddef>

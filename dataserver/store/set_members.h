@@ -27,8 +27,10 @@ class SetMembers {
   static constexpr char kStringsForm = 0;
 
   SetMembers() = default;  // no members
-  // `seed` is StoreOptions::seed.
+  // `seed` is Store::member_seed.
   SetMembers(const Entry& entry, std::uint64_t seed);
+  // Orders a packed set by another seed. A table keeps its own.
+  void set_seed(std::uint64_t seed) { seed_ = seed; }
   static Form form_of(const Entry& entry);
 
   Form form() const { return form_; }

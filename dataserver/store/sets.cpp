@@ -62,11 +62,13 @@ class SetEditor {
   bool is_missing() const { return !place_; }
   bool is_other_type() const { return place_ && !is_set(place_); }
   SetMembers members() const {
-    return place_ ? SetMembers(*place_.entry, store_.options().seed) : SetMembers();
+    return place_ ? SetMembers(*place_.entry, store_.seed(key_.slot)) : SetMembers();
   }
 
   // Returns whether the member is new.
   bool add(std::string_view member);
+  // Precondition: the set has it already.
+  void add_again(std::string_view member);
   // Returns whether it was there. The set is gone with its last member.
   bool remove(std::string_view member);
 
@@ -119,6 +121,20 @@ bool SetEditor::add(std::string_view member) {
   return members().form() == Form::kStrings ? add_string(value) : add_to_table(member);
 }
 
+void SetEditor::add_again(std::string_view member) {
+  const StringValue value = StringValue::encode(member);
+  if (members().form() == Form::kIntegers && members().size() < limits().set_integers) {
+    const PackedIntegers integers = members().integers();
+    const std::size_t width = integers.width();
+    const std::size_t at = integers.position(integers.lower_bound(value.integer()));
+    char* payload = store_.splice_packed(key_, place_, {.at = at, .removed = 0, .added = width});
+    return PackedIntegers::put(payload + at, width, value.integer());
+  }
+  if (members().form() != Form::kTable) make_room(member);
+  if (members().form() == Form::kStrings) return void(add_string(value));
+  store_.edit(key_, [&](CountedHeap& heap) { table_of(*place_.entry).insert(heap, member, 0); });
+}
+
 void SetEditor::make_room(std::string_view member) {
   const SetMembers set = members();
   if (!fits_strings(limits(), set.size() + 1) || member.size() > limits().set_value_bytes) {
@@ -161,7 +177,12 @@ bool SetEditor::add_to_table(std::string_view member) {
   MemberTable& table = table_of(*place_.entry);
   const std::uint64_t hash = table.hash(member);
   if (table.find(member, hash)) return false;
-  store_.edit(key_, [&](CountedHeap& heap) { table.insert(heap, member, hash, 0); });
+  store_.edit(
+      key_,
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kPutMember, {}, member});
+      },
+      [&](CountedHeap& heap) { table.insert(heap, member, hash, 0); });
   return true;
 }
 
@@ -209,8 +230,14 @@ bool SetEditor::remove_string(const StringValue& member) {
 bool SetEditor::remove_from_table(std::string_view member) {
   MemberTable& table = table_of(*place_.entry);
   const MemberTable::Place found = table.find(member);
-  if (found) store_.edit(key_, [&](CountedHeap& heap) { table.erase(heap, found); });
-  return static_cast<bool>(found);
+  if (!found) return false;
+  store_.edit(
+      key_,
+      [&](ValueEdits& edits) {
+        edits.add({ValueEdit::kRemoveMember, {}, member});
+      },
+      [&](CountedHeap& heap) { table.erase(heap, found); });
+  return true;
 }
 
 // The payload of a new set; empty if it has to be a table.
@@ -239,7 +266,7 @@ std::optional<SetMembers> read(Store& store, std::string_view key, UnixMs now, U
   const Place place = store.find(key, now, use);
   if (!place) return SetMembers();
   if (!is_set(place)) return std::nullopt;
-  return SetMembers(*place.entry, store.options().seed);
+  return SetMembers(*place.entry, store.member_seed(key));
 }
 
 std::optional<std::size_t> add(Store& store, std::string_view key, std::span<const std::string_view> members,
@@ -253,6 +280,14 @@ std::optional<std::size_t> add(Store& store, std::string_view key, std::span<con
     added += set.add(member) ? 1 : 0;
   }
   return added;
+}
+
+void add_with_repeats(Store& store, std::string_view key, std::span<const std::string_view> members,
+                      UnixMs now) {
+  SetEditor set(store, key, now);
+  for (const std::string_view member : members) {
+    if (!set.add(member)) set.add_again(member);
+  }
 }
 
 std::optional<std::size_t> remove(Store& store, std::string_view key,

@@ -24,6 +24,11 @@ std::optional<std::size_t> add(Store& store, std::string_view key, std::span<con
 std::optional<std::size_t> remove(Store& store, std::string_view key,
                                   std::span<const std::string_view> members, UnixMs now);
 
+// A member that the set has already is added again: see repeated_members.h. Precondition: the key holds a set
+// or nothing.
+void add_with_repeats(Store& store, std::string_view key, std::span<const std::string_view> members,
+                      UnixMs now);
+
 // Returns whether the member was in `from`.
 std::optional<bool> move(Store& store, std::string_view from, std::string_view to, std::string_view member,
                          UnixMs now);

@@ -68,7 +68,7 @@ std::vector<std::string> read_elements(Store& store, std::string_view key, const
       read_zset(ZsetView(*place.entry), window, elements);
       break;
     case ValueType::kSet:
-      SetMembers(*place.entry, store.options().seed).for_each([&elements](const StringValue& member) {
+      SetMembers(*place.entry, store.member_seed(key)).for_each([&elements](const StringValue& member) {
         elements.push_back(owned(member));
       });
       break;
@@ -87,7 +87,7 @@ std::size_t size_of(Store& store, std::string_view key, const Place& place, Unix
     case ValueType::kZset:
       return ZsetView(*place.entry).size();
     case ValueType::kSet:
-      return SetMembers(*place.entry, store.options().seed).size();
+      return SetMembers(*place.entry, store.member_seed(key)).size();
     case ValueType::kString:
     case ValueType::kHash:
     case ValueType::kStream:

@@ -14,7 +14,7 @@ namespace ringhold {
 
 class SortedSet final : public Collection {
  public:
-  // `seed` is StoreOptions::seed.
+  // `seed` is that of the key's slot.
   explicit SortedSet(std::uint64_t seed) : members_(seed), seed_(seed) {}
 
   // Precondition: the member is absent.

@@ -19,6 +19,7 @@ StoreOptions with_small_blocks(StoreOptions options) {
 Store::Store(const StoreOptions& options) : options_(with_small_blocks(options)) {}
 
 Store::~Store() {
+  end_backup();
   flush();
   while (free_slice(std::numeric_limits<std::size_t>::max())) {
   }
@@ -144,7 +145,8 @@ char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size,
   // made.
   INVARIANT(size <= limits::kStringBytesMax);
   if (!place) set_string(key, place, StringValue::raw(""), kNoDeadline, now);
-  before_change(key, *place.entry);
+  const bool gets_shorter = watcher_ != nullptr && size < place.entry->text_size();
+  if (ValueEdits* edits = before_edit(key, !gets_shorter)) edits->add_write(part.first, part.count);
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
   place.entry = Entry::resize_string(heap_, place.entry, static_cast<std::uint32_t>(size));
   EntryTable::replace(place.bucket, place.entry);
@@ -152,7 +154,8 @@ char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size,
 }
 
 void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
-  before_change(key, *place.entry);
+  if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true))
+    edits->add({ValueEdit::kDeadline, {static_cast<std::uint64_t>(deadline)}});
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
   const UnixMs before = place.entry->deadline();
   place.entry = Entry::set_deadline(heap_, place.entry, deadline);
@@ -251,7 +254,7 @@ std::int64_t Store::average_ttl_ms(UnixMs now) const {
 }
 
 std::uint64_t Store::recount_bytes() const {
-  std::uint64_t bytes = free_queue_.recount_other_bytes();
+  std::uint64_t bytes = free_queue_.recount_other_bytes() + dropped_.recount_bytes();
   free_queue_.for_each_entry([&bytes](const Entry& entry) { bytes += entry.bytes(); });
   for (const SlotKeys& slot : slots_) {
     bytes += slot.table.bytes();

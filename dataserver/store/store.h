@@ -14,6 +14,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bitset>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -29,15 +30,18 @@
 #include "common/base/ids.h"
 #include "common/base/large_bytes.h"
 #include "common/base/limits.h"
+#include "common/base/release_level.h"
 #include "common/base/slot.h"
 #include "dataserver/store/collection.h"
 #include "dataserver/store/counted_heap.h"
+#include "dataserver/store/dropped_tables.h"
 #include "dataserver/store/entry.h"
 #include "dataserver/store/entry_table.h"
 #include "dataserver/store/eviction.h"
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
 #include "dataserver/store/scan_position.h"
+#include "dataserver/store/value_edits.h"
 
 namespace ringhold {
 
@@ -96,8 +100,7 @@ class BackupObserver {
   virtual ~BackupObserver() = default;
   // A key that has not been visited yet is about to change or to go: this is what it was.
   virtual void set_aside(const Entry& entry, Database database) = 0;
-  // All keys have gone, or all of a database, those included that have not been visited; end_backup()
-  // follows.
+  // All keys have gone, or all of a database. The backup still sees them, unless end_backup() follows.
   virtual void on_flush() = 0;
 };
 
@@ -107,8 +110,11 @@ class KeyWatcher {
   virtual ~KeyWatcher() = default;
   // The key is about to change, to come or to go.
   virtual void on_change(const HashedKey& key) = 0;
-  // All keys have gone, or all of a database.
-  virtual void on_flush() = 0;
+  // In the place of on_change, for a change that can be described. Returns where to describe it; null if the
+  // watcher does not care how the value changes.
+  virtual ValueEdits* on_edit(const HashedKey& key) = 0;
+  // All keys of the slots from `first` up to `end` are about to go.
+  virtual void before_flush(std::uint32_t first, std::uint32_t end) = 0;
 };
 
 // Notified when a key is created or gets another value or deadline, but not when it is removed.
@@ -203,6 +209,13 @@ class Store {
   // On a replica the log's time decides, and the clock by which it answers reads is ahead of that: a key
   // whose deadline is later than `log_time` may be absent for a read, but stays. At first none stays.
   void keep_due_after(UnixMs log_time) { kept_after_ = log_time; }
+  // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
+  void keep_due_in(const std::bitset<kUnitCount>& units);
+
+  // The level of the log whose entries are applied: old ones must do to the keys what they did at first.
+  // Without a log it is kOwnLevel.
+  ReleaseLevel level() const { return level_; }
+  void set_level(ReleaseLevel level) { level_ = level; }
 
   // Changes of one key. `place` is where the key is or, empty, says that it is absent; it is updated.
   void set_string(const HashedKey& key, Place& place, const StringValue& value, UnixMs deadline, UnixMs now);
@@ -215,6 +228,7 @@ class Store {
     std::size_t first = 0;
     std::size_t count = 0;
   };
+  // Nothing outside that part may be written.
   char* resize_string(const HashedKey& key, Place& place, std::size_t size, const TextPart& part, UnixMs now);
   // A list, hash, set or sorted set with a packed payload of `size` bytes, which the caller fills.
   // Precondition: the key is absent.
@@ -233,12 +247,15 @@ class Store {
   // Changes the collection of a key: `edit(heap)` does, with this heap. What it returns is returned.
   template <typename Edit>
   auto edit(const HashedKey& key, Edit&& edit);
+  // The same, and `describe(ValueEdits&)` says beforehand all that it does, if a KeyWatcher wants to know.
+  template <typename Describe, typename Edit>
+  auto edit(const HashedKey& key, Describe&& describe, Edit&& edit);
   // Frees what an edit has cut off the key's collection, in slices if it is much.
   void discard(const HashedKey& key, Collection* part);
   void set_deadline(const HashedKey& key, Place& place, UnixMs deadline);  // kNoDeadline removes it
   void erase(const HashedKey& key, Place place, KeyEvent event = KeyEvent::kDel);
   // Moves or copies the value and the deadline of `from`, which exists, over whatever `to` has. The keys
-  // differ.
+  // differ, and their slots have the same seed: in a cluster, they are in one slot or one whole database.
   void rename(const HashedKey& from, const HashedKey& to, UnixMs now);
   void copy(const HashedKey& from, const HashedKey& to, UnixMs now);
 
@@ -292,7 +309,7 @@ class Store {
                                    Evictable which = Evictable::kAll);
 
   // At once for everybody, whatever their size; the memory comes back by free_slice. A backup that is running
-  // still shows a dropped slot; after a flush it begins again.
+  // still shows the keys.
   void drop_slot(Slot slot);
   void flush();
   void flush(Database database);
@@ -310,7 +327,7 @@ class Store {
   // has enough. False once none is left.
   template <typename Visit>
   bool backup_slice(std::size_t count, Visit&& visit);
-  void end_backup() { observer_ = nullptr; }
+  void end_backup();
   bool backup_cleared() const { return walk_.at_end(); }
   void clear_backup_slice(std::size_t count);
 
@@ -340,12 +357,14 @@ class Store {
   // Keys are ordered by another seed from now on, in all slots. Precondition: there are none, and no backup
   // is running.
   void reseed(std::uint64_t seed);
-  // Keys of a slot, and the members of its large values, are ordered by its seed: so a scan that has begun
+  // Keys of a slot, and the members of its values, are ordered by its seed: so a scan that has begun
   // elsewhere goes on where it was. All slots of a whole database have one. Precondition of the change: the
   // slot has no keys.
   std::uint64_t seed(Slot slot) const {
     return unit_seeds_.empty() ? options_.seed : unit_seeds_[unit_of(slot)];
   }
+  // The seed that orders the members of a packed value at this key of the selected database.
+  std::uint64_t member_seed(std::string_view key) const;
   void set_seed(Slot slot, std::uint64_t seed);
   bool has_slot_seeds() const { return !unit_seeds_.empty(); }
 
@@ -356,7 +375,7 @@ class Store {
 
   // The size classes of all tables and entries, dropped ones included until they are freed.
   std::uint64_t used_bytes() const { return heap_.used_bytes(); }
-  std::uint64_t freeing_bytes() const { return free_queue_.bytes(); }
+  std::uint64_t freeing_bytes() const { return free_queue_.bytes() + dropped_.bytes(); }
   // Without those.
   std::uint64_t live_bytes() const { return used_bytes() - freeing_bytes(); }
   // The same, by counting everything again. For tests.
@@ -419,7 +438,9 @@ class Store {
     return {key, slot, HashOrder::of(key, seed(slot))};
   }
   [[gnu::noinline]] void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
-  void before_edit(const HashedKey& key);
+  // Returns where to describe the edit, if it can be described and somebody wants that.
+  ValueEdits* before_edit(const HashedKey& key, bool can_be_described);
+  bool is_kept(Slot slot) const { return kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]; }
   [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
   void clear_slots(std::uint32_t first, std::uint32_t end);
@@ -457,6 +478,7 @@ class Store {
   std::uint64_t size_ = 0;
   SlotDeadlines all_deadlines_;
   FreeQueue free_queue_;
+  DroppedTables dropped_;  // until the running backup has seen their keys
   StoreStats stats_;
   ScanPosition sweep_;     // where expire_slice goes on
   bool sweeping_ = false;  // in the middle of a slot
@@ -473,6 +495,8 @@ class Store {
   Walk walk_;
   std::uint64_t changes_ = 0;
   UnixMs kept_after_ = kNever;
+  std::unique_ptr<std::bitset<kUnitCount>> kept_units_;  // null: none
+  ReleaseLevel level_ = kOwnLevel;
 };
 
 // What every command does is inlined into it, but for hashing and probing.
@@ -491,7 +515,12 @@ inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
 
 template <typename Visit>
 bool Store::backup_slice(std::size_t count, Visit&& visit) {
-  walk_some(count, visit);
+  if (!dropped_.empty()) {
+    count = dropped_.visit_some(count, free_queue_, [&visit](const Entry& entry, Database database) {
+      return visit(entry, database) == Walked::kGoOn;
+    });
+  }
+  if (count > 0) walk_some(count, visit);
   return !walk_.at_end();
 }
 
@@ -531,7 +560,15 @@ void Store::unpack(const HashedKey& key, Place& place, Make&& make) {
 
 template <typename Edit>
 auto Store::edit(const HashedKey& key, Edit&& edit) {
-  before_edit(key);
+  before_edit(key, /*can_be_described=*/false);
+  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  return edit(heap_);
+}
+
+template <typename Describe, typename Edit>
+auto Store::edit(const HashedKey& key, Describe&& describe, Edit&& edit) {
+  if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true)) [[unlikely]]
+    describe(*edits);
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
   return edit(heap_);
 }

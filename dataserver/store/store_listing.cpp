@@ -35,7 +35,7 @@ const Entry* Store::random_entry(std::uint64_t seed, UnixMs now) {
   for (int picks = 0; picks < kPicksMax && keys > 0; ++picks) {
     const auto [key, place] = key_at(random.below(keys));
     if (!place.entry->is_due(now)) return place.entry;
-    if (place.entry->deadline() > kept_after_) continue;
+    if (place.entry->deadline() > kept_after_ || is_kept(key.slot)) continue;
     erase(key, place, KeyEvent::kExpired);
     --keys;
     ++stats_.expired;

@@ -33,7 +33,7 @@ bool Store::next_due_slot(UnixMs now) {
   UnixMs earliest = kNever;
   for (std::uint32_t i = 1; i <= slots; ++i) {
     const std::uint32_t slot = (sweep_.slot + i) % slots;
-    if (deadlines_[slot].earliest > now) {
+    if (deadlines_[slot].earliest > now || is_kept(Slot{static_cast<std::uint16_t>(slot)})) {
       earliest = std::min(earliest, deadlines_[slot].earliest);
       continue;
     }
@@ -70,6 +70,17 @@ void Store::sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice) {
   } else {
     deadlines_[sweep_.slot].earliest = earliest_left_;
   }
+}
+
+void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
+  const bool keeps = units.any() && !broken(Bug::kExpiredBehindFence);
+  kept_units_ = keeps ? std::make_unique<std::bitset<kUnitCount>>(units) : nullptr;
+  if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
+}
+
+std::uint64_t Store::member_seed(std::string_view key) const {
+  if (unit_seeds_.empty() || broken(Bug::kPackedByShardsSeed)) return options_.seed;
+  return seed(slot(key, database_));
 }
 
 void Store::reseed(std::uint64_t seed) {
@@ -121,12 +132,7 @@ void for_each_key(const EntryTable& table, Slot slot, std::uint64_t seed, Visit&
 }  // namespace
 
 void Store::drop_slot(Slot slot) {
-  if (!has(slot)) return;
-  if (observer_ != nullptr) {
-    for_each_key(slots_[slot.value].table, slot, seed(slot),
-                 [this](const HashedKey& key, Entry& entry) { set_aside(key, entry); });
-  }
-  clear_slot(slot);
+  if (has(slot)) clear_slot(slot);
 }
 
 void Store::take_slot(Slot slot, Store& from) {
@@ -170,7 +176,13 @@ void Store::clear_slot(Slot slot) {
   all_deadlines_.count -= deadlines.count;
   all_deadlines_.sum -= deadlines.sum;
   deadlines = {};
-  free_queue_.add(keys.table.detach(), keys.bytes);
+  if (observer_ != nullptr && walk_.slot <= slot.value) {
+    const HashOrder unseen{walk_.slot == slot.value ? walk_.order : 0};
+    const EntryTable::Bucket* first = keys.table.first_from(unseen, seed(slot));
+    dropped_.add(std::exchange(keys.table, {}), first, keys.bytes, database_of(slot));
+  } else {
+    free_queue_.add(keys.table.detach(), keys.bytes);
+  }
   keys.bytes = 0;
 }
 
@@ -184,10 +196,10 @@ void Store::flush(Database database) {
 
 void Store::clear_slots(std::uint32_t first, std::uint32_t end) {
   ++changes_;
+  if (watcher_ != nullptr) watcher_->before_flush(first, end);
   end = std::min(end, static_cast<std::uint32_t>(slots_.size()));
   for (std::uint32_t slot = first; slot < end; ++slot) clear_slot(Slot{static_cast<std::uint16_t>(slot)});
   if (observer_ != nullptr) observer_->on_flush();
-  if (watcher_ != nullptr) watcher_->on_flush();
   if (news_ != nullptr) news_->on_flush();
 }
 
@@ -199,6 +211,11 @@ void Store::begin_backup(BackupObserver& observer) {
   walk_ = {0, 0};
 }
 
+void Store::end_backup() {
+  observer_ = nullptr;
+  dropped_.give_all_to(free_queue_);
+}
+
 void Store::set_aside(const HashedKey& key, Entry& entry) {
   if (!walk_.is_before(key) || entry.marked() || broken(Bug::kChangeNotSetAside)) return;
   if (broken(Bug::kSnapshotOfTwoMoments) && database_of(key.slot).is_whole()) return;
@@ -206,14 +223,18 @@ void Store::set_aside(const HashedKey& key, Entry& entry) {
   entry.set_marked(true);
 }
 
-// A collection is changed in its place: its entry has to be looked for.
-void Store::before_edit(const HashedKey& key) {
+// A value is changed in its place: its entry has to be looked for.
+ValueEdits* Store::before_edit(const HashedKey& key, bool can_be_described) {
   ++changes_;
-  if (watcher_ != nullptr) watcher_->on_change(key);
   note_changed(key);
-  if (observer_ == nullptr || !walk_.is_before(key)) return;
-  auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
-  if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
+  if (observer_ != nullptr && walk_.is_before(key)) {
+    auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
+    if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
+  }
+  if (watcher_ == nullptr) return nullptr;
+  if (can_be_described) return watcher_->on_edit(key);
+  watcher_->on_change(key);
+  return nullptr;
 }
 
 // An abandoned backup has left marks from its place on.

@@ -1,6 +1,7 @@
 #include "dataserver/store/stream_group.h"
 
 #include "common/wire/codec.h"
+#include "dataserver/store/stream_recorder.h"
 
 namespace ringhold {
 
@@ -44,29 +45,40 @@ std::size_t StreamGroup::recount_bytes() const {
   return bytes;
 }
 
+void StreamGroup::record(const ValueEdit& edit) const {
+  if (recorder_ != nullptr) recorder_->add(*this, edit);
+}
+
 // --- consumers ---
 
-StreamConsumer* StreamGroup::consumer(std::string_view name) {
+const StreamConsumer* StreamGroup::consumer(std::string_view name) const {
   const auto found = consumers_.find(name);
   return found == consumers_.end() ? nullptr : &found->second;
 }
 
-StreamConsumer& StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now) {
+const StreamConsumer& StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now) {
   return *add_consumer(heap, name, now, by_number_.empty() ? 1 : by_number_.rbegin()->first + 1);
 }
 
-StreamConsumer* StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
-                                          std::uint32_t number) {
+const StreamConsumer* StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
+                                                std::uint32_t number) {
   if (consumers_.contains(name) || (!by_number_.empty() && by_number_.rbegin()->first >= number))
     return nullptr;
   heap.enter(bytes_of(name));
   const auto added =
       consumers_.emplace(std::string(name), StreamConsumer{number, now, ItemsById(heap)}).first;
   by_number_.emplace(number, added);
+  record({ValueEdit::kAddConsumer, {number, static_cast<std::uint64_t>(now)}, {}, name});
   return &added->second;
 }
 
+void StreamGroup::set_seen_at(std::uint32_t consumer, UnixMs now) {
+  by_number_.at(consumer)->second.seen_at = now;
+  record({ValueEdit::kConsumerSeen, {consumer, static_cast<std::uint64_t>(now)}});
+}
+
 void StreamGroup::remove_consumer(CountedHeap& heap, std::string_view name) {
+  record({ValueEdit::kRemoveConsumer, {}, {}, name});
   const auto found = consumers_.find(name);
   StreamConsumer& consumer = found->second;
   consumer.pending.walk(0, ListEnd::kBack, [&](const ItemById& item) {
@@ -96,6 +108,9 @@ std::optional<PendingEntry> StreamGroup::find_pending(const StreamId& id) const 
 }
 
 void StreamGroup::put_pending(CountedHeap& heap, const PendingEntry& entry) {
+  record({ValueEdit::kPutPending,
+          {entry.id.ms, entry.id.number, entry.consumer, static_cast<std::uint64_t>(entry.delivered_at),
+           entry.deliveries}});
   const auto had = find_pending(entry.id);
   if (had && had->consumer != entry.consumer)
     by_number_.at(had->consumer)->second.pending.remove(heap, entry.id);
@@ -112,6 +127,7 @@ void StreamGroup::put_pending(CountedHeap& heap, const PendingEntry& entry) {
 bool StreamGroup::remove_pending(CountedHeap& heap, const StreamId& id) {
   const auto had = find_pending(id);
   if (!had) return false;
+  record({ValueEdit::kRemovePending, {id.ms, id.number}});
   by_number_.at(had->consumer)->second.pending.remove(heap, id);
   return pending_.remove(heap, id);
 }

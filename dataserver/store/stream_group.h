@@ -12,8 +12,11 @@
 
 #include "common/base/ids.h"
 #include "dataserver/store/items_by_id.h"
+#include "dataserver/store/value_edits.h"
 
 namespace ringhold {
+
+class StreamRecorder;
 
 // An entry that a consumer has got, and has not acknowledged.
 struct PendingEntry {
@@ -46,12 +49,15 @@ class StreamGroup {
   std::int64_t read = kNotKnown;  // how many entries up to there there have ever been
 
   const Consumers& consumers() const { return consumers_; }
-  StreamConsumer* consumer(std::string_view name);
+  const StreamConsumer* consumer(std::string_view name) const;
   const std::string& name_of(std::uint32_t consumer) const { return by_number_.at(consumer)->first; }
   // Precondition: there is none of that name.
-  StreamConsumer& add_consumer(CountedHeap& heap, std::string_view name, UnixMs now);
+  const StreamConsumer& add_consumer(CountedHeap& heap, std::string_view name, UnixMs now);
   // The same with its number, which has to be larger than that of any other; null: it is not.
-  StreamConsumer* add_consumer(CountedHeap& heap, std::string_view name, UnixMs now, std::uint32_t number);
+  const StreamConsumer* add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
+                                     std::uint32_t number);
+  // Precondition: has_consumer(consumer)
+  void set_seen_at(std::uint32_t consumer, UnixMs now);
   // What it has not acknowledged goes with it.
   void remove_consumer(CountedHeap& heap, std::string_view name);
   bool has_consumer(std::uint32_t number) const { return by_number_.contains(number); }
@@ -65,12 +71,15 @@ class StreamGroup {
   bool remove_pending(CountedHeap& heap, const StreamId& id);
 
  private:
+  friend class StreamRecorder;
+  void record(const ValueEdit& edit) const;
   // The size of a consumer, without its pending entries.
   static std::size_t bytes_of(std::string_view name);
 
   ItemsById pending_;
   Consumers consumers_;
   std::map<std::uint32_t, Consumers::iterator> by_number_;
+  StreamRecorder* recorder_ = nullptr;  // during a change that is recorded
 };
 
 }  // namespace ringhold

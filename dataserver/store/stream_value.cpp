@@ -2,6 +2,8 @@
 
 #include <limits>
 
+#include "dataserver/store/stream_recorder.h"
+
 namespace ringhold {
 
 // --- the collection ---
@@ -52,7 +54,19 @@ void StreamValue::free_removed(CountedHeap& heap) {
   removed_.clear();
 }
 
+void StreamValue::add(CountedHeap& heap, const ItemById& entry) {
+  if (recorder_ != nullptr)
+    recorder_->add({ValueEdit::kAddEntry, {entry.id.ms, entry.id.number}, {}, entry.rest});
+  entries_.put(heap, entry);
+}
+
+bool StreamValue::remove(CountedHeap& heap, const StreamId& id) {
+  if (recorder_ != nullptr) recorder_->add({ValueEdit::kRemoveEntry, {id.ms, id.number}});
+  return entries_.remove(heap, id);
+}
+
 ChunkedList* StreamValue::cut(CountedHeap& heap, std::size_t count) {
+  if (recorder_ != nullptr) recorder_->add({ValueEdit::kCutEntries, {count}});
   ChunkedList* part = entries_.cut(heap, count);
   if (part != nullptr) bytes_ -= part->bytes();
   return part;
@@ -86,12 +100,15 @@ StreamGroup* StreamValue::group(std::string_view name) const {
 StreamGroup* StreamValue::add_group(CountedHeap& heap, std::string_view name) {
   if (groups_.contains(name)) return nullptr;
   heap.enter(bytes_of(name));
-  return groups_.emplace(std::string(name), std::make_unique<StreamGroup>(heap)).first->second.get();
+  const auto added = groups_.emplace(std::string(name), std::make_unique<StreamGroup>(heap)).first;
+  if (recorder_ != nullptr) recorder_->on_group_added(added->first, *added->second);
+  return added->second.get();
 }
 
 bool StreamValue::remove_group(CountedHeap& heap, std::string_view name) {
   const auto found = groups_.find(name);
   if (found == groups_.end()) return false;
+  if (recorder_ != nullptr) recorder_->on_group_removed(*found->second);
   removed_.emplace_back(found->first, std::move(found->second));
   groups_.erase(found);
   if (!is_being_read()) free_removed(heap);

@@ -25,6 +25,7 @@ struct StreamMarks {
   StreamId last;         // the ID that was given last
   StreamId max_deleted;  // the largest that was deleted one by one (XDEL)
   std::uint64_t added = 0;
+  bool operator==(const StreamMarks&) const = default;
 };
 
 class StreamValue final : public Collection {
@@ -64,8 +65,8 @@ class StreamValue final : public Collection {
     return change();
   }
   // Precondition: its ID is larger than that of any other.
-  void add(CountedHeap& heap, const ItemById& entry) { entries_.put(heap, entry); }
-  bool remove(CountedHeap& heap, const StreamId& id) { return entries_.remove(heap, id); }
+  void add(CountedHeap& heap, const ItemById& entry);
+  bool remove(CountedHeap& heap, const StreamId& id);
   // Takes the first ones away. Null, or what is to be freed: it is not counted here any more.
   ChunkedList* cut(CountedHeap& heap, std::size_t count);
   // Null: there is one of that name.
@@ -73,6 +74,7 @@ class StreamValue final : public Collection {
   bool remove_group(CountedHeap& heap, std::string_view name);
 
  private:
+  friend class StreamRecorder;
   static std::size_t bytes_of(std::string_view name);
   void free_removed(CountedHeap& heap);
 
@@ -80,6 +82,7 @@ class StreamValue final : public Collection {
   Groups groups_;
   std::size_t bytes_ = size_class(sizeof(StreamValue)) + entries_.recount_bytes();
   ReaderList readers_;
+  StreamRecorder* recorder_ = nullptr;  // during a change that is recorded
   std::vector<std::pair<std::string, std::unique_ptr<StreamGroup>>>
       removed_;  // readers are not done with them
 };

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string_view>
 
 #include "common/base/ids.h"
 #include "dataserver/store/store.h"
+#include "dataserver/store/stream_recorder.h"
 #include "dataserver/store/stream_value.h"
 
 namespace ringhold::streams {
@@ -27,10 +29,11 @@ class Stream {
   // Gives `change(CountedHeap&, StreamValue&)` the value. Precondition: exists()
   template <typename Change>
   auto edit(Change&& change) {
-    return store_.edit(key_, [&](CountedHeap& heap) {
-      auto& value = static_cast<StreamValue&>(*place_.entry->collection());
-      return value.change(heap, [&] { return change(heap, value); });
-    });
+    auto& value = static_cast<StreamValue&>(*place_.entry->collection());
+    std::optional<StreamRecorder> recorder;
+    return store_.edit(
+        key_, [&](ValueEdits& edits) { recorder.emplace(value, edits); },
+        [&](CountedHeap& heap) { return value.change(heap, [&] { return change(heap, value); }); });
   }
   // Precondition: it exists, and has no ID as large.
   void add(const StreamId& id, std::span<const std::string_view> fields);

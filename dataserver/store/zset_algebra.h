@@ -20,7 +20,7 @@ enum class Aggregate : std::uint8_t { kSum, kMin, kMax };
 // One of the sets that are combined. Valid until the store changes.
 class Source {
  public:
-  // Null: an empty one. Precondition: else a set or a sorted set. `seed` is StoreOptions::seed.
+  // Null: an empty one. Precondition: else a set or a sorted set. `seed` is Store::member_seed.
   Source(const Entry* entry, std::uint64_t seed) : entry_(entry), seed_(seed) {}
 
   std::size_t size() const;

@@ -1,6 +1,7 @@
 #include "dataserver/store/zsets.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <tuple>
 
@@ -28,6 +29,12 @@ std::size_t packed_bytes(std::string_view member, double score) {
 char* pack_member(char* at, std::string_view member, double score) {
   ScoreBytes scratch;
   return pack(pack(at, StringValue::encode(member)), score_item(score, scratch));
+}
+
+auto describe_score(std::string_view member, double score) {
+  return [=](ValueEdits& edits) {
+    edits.add({ValueEdit::kPutMember, {std::bit_cast<std::uint64_t>(score)}, member});
+  };
 }
 
 }  // namespace
@@ -70,7 +77,8 @@ void Zset::insert(std::string_view member, double score) {
     if (fits_packed(view().size() + 1, member)) return insert_packed(member, score);
     unpack();
   }
-  store_.edit(key_, [&](CountedHeap& heap) { large().insert(heap, member, score); });
+  store_.edit(key_, describe_score(member, score),
+              [&](CountedHeap& heap) { large().insert(heap, member, score); });
 }
 
 // Precondition: the member is there.
@@ -81,7 +89,7 @@ void Zset::change_score(std::string_view member, double score) {
     remove_packed(found.at, found.end, packed.size() - 1);
     return insert_packed(member, score);
   }
-  store_.edit(key_,
+  store_.edit(key_, describe_score(member, score),
               [&](CountedHeap& heap) { large().set_score(heap, large().members().find(member), score); });
 }
 
@@ -122,7 +130,12 @@ bool Zset::remove(std::string_view member) {
   if (large().size() == 1) {
     erase_key();
   } else {
-    store_.edit(key_, [&](CountedHeap& heap) { large().erase(heap, found); });
+    store_.edit(
+        key_,
+        [&](ValueEdits& edits) {
+          edits.add({ValueEdit::kRemoveMember, {}, member});
+        },
+        [&](CountedHeap& heap) { large().erase(heap, found); });
   }
   return true;
 }
@@ -134,7 +147,12 @@ void Zset::remove_ranks(const RankRange& range) {
     remove_packed(packed.at_rank(range.first), packed.at_rank(range.first + range.count),
                   packed.size() - range.count);
   } else {
-    store_.edit(key_, [&](CountedHeap& heap) { large().erase_ranks(heap, range.first, range.count); });
+    store_.edit(
+        key_,
+        [&](ValueEdits& edits) {
+          edits.add({ValueEdit::kRemoveRanks, {range.first, range.count}});
+        },
+        [&](CountedHeap& heap) { large().erase_ranks(heap, range.first, range.count); });
   }
 }
 

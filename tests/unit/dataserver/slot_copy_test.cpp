@@ -4,115 +4,12 @@
 #include <doctest/doctest.h>
 #include <fmt/core.h>
 
-#include <algorithm>
-#include <map>
-#include <random>
-
-#include "dataserver/backup/value_items.h"
-#include "dataserver/replica/slot_moves.h"
-#include "tests/unit/topology/fake_world.h"
+#include "tests/unit/dataserver/hand_over_fixture.h"
 
 namespace ringhold {
 namespace {
 
-constexpr UnixMs kNow = 1'000'000;
-
-using Contents = std::map<std::string, std::pair<UnixMs, std::vector<std::string>>>;
-
-Contents contents_of(const Store& store, const SlotSet& slots) {
-  Contents contents;
-  for (std::uint16_t i = 0; i < kSlotCount; ++i) {
-    if (!slots[i] || store.slot_size(Slot{i}) == 0) continue;
-    store.scan(ScanPosition::start_of(Slot{i}), store.slot_size(Slot{i}), [&](const Entry& entry) {
-      auto& [deadline, items] = contents[std::string(entry.key())];
-      deadline = entry.deadline();
-      visit_items(entry, [&items = items](std::string_view item) { items.emplace_back(item); });
-      if (entry.type() != ValueType::kList) std::sort(items.begin(), items.end());
-    });
-  }
-  return contents;
-}
-
-// A shard 'a' that hands slots over, and 'b', whose log gets what 'a' sends.
-struct Hand {
-  std::mt19937 random{7};
-  FakeRng rng;
-  Store source{{.seed = 1}};
-  Store target{{.seed = 2}};
-  SlotMoves moves{target};
-  ReplyRecords replies;
-  TopologyPtr topology;
-  MoveAttempt attempt{3, 1};
-  std::uint64_t place = 0;
-  SlotSet slots;
-
-  Hand() {
-    Topology first = found_topology(parse_servers_file(R"([{"addr": "h:1"}, {"addr": "h:2"}])").value(), rng);
-    for (Shard& shard : first.shards) shard.founder.bytes[0] = 1;
-    topology = std::make_shared<const Topology>(
-        edit_topology(first, parse_servers_file(R"([{"addr": "h:2"}])").value(), rng, false, {{}, true, {}})
-            .value());
-    moves.apply_topology(topology, to().id, true);
-    for (std::uint16_t i = 0; i < kSlotCount; ++i)
-      slots[i] = &topology->owner(Slot{i}) == &from() && i % 3 != 0;
-  }
-  const Shard& from() const { return topology->shards.front(); }
-  const Shard& to() const { return topology->shards.back(); }
-
-  bool take(Arrival arrival) {
-    arrival.from = from().id;
-    arrival.version = topology->version;
-    arrival.attempt = attempt;
-    arrival.place = place++;
-    const std::string entry = encode_payload(arrival);
-    moves.apply_arrival(decode_arrival(entry).value(), replies);
-    return moves.has(arrival);
-  }
-  bool open(UnixMs there = kNow, UnixMs here = kNow) {
-    place = 0;
-    Arrival open;
-    open.number = from().settled;
-    open.slots = slots;
-    open.seeds.assign(slots.count(), source.options().seed);
-    open.log_time = there;
-    open.log_time_here = here;
-    return take(open);
-  }
-  bool copy_some(SlotCopy& copy) { return send(copy.next(kNow), /*is_last=*/false); }
-  bool end(const SlotCopy::Piece& piece = {}) { return send(piece, /*is_last=*/true); }
-  bool send(const SlotCopy::Piece& piece, bool is_last) {
-    ByteBuffer none;
-    WireWriter writer(none);
-    ReplyRecords().write(writer);
-    Arrival keys;
-    keys.step = is_last ? Arrival::Step::kEnd : Arrival::Step::kKeys;
-    keys.replies = none.view();
-    piece.put_into(keys);
-    return take(keys);
-  }
-  TopologyPtr commit() {
-    topology = std::make_shared<const Topology>(
-        settle_hand_overs(*topology, {{from().id, from().settled, to().id, slots}}).value());
-    return topology;
-  }
-
-  void change_something() {
-    const std::string name = fmt::format("key{}", random() % 400);
-    const HashedKey key = source.hash(name);
-    Place place_of = source.find(key, kNow, Use::kWrite);
-    const std::string item = std::to_string(random() % 1000);
-    if (random() % 200 == 0) return source.flush();
-    if (place_of && random() % 4 == 0) return source.erase(key, place_of);
-    if (place_of && random() % 4 == 0)
-      return source.set_deadline(key, place_of, kNow + 5000 + static_cast<UnixMs>(random() % 9));
-    const auto type = place_of ? place_of.entry->type() : static_cast<ValueType>(random() % 5);
-    const bool has_pairs = type == ValueType::kHash || type == ValueType::kZset;
-    std::vector<std::string> items = {item};
-    if (has_pairs) items.emplace_back(score_item(static_cast<double>(random() % 9)).view());
-    // Some make no sense, as the same member twice.
-    static_cast<void>(add_items(source, type, name, items, kNow));
-  }
-};
+using namespace hand_over;
 
 TEST_CASE("slot copy: what arrives is what there is, however it changes meanwhile") {
   for (unsigned seed = 0; seed < 40; ++seed) {

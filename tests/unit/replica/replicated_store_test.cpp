@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <fstream>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "cluster/peer/messages.h"
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/store/sets.h"
 #include "dataserver/store/strings.h"
 #include "tests/sim/world/sim_world.h"
 
@@ -133,6 +136,76 @@ TEST_CASE("replicated store: the log's level rises, never falls, and stands in s
   const Result<void> refused = w.restore();
   REQUIRE_FALSE(refused.ok());
   CHECK(refused.error().message.find("upgrade this server") != std::string::npos);
+}
+
+// Database 1 has moved here. 'large' has m0 to m199 and 'small' m0 to m49; 'all' is their union.
+TEST_CASE("replicated store: sets of level 6 with a member twice open, replay as they ran, and are mended") {
+  const auto golden = [](const char* path) {
+    std::ifstream file(path, std::ios::binary);
+    return std::string(std::istreambuf_iterator<char>(file), {});
+  };
+  StateWorld w;
+  const std::string snapshot = golden(GOLDEN_BACKUPS "/member-twice.rh");
+  std::unique_ptr<WritableFile> file;
+  bool is_written = false;
+  w.sim.run_on(w.loop, [&] {
+    w.loop.world().disk.create_file("snapshot", [&](Result<std::unique_ptr<WritableFile>> made) {
+      file = std::move(*made);
+      file->append(snapshot, [&](const Result<void>& outcome) { is_written = outcome.ok(); });
+    });
+  });
+  REQUIRE(w.sim.run_until([&] { return is_written; }, std::chrono::seconds(10)));
+  w.sim.run_on(w.loop, [&] {
+    file.reset();
+    w.store.reseed(read_backup_header(w.loop.world().disk, "snapshot")->hash_seed);
+    CHECK(check_backup(w.loop.world().disk, "snapshot", {}).ok());
+  });
+  w.make(kOwnLevel);
+  REQUIRE(w.restore().ok());
+  const auto set = [&w](std::string_view key) {
+    w.store.select({1});
+    return sets::read(w.store, key, 1).value();
+  };
+  CHECK(set("all").size() == 250);
+  // SPOP small 3; SPOP all 3; SUNIONSTORE later large small; SPOP later 3
+  const std::string entries = golden(GOLDEN_BACKUPS "/member-twice.entries");
+  for (WireReader in(entries); in.left() > 0;) w.apply(std::string(in.bytes()));
+  w.save();
+  REQUIRE(w.restore().ok());
+  CHECK(set("later").size() == 244);
+
+  w.apply(encode_level_payload(kLevelOfOneOrder));
+  CHECK(set("small").size() == 47);
+  CHECK(set("all").size() == 199);  // two of the three that were popped were there twice
+  CHECK(set("later").size() == 197);
+  // What the clients were told.
+  for (const std::string_view member : {"m48", "m20", "m45"}) CHECK_FALSE(set("small").contains(member));
+  CHECK_FALSE(set("all").contains("m58"));
+  for (const std::string_view member : {"m170", "m76", "m80"}) CHECK_FALSE(set("later").contains(member));
+}
+
+TEST_CASE("replicated store: a snapshot ends and shows its moment, however often keys are flushed") {
+  StateWorld w;
+  w.make(kOwnLevel);
+  const auto fill = [&w] {
+    for (int i = 0; i < 3000; ++i) strings::set(w.store, std::to_string(i), "value", {}, 1);
+  };
+  fill();
+  std::optional<Result<void>> saved;
+  w.sim.run_on(w.loop, [&] {
+    w.state->save(
+        "snapshot", [] { return std::string(); }, [&](const Result<void>& outcome) { saved = outcome; });
+  });
+  for (int i = 0; i < 100 && !saved; ++i) {
+    w.sim.run_for(std::chrono::milliseconds(2));
+    w.sim.run_on(w.loop, [&] {
+      w.store.flush();
+      fill();
+    });
+  }
+  REQUIRE(saved.has_value());
+  REQUIRE(w.restore().ok());
+  CHECK(w.store.size() == 3000);
 }
 
 TEST_CASE("replicated store: at the first level, snapshots are as releases write them that know none") {

@@ -103,6 +103,21 @@ TEST_CASE("backup job: a client that flushes in a loop keeps no backup from its 
   }
 }
 
+TEST_CASE("backup job: flushes that leave keys do not make it begin again") {
+  BackedUp b(1);
+  const auto refill = [&b] {
+    b.store.flush(Database{2});
+    b.store.select({2});
+    strings::set(b.store, "other", "value", {}, 1);
+  };
+  b.sim.run_on(b.loop, refill);
+  const auto outcome = b.outcome_while(BackupJob::Pace::kGentle, refill);
+  REQUIRE(outcome.has_value());
+  CHECK(outcome->ok());
+  CHECK(b.saved().keys == 20'001);
+  CHECK(b.job->figures().changes_since > 0);
+}
+
 TEST_CASE("backup job: one flush at any moment, and what is there afterwards") {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     BackedUp b(seed);

@@ -272,6 +272,36 @@ TEST_CASE("regression: FLUSHALL while slots move leaves no key, wherever it was"
   }
 }
 
+TEST_CASE("regression: a long list that gets pushes while it moves is sent once") {
+  constexpr std::size_t kItems = 2000;
+  constexpr std::size_t kItemBytes = 1000;
+  ClusterWorld w(Plan{.servers = 2, .replicas = 1, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  w.sim.run_for(milliseconds(700));
+  RespClient& client = w.connect();
+  const std::string list = key_of(w, w.server(1).shard);
+  std::vector<std::string> fill(kItems + 2, std::string(kItemBytes, 'x'));
+  fill[0] = "RPUSH";
+  fill[1] = list;
+  REQUIRE(w.ask(client, fill) == fmt::format(":{}\r\n", kItems));
+  std::size_t sent = 0;
+  w.sim.fabric().on_peer_output = [&](const SimProcess& to, std::string_view bytes) {
+    if (&to == w.server(0).process) sent += bytes.size();
+  };
+  w.unlist(1);
+  w.save();
+  std::size_t items = kItems;
+  for (int i = 0; i < 5000 && w.topology()->shards.size() > 1; ++i) {
+    REQUIRE(w.ask(client, {"LPUSH", list, "job"}) == fmt::format(":{}\r\n", ++items));
+    w.sim.run_for(milliseconds(2));
+  }
+  w.sim.fabric().on_peer_output = nullptr;
+  REQUIRE(w.agrees_within(seconds(1)));
+  CHECK(w.ask(client, {"LLEN", list}) == fmt::format(":{}\r\n", items));
+  CHECK(sent > kItems * kItemBytes);
+  CHECK(sent < kItems * kItemBytes * 3 / 2);
+}
+
 // As an earlier release has founded it from a file that listed one server twice: the second shard exists in
 // the topology only.
 void pretend_twins(ClusterWorld& w, const Address& alias) {

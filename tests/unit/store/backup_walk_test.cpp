@@ -60,6 +60,7 @@ class BackupWalkTest {
         return visit(writer, entry, database);
       })) {
         for (std::uint64_t i = random_.below(60); i > 0; --i) change();
+        if (random_.one_in(50)) CHECK(store_.recount_bytes() == store_.used_bytes());
         if (abandon && random_.one_in(20)) break;
       }
       store_.end_backup();
@@ -98,6 +99,8 @@ class BackupWalkTest {
     const std::string text = key();
     const HashedKey key = store_.hash(text);
     Place place = store_.find(key, kNow, Use::kWrite);
+    if (random_.one_in(1500)) return store_.flush(store_.database());
+    if (random_.one_in(500)) return store_.drop_slot(key.slot);
     switch (random_.below(8)) {
       case 0:
         if (place) store_.erase(key, place);
