@@ -24,6 +24,11 @@ std::pair<std::string_view, KeyEventClass> described(KeyEvent event) {
       return {"expired", KeyEventClass::kExpired};
     case KeyEvent::kSet:
       return {"set", KeyEventClass::kString};
+    case KeyEvent::kNew:
+      return {"new", KeyEventClass::kNew};
+    case KeyEvent::kMiss:
+      return {"keymiss", KeyEventClass::kMiss};
+    case KeyEvent::kOverwritten:
     case KeyEvent::kNone:
       break;
   }
@@ -48,6 +53,8 @@ void KeyEvents::set_wanted(bool wanted) {
 }
 
 void KeyEvents::on_event(KeyEvent what, const HashedKey& key) {
+  const bool overwrote = std::exchange(overwrites_, what == KeyEvent::kOverwritten);
+  if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts by deleting.
   const bool is_for_room = node_.replica != nullptr && node_.replica->is_evicting();
@@ -65,12 +72,13 @@ void KeyEvents::on_command(std::string_view name, KeyEventClass which, const Has
 void KeyEvents::add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position) {
   if (!tells_of(which)) return;
   events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
-                 {name, std::move(key)});
+                 {name, which, std::move(key)});
   if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
 }
 
 bool KeyEvents::tells_of(KeyEventClass which) const {
-  return classes_.find('A') != std::string::npos ||
+  const bool is_in_all = which != KeyEventClass::kNew && which != KeyEventClass::kMiss;
+  return (is_in_all && classes_.find('A') != std::string::npos) ||
          classes_.find(static_cast<char>(which)) != std::string::npos;
 }
 
@@ -80,7 +88,7 @@ void KeyEvents::tell() {
   if (!node_.leads()) return;
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
-  for (const auto& [event, key] : events) {
+  for (const auto& [event, which, key] : events) {
     const int database = shown_number(key.database);
     if (by_key)
       node_.channels.send(ChannelKind::kChannel, fmt::format("__keyspace@{}__:{}", database, key.name),

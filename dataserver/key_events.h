@@ -28,19 +28,21 @@ class KeyEvents final : private KeyEventListener {
   KeyEvents& operator=(const KeyEvents&) = delete;
 
   void set_wanted(bool wanted);
-  // notify-keyspace-events: some of `AKEg$lshzxet`.
+  // notify-keyspace-events: some of `AKEg$lshzxetmn`.
   const std::string& classes() const { return classes_; }
   void set_classes(std::string classes) { classes_ = std::move(classes); }
 
  private:
   struct Event {
     std::string_view name;
+    KeyEventClass which;
     NamedKey key;
   };
   void on_event(KeyEvent what, const HashedKey& key) override;
   void on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
                   std::size_t position) override;
   std::size_t told() const override { return events_.size(); }
+  KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
   bool tells_of(KeyEventClass which) const;
   void tell();
@@ -49,6 +51,7 @@ class KeyEvents final : private KeyEventListener {
   std::vector<Event> events_;
   std::unique_ptr<Timer> timer_;
   bool is_wanted_ = false;
+  bool overwrites_ = false;  // the next key that is created has just been removed for that
   std::string classes_ = "AKE";
 };
 

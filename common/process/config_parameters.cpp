@@ -106,11 +106,12 @@ std::string key_event_classes(std::string_view letters) {
 
 ConfigParameter config_key_events(std::function<std::string()> get, std::function<void(std::string)> set) {
   return {.name = "notify-keyspace-events",
-          .get = std::move(get),
+          .get = [get = std::move(get)] { return key_event_classes(get()); },
           .set = [set = std::move(set)](std::string_view letters) -> Result<void> {
             if (letters.find_first_not_of("AKEg$lshzxetdmn") != std::string_view::npos)
               return Error{"Invalid event class character. Use 'Ag$lshzxeKEtmdn'."};
-            set(key_event_classes(letters));
+            // Redis 7.0 does not show n beside A, although A does not include it.
+            set(key_event_classes(letters) + (letters.find('n') != std::string_view::npos ? "n" : ""));
             return {};
           }};
 }

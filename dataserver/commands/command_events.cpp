@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "dataserver/commands/command_cost.h"
+#include "dataserver/store/set_members.h"
 
 namespace ringhold {
 
@@ -36,7 +37,6 @@ constexpr PlainEvent kPlainEvents[] = {
     {CommandId::kIncrbyfloat, {"incrbyfloat", KeyEventClass::kString}},
     {CommandId::kSetrange, {"setrange", KeyEventClass::kString}},
     {CommandId::kSetbit, {"setbit", KeyEventClass::kString}},
-    {CommandId::kBitfield, {"setbit", KeyEventClass::kString}},
     {CommandId::kBitop, {"set", KeyEventClass::kString}},
     {CommandId::kPfadd, {"pfadd", KeyEventClass::kString}},
     {CommandId::kPfmerge, {"pfadd", KeyEventClass::kString}},
@@ -101,29 +101,77 @@ std::string_view first_text(std::string_view reply) {
                                 : std::string_view();
 }
 
-bool has_option(Args args, std::size_t from, std::initializer_list<std::string_view> names) {
-  return std::any_of(args.begin() + static_cast<std::ptrdiff_t>(std::min(from, args.size())), args.end(),
-                     [&names](std::string_view word) {
-                       return std::any_of(names.begin(), names.end(), [word](std::string_view name) {
-                         return equals_ignore_case(word, name);
-                       });
-                     });
+bool is_one_of(std::string_view word, std::initializer_list<std::string_view> names) {
+  return std::any_of(names.begin(), names.end(),
+                     [word](std::string_view name) { return equals_ignore_case(word, name); });
 }
 
-// One command that has changed something. What it has made of its keys comes before their end: `lpop`, then
-// `del`.
+// SET key value [options], of which IFEQ has a value that may be any word.
+bool sets_deadline(Args args) {
+  for (std::size_t i = 3; i < args.size(); i += is_one_of(args[i], {"ifeq"}) ? 2 : 1) {
+    if (is_one_of(args[i], {"ex", "px", "exat", "pxat"})) return true;
+  }
+  return false;
+}
+
+// ZADD key [options] score member ...: a member may be any word.
+bool increments(Args args) {
+  for (const std::string_view word : args.subspan(2)) {
+    if (!is_one_of(word, {"nx", "xx", "gt", "lt", "ch"})) return is_one_of(word, {"incr"});
+  }
+  return false;
+}
+
+// One command that writes; made before it is executed. What it has made of its keys comes after their
+// beginning and before their end: `new`, `lpush`; `lpop`, `del`.
 class Teller {
  public:
-  Teller(const CommandRow& row, CommandContext& context, std::size_t told_before, std::string_view reply)
-      : row_(row), context_(context), args_(context.args), told_before_(told_before), reply_(reply) {}
+  Teller(const CommandRow& row, CommandContext& context)
+      : row_(row),
+        context_(context),
+        args_(context.args),
+        changes_before_(context.store.changes()),
+        told_before_(context.store.event_listener()->told()),
+        reply_start_(context.reply.out().size()),
+        target_had_it_(row.id == CommandId::kSmove && has_member(args_[2], args_[3])),
+        had_deadline_(row.id == CommandId::kGetex && has_deadline(args_[1])) {}
 
+  // Call it after the command.
   void tell() {
+    // Subscribers may have gone while a script was paused.
+    if (context_.store.event_listener() == nullptr) return;
+    reply_ = context_.reply.out().view().substr(reply_start_);
+    if (reply_.starts_with('-')) return;
+    // Redis reports LTRIM of a list even if it removes nothing.
+    const bool trims = row_.id == CommandId::kLtrim && find(args_[1]) != nullptr;
+    if (trims || changes() > 0) tell_changes();
+  }
+
+ private:
+  // Removing a key that has expired is none.
+  std::uint64_t changes() const {
+    return context_.store.changes() - changes_before_ - (context_.store.stats().expired - expired_before_);
+  }
+  const Entry* find(std::string_view key) const {
+    const Entry* entry = context_.store.peek(context_.store.hash(key));
+    return entry == nullptr || entry->is_due(context_.now) ? nullptr : entry;
+  }
+  bool has_deadline(std::string_view key) const {
+    const Entry* entry = find(key);
+    return entry != nullptr && entry->has_deadline();
+  }
+  bool has_member(std::string_view key, std::string_view member) const {
+    const Entry* entry = find(key);
+    return entry != nullptr && entry->type() == ValueType::kSet &&
+           SetMembers(*entry, context_.store.member_seed(key)).contains(member);
+  }
+
+  void tell_changes() {
     switch (row_.id) {
       case CommandId::kSet:
       case CommandId::kSetex:
       case CommandId::kPsetex:
-        if (row_.id != CommandId::kSet || has_option(args_, 3, {"ex", "px", "exat", "pxat"}))
-          after({"expire"}, args_[1]);
+        if (row_.id != CommandId::kSet || sets_deadline(args_)) after({"expire"}, args_[1]);
         return;
       case CommandId::kExpire:
       case CommandId::kExpireat:
@@ -131,7 +179,9 @@ class Teller {
       case CommandId::kPexpireat:
         return deadline("expire");
       case CommandId::kGetex:
-        return deadline(has_option(args_, 2, {"persist"}) ? "persist" : "expire");
+        if (!is_one_of(args_.back(), {"persist"})) return deadline("expire");
+        if (had_deadline_) deadline("persist");
+        return;
       case CommandId::kRename:
       case CommandId::kRenamenx:
         after({"rename_from"}, args_[1]);
@@ -139,7 +189,7 @@ class Teller {
       case CommandId::kCopy:
         return after({"copy_to"}, args_[2]);
       case CommandId::kRestore:
-        if (context_.store.peek(context_.store.hash(args_[1])) != nullptr) after({"restore"}, args_[1]);
+        if (find(args_[1]) != nullptr) after({"restore"}, args_[1]);
         return;
       case CommandId::kSort:
         return store({"sortstore", KeyEventClass::kList});
@@ -160,17 +210,27 @@ class Teller {
         return before({direction() == "min" ? "zpopmin" : "zpopmax", KeyEventClass::kZset},
                       first_text(reply_));
       case CommandId::kSmove:
-        before({"srem", KeyEventClass::kSet}, args_[1]);
-        return after({"sadd", KeyEventClass::kSet}, args_[2]);
+        tell({"srem", KeyEventClass::kSet}, args_[1], position_after({KeyEventClass::kExpired}));
+        if (!target_had_it_) after({"sadd", KeyEventClass::kSet}, args_[2]);
+        return;
       default:
         return tell_plain();
     }
   }
 
- private:
   static bool is_left(std::string_view word) { return equals_ignore_case(word, "left"); }
 
-  void before(const EventName& event, std::string_view key) { tell(event, key, told_before_); }
+  // Behind the command's first events, as far as they are of these classes.
+  std::size_t position_after(std::initializer_list<KeyEventClass> classes) {
+    std::size_t position = told_before_;
+    while (position < listener().told() &&
+           std::find(classes.begin(), classes.end(), listener().class_at(position)) != classes.end())
+      ++position;
+    return position;
+  }
+  void before(const EventName& event, std::string_view key) {
+    tell(event, key, position_after({KeyEventClass::kExpired, KeyEventClass::kMiss, KeyEventClass::kNew}));
+  }
   void after(const EventName& event, std::string_view key) { tell(event, key, listener().told()); }
   void tell(const EventName& event, std::string_view key, std::size_t position) {
     listener().on_command(event.name, event.which, context_.store.hash(key), position);
@@ -183,7 +243,7 @@ class Teller {
     if (plain == std::end(kPlainEvents)) return;
     const bool stores = plain->event.name.ends_with("store") || row_.id == CommandId::kBitop;
     if (stores && reply_ == ":0\r\n") return;  // the key has gone, at most
-    if (row_.id == CommandId::kZadd && has_option(args_.first(args_.size() - 2), 2, {"incr"}))
+    if (row_.id == CommandId::kZadd && increments(args_))
       return before({"zincr", KeyEventClass::kZset}, args_[1]);
     before(plain->event,
            row_.has(kBlocking) ? first_text(reply_) : args_[static_cast<std::size_t>(row_.keys.first)]);
@@ -191,7 +251,7 @@ class Teller {
 
   // A time that is over deletes the key, which is told already.
   void deadline(std::string_view name) {
-    if (listener().told() == told_before_) after({name}, args_[1]);
+    if (find(args_[1]) != nullptr) after({name}, args_[1]);
   }
 
   // What it has made stands at the key behind STORE.
@@ -216,7 +276,12 @@ class Teller {
   const CommandRow& row_;
   CommandContext& context_;
   Args args_;
+  std::uint64_t changes_before_;
+  std::uint64_t expired_before_ = context_.store.stats().expired;
   std::size_t told_before_;
+  std::size_t reply_start_;
+  bool target_had_it_;  // of SMOVE
+  bool had_deadline_;   // of GETEX
   std::string_view reply_;
 };
 
@@ -226,15 +291,11 @@ void run_handler(const CommandRow& row, CommandContext& context) {
   const Handler handler = store_handler(row.id);
   INVARIANT(handler != nullptr);
   const CommandCost cost(row, context);
-  const KeyEventListener* listener = context.store.event_listener();
-  if (listener == nullptr || !row.is_write()) [[likely]]
+  if (context.store.event_listener() == nullptr || !row.is_write()) [[likely]]
     return handler(context);
-  const std::uint64_t changes = context.store.changes();
-  const std::size_t told = listener->told();
-  const std::size_t reply_start = context.reply.out().size();
+  Teller teller(row, context);
   handler(context);
-  if (context.store.changes() == changes) return;
-  Teller(row, context, told, context.reply.out().view().substr(reply_start)).tell();
+  teller.tell();
 }
 
 void tell_key_event(CommandContext& context, std::string_view name, KeyEventClass which,

@@ -1,5 +1,5 @@
 // Key events in the words of commands: what a command has done to which key (`lpush`, `expire`, `rename_to`),
-// as Redis names it. `set`, `del`, `expired` and `evicted` the store tells by itself.
+// as Redis names it. The store itself reports `set`, `del`, `expired`, `evicted`, `new` and `keymiss`.
 #pragma once
 
 #include "common/command/command_table.h"

@@ -34,7 +34,7 @@ std::string_view encoding_name(const Entry& entry) {
 
 // The entry at args[2]; null after replying that there is none.
 const Entry* entry_or_reply_null(CommandContext& context) {
-  const Place place = find(context, context.args[2], Use::kLook);
+  const Place place = find(context, context.args[2], Use::kInspect);
   if (!place) context.reply.null();
   return place.entry;
 }

@@ -68,7 +68,7 @@ StreamGroup* group_argument(CommandContext& context, const Stream& stream) {
 
 void xack(CommandContext& context) {
   const auto args = context.args;
-  Stream stream(context.store, args[1], context.now, Use::kWrite);
+  Stream stream(context.store, args[1], context.now, Use::kRead);
   if (reply_if_wrong_type(context, stream)) return;
   StreamGroup* group = stream.exists() ? stream.value().group(args[2]) : nullptr;
   if (group == nullptr) return context.reply.integer(0);

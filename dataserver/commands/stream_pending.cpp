@@ -262,7 +262,7 @@ void xautoclaim(CommandContext& context) {
   constexpr std::size_t kLooksPerEntry = 10;
   const auto options = autoclaim_options(context);
   if (!options) return;
-  Stream stream(context.store, context.args[1], context.now, Use::kWrite);
+  Stream stream(context.store, context.args[1], context.now, Use::kRead);
   StreamGroup* group = pending_group(context, stream);
   if (group == nullptr) return;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
@@ -294,7 +294,7 @@ void xautoclaim(CommandContext& context) {
 }
 
 void xclaim(CommandContext& context) {
-  Stream stream(context.store, context.args[1], context.now, Use::kWrite);
+  Stream stream(context.store, context.args[1], context.now, Use::kRead);
   StreamGroup* group = pending_group(context, stream);
   if (group == nullptr) return;
   const auto options = claim_options(context);

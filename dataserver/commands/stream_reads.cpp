@@ -215,7 +215,7 @@ void reply_group(CommandContext& context, const ReadArguments& arguments, std::v
 // What `id` asks for. False after replying with an error.
 bool add_group_part(CommandContext& context, const ReadArguments& arguments, std::string_view key,
                     std::string_view id, std::vector<StreamPart>& parts) {
-  StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kWrite)};
+  StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kRead)};
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
   if (part.group == nullptr) {

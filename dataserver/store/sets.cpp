@@ -335,7 +335,7 @@ void replace(Store& store, std::string_view key, const NewSet& set, UnixMs now) 
   Place place = store.find(hashed, now, Use::kWrite);
   if (place) {
     if (set.keeps_deadline) deadline = place.entry->deadline();
-    store.erase(hashed, place, set.members.empty() ? KeyEvent::kDel : KeyEvent::kNone);
+    store.erase(hashed, place, set.members.empty() ? KeyEvent::kDel : KeyEvent::kOverwritten);
     place = {};
   }
   if (set.members.empty()) return;

@@ -225,7 +225,7 @@ std::optional<std::string> Lookups::find(std::string_view pattern, std::string_v
 void store_list(Store& store, std::string_view key, const std::vector<std::string>& items, UnixMs now) {
   const HashedKey hashed = store.hash(key);
   if (const Place old = store.find(hashed, now, Use::kWrite))
-    store.erase(hashed, old, items.empty() ? KeyEvent::kDel : KeyEvent::kNone);
+    store.erase(hashed, old, items.empty() ? KeyEvent::kDel : KeyEvent::kOverwritten);
   if (items.empty()) return;
   const std::vector<std::string_view> views(items.begin(), items.end());
   lists::List(store, key, now, Use::kWrite).push(ListEnd::kBack, views);

@@ -37,8 +37,10 @@ const Entry* Store::peek(const HashedKey& key) const {
   return bucket == nullptr ? nullptr : EntryTable::entry_of(*bucket);
 }
 
-Place Store::miss(Use use) {
-  if (use != Use::kWrite) ++stats_.misses;
+Place Store::miss(std::string_view key, Slot slot, Use use) {
+  if (use == Use::kWrite) return {};
+  ++stats_.misses;
+  if (use != Use::kInspect) tell(KeyEvent::kMiss, {key, slot, {}});
   return {};
 }
 
@@ -47,7 +49,7 @@ Place Store::remove_due(HashedKey key, Place place, Use use) {
     erase(key, place, KeyEvent::kExpired);
     ++stats_.expired;
   }
-  return miss(use);
+  return miss(key.bytes, key.slot, use);
 }
 
 // --- changes of one key ---
@@ -77,6 +79,7 @@ void Store::insert(const HashedKey& key, Place& place) {
   if (watcher_ != nullptr) watcher_->on_change(key);
   note_changed(key);
   tell_of(key);
+  tell(KeyEvent::kNew, key);
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
   change_deadline(key.slot, kNoDeadline, place.entry->deadline());
@@ -97,7 +100,7 @@ void Store::set_string(const HashedKey& key, Place& place, const StringValue& va
   const bool is_large = !value.is_integer() && value.bytes().size() >= limits::kLargeBytesMin;
   if (is_large) return set_large_string(key, place, LargeBytes::copy_of(value.bytes()), deadline, now);
   if (place && (place.entry->type() != ValueType::kString || place.entry->is_large_string())) {
-    erase(key, place, KeyEvent::kNone);
+    erase(key, place, KeyEvent::kOverwritten);
     place = {};
   }
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
@@ -116,7 +119,7 @@ void Store::set_string(const HashedKey& key, Place& place, const StringValue& va
 
 void Store::set_large_string(const HashedKey& key, Place& place, LargeBytes bytes, UnixMs deadline,
                              UnixMs now) {
-  if (place) erase(key, place, KeyEvent::kNone);
+  if (place) erase(key, place, KeyEvent::kOverwritten);
   const GrowthCount count(heap_, slots_[key.slot.value].bytes);
   const Entry::Head head{key.bytes, key.order, deadline, static_cast<std::uint32_t>(now)};
   place.entry = Entry::create_large_string(heap_, head, LargeString::create(heap_, std::move(bytes)));

@@ -69,9 +69,10 @@ struct StoreOptions {
 
 // Why a key is looked up.
 enum class Use : std::uint8_t {
-  kRead,   // for its value: counts as hit or miss, and as use
-  kLook,   // for something else (TTL, TYPE, OBJECT): counts as hit or miss
-  kWrite,  // to change it: counts as use
+  kRead,     // for its value: counts as hit or miss, and as use
+  kLook,     // for something else (TTL, TYPE): counts as hit or miss
+  kInspect,  // for how it is stored (OBJECT): likewise, but a miss is no key event
+  kWrite,    // to change it: counts as use
 };
 
 // Where a key stands. Valid until the store changes in any way but through this place.
@@ -136,7 +137,16 @@ class KeyNews {
 };
 
 // What clients may want to know of a key (key events).
-enum class KeyEvent : std::uint8_t { kNone, kDel, kEvicted, kExpired, kSet };
+enum class KeyEvent : std::uint8_t {
+  kNone,
+  kDel,
+  kEvicted,
+  kExpired,
+  kSet,
+  kNew,
+  kMiss,
+  kOverwritten,  // the key is removed only to get another value at once: for clients, it is not new then
+};
 // By which clients choose them: the letters of notify-keyspace-events.
 enum class KeyEventClass : char {
   kGeneric = 'g',
@@ -148,6 +158,8 @@ enum class KeyEventClass : char {
   kExpired = 'x',
   kEvicted = 'e',
   kStream = 't',
+  kNew = 'n',
+  kMiss = 'm',
 };
 class KeyEventListener {
  public:
@@ -160,6 +172,8 @@ class KeyEventListener {
                           std::size_t position) = 0;
   // How many events are waiting to be sent: grows during a command.
   virtual std::size_t told() const = 0;
+  // The class of a waiting event. Precondition: position < told()
+  virtual KeyEventClass class_at(std::size_t position) const = 0;
 };
 
 // A key by its name.
@@ -447,7 +461,7 @@ class Store {
   template <typename Visit>
   void walk_some(std::size_t count, Visit&& visit);
   std::uint64_t seed_of(std::uint32_t slot) const { return seed(Slot{static_cast<std::uint16_t>(slot)}); }
-  Place miss(Use use);
+  Place miss(std::string_view key, Slot slot, Use use);
   // By value, so that find's own may stay in registers.
   [[gnu::noinline]] Place remove_due(HashedKey key, Place place, Use use);
   void insert(const HashedKey& key, Place& place);
@@ -502,14 +516,14 @@ class Store {
 // What every command does is inlined into it, but for hashing and probing.
 inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
   if (!has(key.slot)) [[unlikely]]
-    return miss(use);
+    return miss(key.bytes, key.slot, use);
   EntryTable::Bucket* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
-  if (bucket == nullptr) return miss(use);
+  if (bucket == nullptr) return miss(key.bytes, key.slot, use);
   Entry* entry = EntryTable::entry_of(*bucket);
   if (entry->is_due(now)) [[unlikely]]
     return remove_due(key, {entry, bucket}, use);
   if (use != Use::kWrite) ++stats_.hits;
-  if (use != Use::kLook) entry->touch(now);
+  if (use == Use::kRead || use == Use::kWrite) entry->touch(now);
   return {entry, bucket};
 }
 

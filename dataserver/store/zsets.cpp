@@ -170,7 +170,7 @@ void sort_by_score(std::vector<Member>& members) {
 void replace(Store& store, std::string_view key, std::vector<Member>& members, UnixMs now) {
   const HashedKey hashed = store.hash(key);
   Place place = store.find(hashed, now, Use::kWrite);
-  if (place) store.erase(hashed, place, members.empty() ? KeyEvent::kDel : KeyEvent::kNone);
+  if (place) store.erase(hashed, place, members.empty() ? KeyEvent::kDel : KeyEvent::kOverwritten);
   if (members.empty()) return;
   place = {};
   sort_by_score(members);

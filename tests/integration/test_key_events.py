@@ -82,6 +82,9 @@ xadd x 1 a b | xadd x maxlen 1 2 a b | xtrim x maxlen 1 | xadd x 3 a b | xtrim x
 xgroup create x g 0 | xgroup createconsumer x g c | xgroup createconsumer x g c | xadd x 60 a b | xreadgroup group g d streams x >
 xreadgroup group g d streams x > | xclaim x g e 0 60-0 | xclaim x g e 0 60-0 | xautoclaim x g f 0 0 | xgroup setid x g 0
 xgroup delconsumer x g no | xgroup delconsumer x g c | xgroup destroy x g | xgroup destroy x g | xgroup create n g 0 mkstream
+zadd z 1 incr 2 decr | zadd z xx incr 1 incr | sadd s 1 2 | sadd t 1 | smove s t 1 | rpush l 1 | ltrim l 0 99 | ltrim no 0 1 | set l 1
+get no | mget no l no | exists no | ttl no | type no | object encoding no | hget no f | smembers no | copy no l | getex no | xlen no
+getex l persist | bitfield f set u8 0 1 | bitfield f set u8 0 1 | bitfield f overflow fail incrby u8 0 255 | xack no g 1
 """
 
 
@@ -105,7 +108,9 @@ def events_of(client, commands):
 def in_the_words_of_redis(make):
     """Every command says the same of its keys as in a real Redis, in the same order."""
     commands = [command.strip() for line in COMMANDS.strip().splitlines() for command in line.split("|")]
-    with redis_server("--notify-keyspace-events", "KEA") as (real, _), cluster_with_second_door(make) as (_, door):
+    with redis_server("--notify-keyspace-events", "KEAnm") as (real, _), cluster_with_second_door(make) as (cluster, door):
+        with cluster.proxy.redis("admin") as admin:
+            assert admin.config_set("notify-keyspace-events", "KEAnm")
         port = real.connection_pool.connection_kwargs["port"]
         with door.redis() as client, redis.Redis(port=port, decode_responses=True) as other:
             ours, theirs = events_of(client, commands), events_of(other, commands)
