@@ -66,7 +66,7 @@ def count_durable():
 PATHS = {"direct": count_direct, "proxied": count_proxied, "durable": count_durable}
 
 
-@case(timeout=300, variants=PATHS)
+@case(timeout=300, variants=PATHS, alone=True)
 def commands_take_no_more_instructions(count):
     known = json.loads(FIGURES.read_text())
     if VALGRIND is None:
