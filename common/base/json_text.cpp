@@ -30,6 +30,10 @@ std::size_t sequence_length(std::string_view bytes, std::size_t i) {
 
 }  // namespace
 
+std::size_t utf8_sequence_length(std::string_view bytes) {
+  return sequence_length(bytes, 0);
+}
+
 std::size_t utf8_prefix(std::string_view bytes) {
   std::size_t i = 0;
   while (i < bytes.size()) {

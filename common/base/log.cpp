@@ -66,7 +66,7 @@ bool enabled(Level level) {
   return logger().should_log(to_spdlog(level));
 }
 void write(Level level, std::string_view text) {
-  logger().log(to_spdlog(level), text);
+  logger().log(to_spdlog(level), escape_controls(text));
 }
 
 }  // namespace ringhold::log

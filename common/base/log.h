@@ -15,6 +15,7 @@ enum class Level { kDebug, kInfo, kWarn, kError, kOff };
 bool set_level(std::string_view name);
 void set_level(Level level);
 bool enabled(Level level);
+// Escapes control characters, so that no text from outside can begin a line of its own.
 void write(Level level, std::string_view text);
 
 template <typename... Args>

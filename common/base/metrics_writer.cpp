@@ -6,19 +6,24 @@
 #include <charconv>
 #include <cmath>
 
+#include "common/base/json_text.h"
+
 namespace ringhold {
 
 namespace {
 
-// Inside quotes: the three characters that the format escapes.
+// Inside quotes: the three characters that the format escapes. Prometheus rejects a whole page that is not
+// UTF-8, so a malformed byte becomes U+FFFD.
 void append_escaped(std::string& out, std::string_view text) {
-  for (const char c : text) {
-    if (c == '\\' || c == '"') out += '\\';
-    if (c == '\n') {
+  while (!text.empty()) {
+    const std::size_t size = utf8_sequence_length(text);
+    if (text.front() == '\\' || text.front() == '"') out += '\\';
+    if (text.front() == '\n') {
       out += "\\n";
     } else {
-      out += c;
+      out += size == 0 ? std::string_view("\xef\xbf\xbd") : text.substr(0, size);
     }
+    text.remove_prefix(size == 0 ? 1 : size);
   }
 }
 

@@ -6,6 +6,8 @@
 #include <charconv>
 #include <limits>
 
+#include "common/base/json_text.h"
+
 namespace ringhold {
 
 namespace {
@@ -110,6 +112,30 @@ std::string printable(std::string_view bytes, std::size_t bytes_max) {
     }
   }
   if (bytes.size() > bytes_max) text += "...";
+  return text;
+}
+
+std::string escape_controls(std::string_view bytes) {
+  // Inclusive ranges; UTF-8 sorts as its code points do.
+  constexpr std::pair<std::string_view, std::string_view> kControls[] = {
+      {std::string_view("\0", 1), "\x1f"},
+      {"\x7f", "\xc2\x9f"},               // DEL, and U+0080 to U+009F
+      {"\xe2\x80\xa8", "\xe2\x80\xae"},   // U+2028 to U+202E
+      {"\xe2\x81\xa6", "\xe2\x81\xa9"}};  // U+2066 to U+2069
+  std::string text;
+  while (!bytes.empty()) {
+    const std::size_t size = utf8_sequence_length(bytes);
+    const std::string_view character = bytes.substr(0, std::max<std::size_t>(size, 1));
+    const auto has_it = [character](const auto& range) {
+      return range.first <= character && character <= range.second;
+    };
+    if (size == 0 || std::any_of(std::begin(kControls), std::end(kControls), has_it)) {
+      text += printable(character);
+    } else {
+      text += character;
+    }
+    bytes.remove_prefix(character.size());
+  }
   return text;
 }
 

@@ -30,5 +30,8 @@ Result<std::chrono::milliseconds> parse_duration(std::string_view text);
 // Escapes bytes of unknown origin for a message or a log line: printable ASCII is unchanged, the rest becomes
 // \xNN. Shortened with "..." after `bytes_max` bytes.
 std::string printable(std::string_view bytes, std::size_t bytes_max = 64);
+// Makes one line of valid UTF-8 that cannot steer a terminal: control characters, line and paragraph
+// separators, overrides of the writing direction and malformed bytes become \xNN. Other text is unchanged.
+std::string escape_controls(std::string_view bytes);
 
 }  // namespace ringhold

@@ -200,6 +200,7 @@ ConfigParameter config_choice(std::string name, std::vector<std::string> choices
 }
 
 void add_common_parameters(ConfigTable& table, Slowlog& slowlog) {
+  slowlog.set_parameter_test([&table](std::string_view name) { return table.has(name); });
   table.add(config_integer(
       "slowlog-log-slower-than", {.min = -1}, [&slowlog] { return slowlog.threshold_us(); },
       [&slowlog](std::int64_t value) { slowlog.set_threshold_us(value); }));

@@ -51,6 +51,7 @@ class ConfigTable {
   // What each of so many shards has to be told of a value that was set; none: it does not concern them.
   std::optional<std::string> for_shards(std::string_view name, std::string_view value,
                                         std::size_t shards) const;
+  bool has(std::string_view name) const { return find(name) != nullptr; }
 
  private:
   const ConfigParameter* find(std::string_view name) const;  // any case

@@ -48,28 +48,40 @@ std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
   return said;
 }
 
-// AUTH [user] password, HELLO 3 AUTH user password ...: the position of the first secret, and how many there
-// are.
-std::pair<std::size_t, std::size_t> secrets(const CommandRow& row, std::span<const std::string_view> args) {
-  if (row.id == CommandId::kAuth) return {1, args.size()};
-  if (row.id == CommandId::kHello) {
-    for (std::size_t i = 2; i < args.size(); ++i) {
-      if (equals_ignore_case(args[i], "AUTH")) return {i + 1, 2};
+// A malformed HELLO may have its password anywhere: only the version, the options' names and the client's
+// name are shown.
+void redact_hello(std::vector<std::string_view>& args) {
+  std::size_t at = args.size() > 1 && args[1].size() == 1 && parse_int64(args[1]) ? 2 : 1;
+  while (at < args.size()) {
+    std::size_t hidden = 1;
+    if (equals_ignore_case(args[at], "SETNAME")) {
+      at += 2;
+      continue;
     }
+    if (equals_ignore_case(args[at], "AUTH")) {
+      ++at;
+      hidden = 2;
+    }
+    for (; hidden > 0 && at < args.size(); --hidden) args[at++] = kRedacted;
   }
-  return {0, 0};
 }
 
-std::vector<std::string> kept_arguments(const CommandRow& row, std::span<const std::string_view> args) {
-  const auto [first_secret, secret_count] = secrets(row, args);
+// After an unknown name, such as Redis's requirepass, nothing tells names from values.
+void redact_config_set(std::vector<std::string_view>& args, const Slowlog::ParameterTest& is_parameter) {
+  std::size_t at = 2;
+  while (at < args.size() && is_parameter(args[at])) at += 2;
+  // A name without a value may be the rest of a value.
+  if (at + 1 < args.size()) ++at;
+  for (; at < args.size(); ++at) args[at] = kRedacted;
+}
+
+std::vector<std::string> kept_arguments(std::span<const std::string_view> args) {
   const std::size_t kept = std::min(args.size(), limits::kSlowlogArgumentsMax);
   std::vector<std::string> result;
   result.reserve(kept);
   for (std::size_t i = 0; i < kept; ++i) {
     if (i == kept - 1 && kept < args.size()) {
       result.push_back(fmt::format("... ({} more arguments)", args.size() - kept + 1));
-    } else if (i >= first_secret && i - first_secret < secret_count) {
-      result.emplace_back(kRedacted);
     } else {
       result.push_back(kept_argument(args[i]));
     }
@@ -82,11 +94,14 @@ std::vector<std::string> kept_arguments(const CommandRow& row, std::span<const s
 void Slowlog::record(const CommandRow& row, std::span<const std::string_view> args, std::int64_t usec,
                      UnixMs now, const ClientState& client) {
   if (row.has(kSkipSlowlog) || length_max_ == 0) return;
-  const std::vector<std::string_view> said = as_said(args);
+  std::vector<std::string_view> said = as_said(args);
+  if (row.id == CommandId::kAuth) std::fill(said.begin() + 1, said.end(), kRedacted);
+  if (row.id == CommandId::kHello) redact_hello(said);
+  if (row.id == CommandId::kConfigSet) redact_config_set(said, is_parameter_);
   entries_.push_front({.id = next_id_,
                        .logged_at = now,
                        .usec = usec,
-                       .args = kept_arguments(row, said),
+                       .args = kept_arguments(said),
                        .client_address = client.address.text(),
                        .client_name = client.name});
   next_id_ += stride_;

@@ -7,9 +7,11 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/limits.h"
@@ -41,10 +43,14 @@ class Slowlog {
   bool ignores_less_than(std::chrono::microseconds time) const {
     return threshold_us_ < 0 || threshold_us_ >= time.count();
   }
-  // Keeps the command, unless its row is flagged kSkipSlowlog (AUTH). Passwords in HELLO are not kept.
-  // Call it when is_slow(usec).
+  // Keeps the command, unless its row is flagged kSkipSlowlog. Whatever may be a password in AUTH, HELLO or
+  // CONFIG SET is not kept. Call it when is_slow(usec).
   void record(const CommandRow& row, std::span<const std::string_view> args, std::int64_t usec, UnixMs now,
               const ClientState& client);
+
+  // Says which names are parameters of CONFIG SET here. None of these is a secret; others may be.
+  using ParameterTest = std::function<bool(std::string_view)>;
+  void set_parameter_test(ParameterTest is_parameter) { is_parameter_ = std::move(is_parameter); }
 
   // Newest first.
   const std::deque<SlowlogEntry>& entries() const { return entries_; }
@@ -62,6 +68,7 @@ class Slowlog {
   std::int64_t threshold_us_ = limits::kSlowlogThresholdUsDefault;
   std::size_t length_max_ = limits::kSlowlogEntriesDefault;
   std::deque<SlowlogEntry> entries_;
+  ParameterTest is_parameter_ = [](std::string_view /*name*/) { return false; };
 };
 
 // Merges the entries of two loops into a log of at most `length_max`: newest first; for equal times, the

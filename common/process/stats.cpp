@@ -26,11 +26,27 @@ void add_to(TrafficRates& total, const TrafficRates& more) {
 }
 
 // "WRONGTYPE Operation against ..." → "WRONGTYPE". As Redis, "ERR" where no word ends early enough.
+// Scripts choose their errors, and the word becomes a name in INFO and a label: so it must be a plain one.
 std::string_view error_word(std::string_view error) {
   if (error.starts_with('-')) error.remove_prefix(1);
   const std::size_t space = error.find(' ');
   if (space == std::string_view::npos || space == 0 || space > limits::kErrorWordBytesMax) return "ERR";
-  return error.substr(0, space);
+  const std::string_view word = error.substr(0, space);
+  const auto is_plain = [](char c) {
+    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' ||
+           c == '-' || c == '.';
+  };
+  return std::all_of(word.begin(), word.end(), is_plain) ? word : "ERR";
+}
+
+// The words of scripts must not crowd out those that alerts and dashboards look for.
+bool has_room_for(std::string_view word, std::size_t counted_words) {
+  constexpr std::string_view kOwnWords[] = {
+      "BUSY",  "BUSYGROUP",    "BUSYKEY",   "CLUSTERDOWN", "CROSSSLOT", "ERR",      "EXECABORT", "INVALIDOBJ",
+      "MOVED", "NOAUTH",       "NOGROUP",   "NOPERM",      "NOPROTO",   "NOSCRIPT", "NOTBUSY",   "NOTREADY",
+      "OOM",   "PRECONDITION", "UNCERTAIN", "UNKILLABLE",  "WRONGPASS", "WRONGTYPE"};
+  return counted_words < limits::kErrorWordsMax ||
+         std::find(std::begin(kOwnWords), std::end(kOwnWords), word) != std::end(kOwnWords);
 }
 
 }  // namespace
@@ -66,7 +82,7 @@ void ServerStats::record_error(std::string_view error) {
   const auto found = errors_.find(word);
   if (found != errors_.end()) {
     ++found->second;
-  } else if (errors_.size() < limits::kErrorWordsMax) {
+  } else if (has_room_for(word, errors_.size())) {
     errors_.emplace(word, 1);
   } else {
     ++unexpected_errors_;
@@ -123,7 +139,7 @@ void ServerStats::add(const ServerStats& other) {
   used_bytes_peak_ += other.used_bytes_peak_;
   for (const auto& [word, count] : other.errors_) {
     const auto found = errors_.find(word);
-    if (found != errors_.end() || errors_.size() < limits::kErrorWordsMax) {
+    if (found != errors_.end() || has_room_for(word, errors_.size())) {
       errors_[word] += count;
     } else {
       unexpected_errors_ += count;

@@ -45,5 +45,12 @@ TEST_CASE("printable: no control character gets through") {
   CHECK(printable("abcdef", 3) == "abc...");
 }
 
+TEST_CASE("escape_controls: text stays, and nothing else") {
+  CHECK(escape_controls("Zoë \\ 東京 ~") == "Zoë \\ 東京 ~");
+  CHECK(escape_controls(std::string_view("a\r\n\0\x1b\x7f", 6)) == "a\\x0d\\x0a\\x00\\x1b\\x7f");
+  CHECK(escape_controls("\xc2\x85 \xe2\x80\xa8") == "\\xc2\\x85 \\xe2\\x80\\xa8");
+  CHECK(escape_controls("\xff \xe6\x9d") == "\\xff \\xe6\\x9d");
+}
+
 }  // namespace
 }  // namespace ringhold

@@ -152,5 +152,25 @@ TEST_CASE_FIXTURE(SlowlogFixture, "SLOWLOG GET, LEN, RESET") {
   CHECK(effects.reset_slowlog);
 }
 
+TEST_CASE("slowlog: passwords that were sent in vain are not kept") {
+  ConfigTable config;
+  Slowlog slowlog;
+  add_common_parameters(config, slowlog);
+  const auto shown = [&slowlog](const Words& words) {
+    record(slowlog, words);
+    std::string text;
+    for (const std::string& word : slowlog.entries().front().args)
+      text += word == "(redacted)" ? "? " : word + " ";
+    return text;
+  };
+  CHECK(shown({"hello", "auth", "alice", "secret"}) == "hello auth ? ? ");
+  CHECK(shown({"hello", "3", "alice", "secret"}) == "hello 3 ? ? ");
+  CHECK(shown({"hello", "123456"}) == "hello ? ");
+  CHECK(shown({"hello", "3", "auth", "setname", "two", "words"}) == "hello 3 auth ? ? ? ");
+  CHECK(shown({"config", "set", "SLOWLOG-max-len", "9"}) == "config set SLOWLOG-max-len 9 ");
+  CHECK(shown({"config", "set", "save", "1", "requirepass", "two", "words"}) ==
+        "config set save 1 requirepass ? ? ");
+}
+
 }  // namespace
 }  // namespace ringhold

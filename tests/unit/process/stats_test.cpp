@@ -203,5 +203,20 @@ TEST_CASE("stats: a reset leaves nothing but the peak of memory") {
   CHECK(stats.rates().commands == 0);  // not negative, not huge
 }
 
+TEST_CASE("stats: a script's errors spoil neither names nor the counts of the server's own") {
+  ServerStats stats;
+  for (const char* error : {"\xff\xfe x", "a:b x", "a,b=c x", "\x1b[31m x", "a\"b x"})
+    stats.record_error(error);
+  CHECK(stats.errors() == ErrorCounts{{"ERR", 5}});
+  for (std::size_t i = 0; i < limits::kErrorWordsMax; ++i)
+    stats.record_error("JOB" + std::to_string(i) + " x");
+  stats.record_error("OOM x");
+  ServerStats other;
+  other.record_error("CLUSTERDOWN x");
+  stats.add(other);
+  CHECK(stats.errors().contains("OOM"));
+  CHECK(stats.errors().contains("CLUSTERDOWN"));
+}
+
 }  // namespace
 }  // namespace ringhold
