@@ -73,6 +73,9 @@ constexpr std::array kBugs = {
            "a client hears that its script has run before what it has written is in the log"},
     BugRow{Bug::kDeposedKeepsScriptWrites, "deposed-keeps-script-writes",
            "a leader that is deposed does not take back what scripts have written and the log lacks"},
+    BugRow{
+        Bug::kLuaUnprotected, "lua-unprotected",
+        "Lua's garbage stays at its limit of memory, where an allocation outside a script ends the process"},
     BugRow{Bug::kEffectsInParts, "effects-in-parts",
            "the log lacks all but the first thing that a script has written"},
     BugRow{Bug::kWakeupLost, "wakeup-lost", "a waiting client is not told about a new element"},

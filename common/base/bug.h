@@ -52,6 +52,7 @@ enum class Bug {
   kScriptSeenBeforeCommit,     // what a script has written is read before it is in the log
   kScriptRepliedBeforeCommit,  // its client hears of it before
   kDeposedKeepsScriptWrites,   // a leader that is deposed meanwhile does not take it back
+  kLuaUnprotected,             // Lua's garbage stays, and a failed allocation ends the process
   kEffectsInParts,             // the log lacks all but the first thing that a script has written
   kWakeupLost,                 // a waiting client is not told about a new element
   kWaiterLeftBehind,           // ... or that another server is to be asked

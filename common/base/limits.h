@@ -389,7 +389,7 @@ inline constexpr auto kScriptLongAfter = std::chrono::seconds(1);
 // clients must not notice; a second within one deadline is not.
 inline constexpr int kScriptLeadersMax = 2;
 // Lua's memory for all scripts together: a value of the maximum size, and room to work on it.
-inline constexpr std::size_t kScriptMemoryBytesMax = 2 * kGiB;
+inline constinit Knob kScriptMemoryBytesMax = 2 * kGiB;
 // The reply of a script, which could be infinite: tables may contain themselves.
 inline constexpr std::size_t kScriptReplyBytesMax = kBulkBytesMax;
 // The writes of one script on a durable shard, where they are one unit in the log. Less with a small
@@ -397,10 +397,14 @@ inline constexpr std::size_t kScriptReplyBytesMax = kBulkBytesMax;
 inline constinit Knob kScriptWritesBytesMax = 256 * kMiB;
 // The messages of one script, which are kept until it ends. A subscriber cannot take more at once.
 inline constinit Knob kScriptMessagesBytesMax = kMessagesWaitingMax;
-// Scripts that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts for
-// each call, the least recently used ones are dropped.
+// Scripts of EVAL that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts
+// for each call, the least recently used ones are dropped.
 inline constinit Knob kScriptsMax = 10'000;
 inline constexpr std::size_t kScriptTextBytesMax = 64 * kMiB;
+// Scripts of SCRIPT LOAD, which are never dropped: further ones are refused. Only a client that generates its
+// scripts gets this far.
+inline constinit Knob kLoadedScriptsMax = 100'000;
+inline constexpr std::size_t kLoadedScriptBytesMax = 64 * kMiB;
 // The code of all libraries of functions: it goes along with slots that move, in one piece.
 inline constexpr std::size_t kFunctionBytesMax = 8 * kMiB;
 // Lua functions can call each other through C functions up to 200 levels deep, with buffers of 8 KB. Only the
@@ -558,7 +562,7 @@ inline constexpr std::size_t kPasswordFileBytesMax = kMiB;
 // --config: a line for each flag. A larger file is something else: a backup, a log.
 inline constexpr std::size_t kConfigFileBytesMax = kMiB;
 // Distinct words in front of error replies that INFO counts one by one (Redis: 128); all others count in the
-// total only.
+// total only. Scripts can invent words, so those of the server itself are counted beyond this.
 inline constexpr std::size_t kErrorWordsMax = 128;
 // A longer first word of an error reply is not counted as a kind of error.
 inline constexpr std::size_t kErrorWordBytesMax = 32;

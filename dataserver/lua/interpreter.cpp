@@ -3,15 +3,16 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/lua_to_resp.h"
 #include "dataserver/lua/safe_load.h"
 #include "dataserver/lua/sandbox.h"
+#include "dataserver/lua/string_table.h"
 #include "dataserver/lua/until_ended.h"
 
 namespace ringhold::lua {
@@ -23,6 +24,8 @@ constexpr const char* kCompiled = "ringhold.functions";
 // What scripts are called where errors name a line.
 constexpr const char* kScriptSource = "@user_script";
 constexpr const char* kLibrarySource = "@user_function";
+// Lua's own words for it.
+constexpr std::string_view kNoMemory = "not enough memory";
 // Lua counts instructions, of 5 to 10 ns each.
 constexpr int kInstructionsPerCount = 1000;
 constexpr std::uint64_t kStepsPerCount = 75;
@@ -48,26 +51,61 @@ std::string field(lua_State* lua, const char* name) {
   return text;
 }
 
+// Without this, Lua would exit without a word.
+int on_panic(lua_State* /*lua*/) {
+  check_failed("Lua raises errors only within a protected call", __FILE__, __LINE__);
+}
+
+const std::string& shown_name(const Script& script) {
+  return script.function.empty() ? script.name : script.function;
+}
+
 }  // namespace
 
+// --- memory ---
+
 void* Interpreter::allocate(void* self, void* block, std::size_t old_bytes, std::size_t bytes) {
-  auto& interpreter = *static_cast<Interpreter*>(self);
-  const std::size_t others = interpreter.memory_bytes_ - (block == nullptr ? 0 : old_bytes);
-  if (bytes == 0) {
-    std::free(block);
-    interpreter.memory_bytes_ = others;
-    return nullptr;
+  return static_cast<Interpreter*>(self)->heap_.reallocate(block, old_bytes, bytes);
+}
+
+template <typename Body>
+bool Interpreter::protect(Body body) {
+  lua_State* const lua = lua_.get();
+  const int top = lua_gettop(lua);
+  const lua_CFunction call_body = [](lua_State* state) {
+    (*static_cast<Body*>(lua_touserdata(state, 1)))();
+    return 0;
+  };
+  int status = 0;
+  if (broken(Bug::kLuaUnprotected)) {
+    body();
+  } else {
+    status = lua_cpcall(lua, call_body, &body);
   }
-  if (bytes > old_bytes && others + bytes > limits::kScriptMemoryBytesMax) return nullptr;
-  void* grown = std::realloc(block, bytes);
-  if (grown != nullptr) interpreter.memory_bytes_ = others + bytes;
-  return grown;
+  lua_settop(lua, top);
+  return status == 0;
+}
+
+template <typename Body>
+void Interpreter::protect_unlimited(Body body) {
+  const Heap::Unlimited unlimited(heap_);
+  protect(body);
+}
+
+void Interpreter::collect_if_due() {
+  if (!heap_.is_collection_due() || broken(Bug::kLuaUnprotected)) return;
+  // A collection allocates too, when it shrinks the table of strings.
+  protect_unlimited([this] { lua_gc(lua_.get(), LUA_GCCOLLECT, 0); });
+  heap_.on_collected();
 }
 
 Interpreter::Interpreter(std::function<void()> on_slice_end) : on_slice_end_(std::move(on_slice_end)) {
+  const Heap::Unlimited unlimited(heap_);
   lua_.reset(lua_newstate(allocate, this));
   INVARIANT(lua_ != nullptr);
   lua_State* lua = lua_.get();
+  lua_atpanic(lua, on_panic);
+  INVARIANT(has_expected_layout(lua));
   StepBudget& budget = *this;
   refill(limits::kScriptSliceSteps);
   open_libraries(lua, budget);
@@ -87,25 +125,30 @@ void Interpreter::push_functions() {
 }
 
 void Interpreter::forget_all() {
-  lua_newtable(lua_.get());
-  lua_setfield(lua_.get(), LUA_REGISTRYINDEX, kCompiled);
+  protect_unlimited([lua = lua_.get()] {
+    lua_newtable(lua);
+    lua_setfield(lua, LUA_REGISTRYINDEX, kCompiled);
+  });
+  expect_garbage();
 }
 
 void Interpreter::forget(std::string_view name) {
-  lua_State* lua = lua_.get();
-  push_functions();
-  lua_pushlstring(lua, name.data(), name.size());
-  lua_pushnil(lua);
-  lua_rawset(lua, -3);
-  lua_pop(lua, 1);
+  protect_unlimited([this, name, lua = lua_.get()] {
+    push_functions();
+    lua_pushlstring(lua, name.data(), name.size());
+    lua_pushnil(lua);
+    lua_rawset(lua, -3);
+  });
 }
 
 bool Interpreter::has(std::string_view name) {
-  push_functions();
-  lua_pushlstring(lua_.get(), name.data(), name.size());
-  lua_rawget(lua_.get(), -2);
-  const bool is_there = !lua_isnil(lua_.get(), -1);
-  lua_pop(lua_.get(), 2);
+  bool is_there = false;
+  protect_unlimited([&, lua = lua_.get()] {
+    push_functions();
+    lua_pushlstring(lua, name.data(), name.size());
+    lua_rawget(lua, -2);
+    is_there = !lua_isnil(lua, -1);
+  });
   return is_there;
 }
 
@@ -121,28 +164,35 @@ int Interpreter::load(std::string_view text, const char* source) {
 }
 
 std::string Interpreter::compile(const Script& script) {
+  if (has(script.name)) return {};
+  collect_if_due();
+  std::string why;
+  if (!protect([&] { why = add_script(script); })) why = kNoMemory;
+  return why.empty() ? why : fmt::format("ERR Error compiling script (new function): {}", why);
+}
+
+// Returns Lua's reason if it fails.
+std::string Interpreter::add_script(const Script& script) {
   lua_State* lua = lua_.get();
   push_functions();
   lua_pushlstring(lua, script.name.data(), script.name.size());
-  lua_pushvalue(lua, -1);
-  lua_rawget(lua, -3);
-  std::string why;
-  if (lua_isnil(lua, -1)) {
-    lua_pop(lua, 1);
-    const int outcome = load(script.text, kScriptSource);
-    if (outcome == 0) {
-      lua_rawset(lua, -3);
-      lua_pop(lua, 1);
-      return {};
-    }
-    why = fmt::format("ERR Error compiling script (new function): {}", text_at(lua, -1));
-  }
-  lua_pop(lua, 3);
-  return why;
+  if (load(script.text, kScriptSource) != 0) return std::string(text_at(lua, -1));
+  lua_rawset(lua, -3);
+  return {};
 }
 
 std::string Interpreter::load_library(std::string_view prefix, std::string_view code,
                                       std::vector<Function>& functions) {
+  collect_if_due();
+  std::string why;
+  if (!protect([&] { why = add_library(prefix, code, functions); }))
+    why = fmt::format("ERR Error registering functions: {}", kNoMemory);
+  if (!why.empty()) expect_garbage();
+  return why;
+}
+
+std::string Interpreter::add_library(std::string_view prefix, std::string_view code,
+                                     std::vector<Function>& functions) {
   lua_State* lua = lua_.get();
   is_killed_ = false;
   refill(limits::kScriptSliceSteps);
@@ -178,7 +228,7 @@ std::string Interpreter::load_library(std::string_view prefix, std::string_view 
     lua_insert(lua, -2);
     lua_rawset(lua, globals + 1);
   }
-  lua_settop(lua, errors - 1);
+  end_registration(lua, registered);
   if (why.empty() && functions.empty()) why = "ERR No functions registered";
   return why;
 }
@@ -193,6 +243,7 @@ void Interpreter::run_out() {
 
 void Interpreter::on_count(lua_State* lua, lua_Debug* /*where*/) {
   Interpreter& self = *owner_of(lua);
+  self.collect_if_due();
   try {
     self.spend(kStepsPerCount);
   } catch (const ScriptEnded&) {
@@ -254,6 +305,26 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
   refill(limits::kScriptSliceSteps);
   redis_.begin(host);
   lua_sethook(lua, on_count, LUA_MASKCOUNT, kInstructionsPerCount);
+  collect_if_due();
+  const std::size_t memory_before = heap_.bytes();
+  const std::size_t start = reply.out().size();
+  if (!protect([&] { call(script, arguments, reply); })) {
+    reply.out().truncate(start);
+    reply.error(fmt::format("ERR {} script: {}", kNoMemory, shown_name(script)));
+  }
+  // These tables would keep alive whatever the script has put into them.
+  protect_unlimited([lua] {
+    for (const char* name : {"KEYS", "ARGV"}) {
+      lua_pushnil(lua);
+      set_global(lua, name);
+    }
+  });
+  heap_.expect_garbage_above(memory_before);
+  collect_if_due();
+}
+
+void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWriter& reply) {
+  lua_State* lua = lua_.get();
   // Functions get their arguments as such.
   const bool is_function = !script.function.empty();
   if (!is_function) {
@@ -282,12 +353,11 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
     if (!is_done) reply.out().truncate(start);
   }
   if (!is_done) write_error(script, reply);
-  lua_settop(lua, 0);
 }
 
 void Interpreter::write_error(const Script& script, ReplyWriter& reply) {
   lua_State* lua = lua_.get();
-  const std::string& name = script.function.empty() ? script.name : script.function;
+  const std::string& name = shown_name(script);
   // Without memory there is no table.
   if (lua_type(lua, -1) != LUA_TTABLE)
     return reply.error(fmt::format("ERR {} script: {}", text_at(lua, -1), name));

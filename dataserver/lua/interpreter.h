@@ -2,6 +2,8 @@
 //
 // It knows nothing of keys: what a script does to them goes through its ScriptHost. Lives on its server's
 // loop.
+//
+// Whatever may allocate memory of Lua runs within protect(): elsewhere, a lack of it would end the process.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataserver/lua/heap.h"
 #include "dataserver/lua/libraries.h"
 #include "dataserver/lua/lua_api.h"
 #include "dataserver/lua/random_numbers.h"
@@ -39,6 +42,8 @@ class Interpreter final : private StepBudget {
   bool has(std::string_view name);
   void forget(std::string_view name);
   void forget_all();
+  // Much of Lua's memory may have become garbage, for example a forgotten library's variables.
+  void expect_garbage() { heap_.expect_garbage_above(0); }
 
   struct Arguments {
     std::span<const std::string_view> keys;
@@ -48,7 +53,7 @@ class Interpreter final : private StepBudget {
   void run(const Script& script, const Arguments& arguments, ScriptHost& host, ReplyWriter& reply);
   // The script that is running ends at its next step.
   void kill() { is_killed_ = true; }
-  std::size_t memory_bytes() const { return memory_bytes_; }
+  std::size_t memory_bytes() const { return heap_.bytes(); }
 
  private:
   static void* allocate(void* self, void* block, std::size_t old_bytes, std::size_t bytes);
@@ -57,6 +62,18 @@ class Interpreter final : private StepBudget {
   static int write_result(lua_State* lua);
   void run_out() override;
 
+  // Calls body(), and restores the stack. False: Lua has raised an error, as a rule for lack of memory.
+  template <typename Body>
+  bool protect(Body body);
+  // The same, beyond the limit of memory: for bookkeeping.
+  template <typename Body>
+  void protect_unlimited(Body body);
+  void collect_if_due();
+
+  // Within protect().
+  std::string add_script(const Script& script);
+  std::string add_library(std::string_view prefix, std::string_view code, std::vector<Function>& functions);
+  void call(const Script& script, const Arguments& arguments, ReplyWriter& reply);
   // Pushes the function, or why there is none.
   int load(std::string_view text, const char* source);
   void push_functions();
@@ -68,7 +85,7 @@ class Interpreter final : private StepBudget {
   };
 
   std::function<void()> on_slice_end_;
-  std::size_t memory_bytes_ = 0;
+  Heap heap_;
   bool is_killed_ = false;
   RandomNumbers random_;
   RedisLibrary redis_;

@@ -16,6 +16,8 @@ constexpr const char* kName = "function_name";
 constexpr const char* kCallback = "callback";
 constexpr const char* kDescription = "description";
 constexpr const char* kFlags = "flags";
+// Set in the table of registered functions, whose other keys are strings, when the library has been loaded.
+constexpr int kEnded = 1;
 
 bool are_flags(lua_State* lua, int index) {
   constexpr std::array<std::string_view, 5> kKnown = {"no-writes", "allow-oom", "allow-stale", "no-cluster",
@@ -52,6 +54,10 @@ const char* mistake_in(lua_State* lua, std::string_view name) {
 // redis.register_function{function_name=…, callback=…}, or (name, callback). Its upvalue is where it is
 // noted.
 int register_function(lua_State* lua) {
+  lua_rawgeti(lua, lua_upvalueindex(1), kEnded);
+  if (!lua_isnil(lua, -1))
+    return raise(lua, "ERR redis.register_function can only be called on FUNCTION LOAD command");
+  lua_pop(lua, 1);
   const int count = lua_gettop(lua);
   if (count < 1 || count > 2) return raise(lua, "ERR wrong number of arguments to redis.register_function");
   lua_createtable(lua, 0, 4);
@@ -102,6 +108,11 @@ void push_registration(lua_State* lua, int index) {
   lua_insert(lua, -2);
   lua_pushcclosure(lua, register_function, 1);
   lua_setfield(lua, -2, "register_function");
+}
+
+void end_registration(lua_State* lua, int index) {
+  lua_pushboolean(lua, 1);
+  lua_rawseti(lua, index, kEnded);
 }
 
 Function registered_function(lua_State* lua) {

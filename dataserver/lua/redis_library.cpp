@@ -212,6 +212,8 @@ bool RedisLibrary::execute(lua_State* lua) {
   reply_.clear();
   ReplyWriter writer(reply_, resp_);
   host_->call(args_, writer);
+  // The arguments may have filled the stack, and the reply needs room.
+  lua_settop(lua, 0);
   const std::string_view reply = reply_.view();
   bytes += reply.size();
   const bool is_error = reply.starts_with('-');

@@ -1,5 +1,6 @@
 #include "dataserver/lua/safe_load.h"
 
+#include "dataserver/lua/long_brackets.h"
 #include "dataserver/lua/spending.h"
 #include "dataserver/lua/text_buffer.h"
 
@@ -96,7 +97,8 @@ int load_text(lua_State* lua, std::string_view text, const char* name, StepBudge
   }
   // Strings are unique in Lua: this is the one that the parser uses.
   lua_pushstring(lua, name);
-  Source source{.budget = budget, .rest = text};
+  const std::optional<std::string> rewritten = with_higher_brackets(text);
+  Source source{.budget = budget, .rest = rewritten ? std::string_view(*rewritten) : text};
   const int status = lua_load(lua, read_piece, &source, name);
   lua_remove(lua, -2);
   if (source.is_ended) throw ScriptEnded();
