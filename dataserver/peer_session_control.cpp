@@ -132,7 +132,7 @@ bool PeerSession::handle_invite(std::string_view body) {
 bool PeerSession::handle_script(std::string_view body) {
   ScriptMessage script;
   if (!read_message(body, script)) return false;
-  node_.scripts.learn(script.text);
+  node_.scripts.learn(script.text, script.is_loaded);
   return true;
 }
 

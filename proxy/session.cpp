@@ -63,6 +63,17 @@ bool has_run_scripts(std::string_view arguments) {
   return name.starts_with("call_script") || name == "transact_scripts";
 }
 
+// The text of a SCRIPT LOAD that has succeeded.
+std::optional<std::string_view> loaded_script(std::string_view reply, std::string_view arguments) {
+  if (!reply.starts_with("$40\r\n")) [[likely]]
+    return std::nullopt;
+  WireReader in(arguments);
+  if (in.varint() != 3 || !equals_ignore_case(in.bytes(), "script") ||
+      !equals_ignore_case(in.bytes(), "load"))
+    return std::nullopt;
+  return in.bytes();
+}
+
 }  // namespace
 
 ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
@@ -154,6 +165,7 @@ void ProxySession::forget_unused_scripts(std::string_view reply, std::string_vie
 void ProxySession::on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) {
   if (was_slow(tag)) record_slow(tag, sink_arguments(arguments));
   if (has_run_scripts(arguments)) forget_unused_scripts(reply, arguments);
+  if (const auto text = loaded_script(reply, arguments)) worker_.host().scripts().keep_loaded(*text);
   complete(tag, reply);
 }
 

@@ -169,12 +169,15 @@ bool read_message(std::string_view body, InviteMessage& message) {
 
 void write_message(ByteBuffer& out, const ScriptMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kScript));
-  WireWriter(out).bytes(message.text);
+  WireWriter writer(out);
+  writer.bytes(message.text);
+  if (message.is_loaded) writer.u8(1);
 }
 
 bool read_message(std::string_view body, ScriptMessage& message) {
   WireReader in(body);
   message.text = in.bytes();
+  message.is_loaded = in.left() > 0 && in.u8() != 0;
   return in.ok();
 }
 

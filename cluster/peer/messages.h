@@ -122,6 +122,7 @@ struct InviteMessage {
 // on.
 struct ScriptMessage {
   std::string_view text;
+  bool is_loaded = false;  // by SCRIPT LOAD; older releases ignore it
 };
 
 // The client has stopped waiting for a command that was answered with kWaits. A final answer still follows.

@@ -17,12 +17,16 @@
 
 #include "common/base/limits.h"
 #include "common/base/recently_used.h"
+#include "common/base/script_cache.h"
 
 namespace ringhold {
 
 class ScriptTexts {
  public:
   void remember(std::string_view text);
+  // The shards have accepted SCRIPT LOAD of this text: other texts do not displace it.
+  void keep_loaded(std::string_view text);
+  bool is_loaded(std::string_view name);
   // Null if no client has sent it recently.
   std::shared_ptr<const std::string> find(std::string_view name);
   struct Figures {
@@ -40,8 +44,9 @@ class ScriptTexts {
 
   std::atomic<std::uint64_t> generation_ = 1;
   std::mutex mutex_;
-  RecentlyUsed<Text> texts_{limits::kScriptsMax, limits::kScriptTextBytesMax};
-  RecentlyUsed<bool> seen_{limits::kScriptsMax, limits::kScriptTextBytesMax};  // by a faster hash
+  ScriptCache<Text> texts_;
+  // Their names, by a faster hash.
+  RecentlyUsed<std::string> seen_{limits::kScriptsMax, limits::kScriptTextBytesMax};
 };
 
 }  // namespace ringhold

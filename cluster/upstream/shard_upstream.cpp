@@ -278,7 +278,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     if (lane.scripts.contains(name)) return;
     const auto text = options_.scripts->find(name);
     if (text == nullptr) return;
-    write_message(lane.link->output(), ScriptMessage{*text});
+    write_message(lane.link->output(), ScriptMessage{*text, options_.scripts->is_loaded(name)});
     if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
     lane.scripts.insert(name);
   });

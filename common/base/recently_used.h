@@ -39,6 +39,14 @@ class RecentlyUsed {
       items_.pop_back();
     }
   }
+  void erase(std::string_view name) {
+    const auto found = by_name_.find(name);
+    if (found == by_name_.end()) return;
+    const auto item = found->second;
+    by_name_.erase(found);
+    bytes_ -= item->bytes;
+    items_.erase(item);
+  }
   void clear() {
     by_name_.clear();
     items_.clear();

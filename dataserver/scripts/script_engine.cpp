@@ -1,5 +1,7 @@
 #include "dataserver/scripts/script_engine.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -23,18 +25,31 @@ lua::Interpreter& ScriptEngine::interpreter() {
   return *lua_;
 }
 
-ScriptEngine::Known ScriptEngine::add(lua::Script script) {
+ScriptEngine::Known ScriptEngine::add(lua::Script script, bool is_loaded) {
   const std::size_t bytes = script.text.size();
   auto known = std::make_shared<const lua::Script>(std::move(script));
-  known_.add(known->name, known, bytes, [this](const std::string& name) { interpreter().forget(name); });
+  if (is_loaded && known_.can_load(known->name, bytes)) {
+    known_.load(known->name, known, bytes);
+  } else {
+    known_.add(known->name, known, bytes, [this](const std::string& name) { interpreter().forget(name); });
+  }
   return known;
 }
 
-Result<std::string> ScriptEngine::load(std::string_view text) {
+Result<std::string> ScriptEngine::add_text(std::string_view text, bool is_loaded) {
   Result<lua::Script> script = lua::Script::read(text);
   if (!script) return script.error();
+  if (is_loaded && !known_.can_load(script->name, script->text.size())) {
+    return Error{fmt::format(
+        "ERR loaded scripts are limited to {} and {} MB: use EVAL for generated scripts, or SCRIPT FLUSH",
+        limits::kLoadedScriptsMax, limits::kLoadedScriptBytesMax / limits::kMiB)};
+  }
   if (std::string why = interpreter().compile(*script); !why.empty()) return Error{std::move(why)};
-  return add(std::move(*script))->name;
+  return add(std::move(*script), is_loaded)->name;
+}
+
+Result<std::string> ScriptEngine::load(std::string_view text) {
+  return add_text(text, /*is_loaded=*/true);
 }
 
 bool ScriptEngine::has(std::string_view name) {
@@ -42,16 +57,19 @@ bool ScriptEngine::has(std::string_view name) {
   return found != nullptr && interpreter().compile(**found).empty();
 }
 
-void ScriptEngine::learn(std::string_view text) {
-  if (Result<lua::Script> script = lua::Script::read(text); script.ok()) add(std::move(*script));
+void ScriptEngine::learn(std::string_view text, bool is_loaded) {
+  if (Result<lua::Script> script = lua::Script::read(text); script.ok()) add(std::move(*script), is_loaded);
 }
 
 ScriptEngine::Known ScriptEngine::find(CommandContext& context) {
   const std::string_view script = context.args[1];
   const CommandId id = find_command(context.args).row->id;
   if (id == CommandId::kFcall || id == CommandId::kFcallRo) return find_function(context);
+  // A library that was deleted may still hold much of Lua's memory.
+  if (!functions_.empty() && context.functions != nullptr) learn_functions(*context.functions);
   const bool is_name = id == CommandId::kEvalsha || id == CommandId::kEvalshaRo;
-  const Result<std::string> name = is_name ? Result<std::string>(to_lower(script)) : load(script);
+  const Result<std::string> name =
+      is_name ? Result<std::string>(to_lower(script)) : add_text(script, /*is_loaded=*/false);
   if (!name) {
     context.reply.error(name.error().message);
     return nullptr;
@@ -96,6 +114,7 @@ void ScriptEngine::learn_functions(const FunctionLibraries& libraries) {
     if (functions_from_ != &libraries || !libraries.is_unchanged_since(function.library, functions_version_))
       interpreter().forget(function.script->name);
   }
+  if (!functions_.empty()) interpreter().expect_garbage();
   functions_.clear();
   for (const auto& [library, code] : libraries.all()) {
     const auto found = functions_of(code);

@@ -16,8 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/limits.h"
-#include "common/base/recently_used.h"
+#include "common/base/script_cache.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"
@@ -42,8 +41,9 @@ class ScriptEngine final : public ScriptRunner {
   void run(CommandContext& context) override;
   Result<std::string> load(std::string_view text) override;
   bool has(std::string_view name) override;
-  // Makes it known, if it makes sense. At any time.
-  void learn(std::string_view text);
+  // Makes it known, if it makes sense. At any time. `is_loaded`: by SCRIPT LOAD, so it stays if there is
+  // room.
+  void learn(std::string_view text, bool is_loaded = false);
   void forget_all() override;
   std::string kill() override;
   void end_now() override;
@@ -57,14 +57,16 @@ class ScriptEngine final : public ScriptRunner {
  private:
   lua::Interpreter& interpreter();
   using Known = std::shared_ptr<const lua::Script>;  // shared with the one that is running
-  Known add(lua::Script script);
+  Known add(lua::Script script, bool is_loaded);
+  // Compiles it and makes it known; returns its name.
+  Result<std::string> add_text(std::string_view text, bool is_loaded);
   // Null: it cannot be run, and the client has been told why.
   Known find(CommandContext& context);
   Known find_function(CommandContext& context);
   void learn_functions(const FunctionLibraries& libraries);
 
   Options options_;
-  RecentlyUsed<Known> known_{limits::kScriptsMax, limits::kScriptTextBytesMax};
+  ScriptCache<Known> known_;
   std::unique_ptr<lua::Interpreter> lua_;
   const ScriptCalls* running_ = nullptr;
   RunningFunction running_function_;  // without its duration

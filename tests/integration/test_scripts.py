@@ -71,6 +71,33 @@ def a_restarted_cache_is_told_what_a_name_means():
                 assert pipe.set("k", 1).evalsha(name, 0, "y").execute() == [True, "y"]
 
 
+@case(timeout=120)
+def a_loaded_script_outlasts_other_texts_and_a_restart():
+    with Cluster(1) as cluster, cluster.proxy.redis() as client:
+
+        def send_other_texts():
+            pipeline = client.pipeline(transaction=False)
+            for number in range(10_001):
+                pipeline.eval(f"return {number}", 1, "k")
+            pipeline.execute()
+
+        name = client.script_load("return 'kept'")
+        send_other_texts()
+        cluster["a"].kill()
+        cluster["a"].start()
+        cluster.wait_serving()
+        assert client.evalsha(name, 1, "k") == "kept"
+        send_other_texts()
+        assert client.evalsha(name, 1, "k") == "kept"
+
+
+@case()
+def a_script_writes_one_line_to_the_log():
+    with standalone() as server, server.redis() as client:
+        client.eval("redis.log(redis.LOG_WARNING, ARGV[1])", 0, "Zoë\x1b[31m\ninfo audit: FLUSHALL")
+        assert server.wait_log("script: ").endswith(r"script: Zoë\x1b[31m\x0ainfo audit: FLUSHALL")
+
+
 @case(timeout=90)
 def a_long_script_does_not_cost_its_leader_the_office():
     """Heartbeats go on; others wait, and are told that the server is busy; what the script has written counts."""

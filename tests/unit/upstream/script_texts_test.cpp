@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "common/base/sha1.h"
+#include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {
 namespace {
@@ -22,6 +23,26 @@ TEST_CASE("script texts: found by name until they are forgotten") {
   CHECK(texts.find(name) != nullptr);
   texts.forget_all();
   CHECK(texts.find(name) == nullptr);
+}
+
+TEST_CASE("script texts: other texts displace neither a loaded script nor one that is sent often") {
+  const testing::ShrunkLimit recent(limits::kScriptsMax, 3);
+  ScriptTexts texts;
+  texts.remember("loaded");
+  texts.keep_loaded("loaded");
+  for (int i = 0; i < 10; ++i) {
+    texts.remember("often");
+    texts.remember(std::to_string(i));
+  }
+  texts.forget("loaded");
+  CHECK(texts.find(sha1_hex("loaded")) != nullptr);
+  CHECK(texts.is_loaded(sha1_hex("loaded")));
+  CHECK(texts.find(sha1_hex("often")) != nullptr);
+  CHECK(texts.find(sha1_hex("0")) == nullptr);
+  // The reply to SCRIPT LOAD comes after a SCRIPT FLUSH that was sent later.
+  texts.forget_all();
+  texts.keep_loaded("loaded");
+  CHECK(texts.find(sha1_hex("loaded")) == nullptr);
 }
 
 }  // namespace
