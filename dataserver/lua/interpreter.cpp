@@ -102,7 +102,7 @@ void Interpreter::collect_if_due() {
 Interpreter::Interpreter(std::function<void()> on_slice_end) : on_slice_end_(std::move(on_slice_end)) {
   const Heap::Unlimited unlimited(heap_);
   lua_.reset(lua_newstate(allocate, this));
-  INVARIANT(lua_ != nullptr);
+  if (lua_ == nullptr) allocation_failed();
   lua_State* lua = lua_.get();
   lua_atpanic(lua, on_panic);
   INVARIANT(has_expected_layout(lua));
