@@ -73,6 +73,7 @@ def only_a_missed_limit_gets_a_second_try():
 
         @case()
         def slow_once():
+            print("no report, and no end of line", end="", flush=True)
             expect_limit(is_second_try("slow"))
 
         @case()
@@ -100,10 +101,11 @@ def only_a_missed_limit_gets_a_second_try():
         def crash_that_nobody_looks_at():
             ended_server("kill -ABRT $$")
     """
-    lines = Checkout(some=cases).run("integration")
+    lines = Checkout(some=cases, unreadable="raise ImportError('at the top')").run("integration")
+    assert any("ImportError: at the top" in line for line in lines), lines
     assert named("second try: ", lines) == ["always_slow", "slow_once"], lines
     assert "slow_once" not in named("failed: ", lines), lines
-    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 5 failed"], lines
+    assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 6 failed"], lines
 
 
 @case(timeout=120)

@@ -7,6 +7,7 @@ import queue
 import re
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -112,42 +113,44 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         "PYTHONDONTWRITEBYTECODE": "1",
     }
     command = [sys.executable, "-m", "harness.runner", str(path), prefix, part, *(report.only if only is None else only)]
-    process = subprocess.Popen(
-        command,
-        cwd=plan.root,
-        env=environment,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        start_new_session=True,
-    )
-    if started is not None:
-        started.append(process)
-    try:
-        follow(report, prefix, process)
-    finally:
-        kill_group(process)
-        process.wait()
+    # Whatever is no report goes to a file of its own: in the same pipe, a thread's traceback could cut a report in two.
+    with tempfile.TemporaryFile("a+", errors="replace") as printed:
+        process = subprocess.Popen(
+            command,
+            cwd=plan.root,
+            env=environment,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=printed,
+            start_new_session=True,
+        )
+        if started is not None:
+            started.append(process)
+        try:
+            running, problem = follow(report, process)
+        finally:
+            kill_group(process)
+            process.wait()
+        if problem:
+            printed.seek(0)
+            report.broke(running or prefix + "(file)", 0, f"{problem}\n{printed.read()}")
 
 
-def follow(report, prefix, process):
+def follow(report, process):
+    """Records the reports of the process. Returns the case that it did not finish, and what went wrong with it; each may be None."""
     lines = queue.Queue()
     threading.Thread(target=read_lines, args=(process.stdout, lines), daemon=True).start()
-    stray = []  # what is not a report: a traceback of the file itself, for instance
     running = None
     limit = time.monotonic() + 60 + GRACE_SECONDS
     while True:
         try:
             line = lines.get(timeout=max(0.1, limit - time.monotonic()))
         except queue.Empty:
-            report.broke(running or prefix + "(file)", 0, "did not end within its time\n" + "".join(stray))
-            return
+            return running, "did not end within its time"
         if line is None:
             break
-        event = parse_event(line)
-        if event is None:
-            stray.append(line)
-        elif event["event"] == "start":
+        event = json.loads(line)
+        if event["event"] == "start":
             running = event["name"]
             limit = time.monotonic() + event["timeout"] + GRACE_SECONDS
         else:
@@ -155,22 +158,13 @@ def follow(report, prefix, process):
             limit = time.monotonic() + GRACE_SECONDS
             record(report, event)
     status = process.wait()
-    if running or status != 0:
-        report.broke(running or prefix + "(file)", 0, f"its process ended with status {status}\n" + "".join(stray))
+    return running, f"its process ended with status {status}" if running or status != 0 else None
 
 
 def read_lines(stream, lines):
     for line in stream:
         lines.put(line.decode(errors="replace"))
     lines.put(None)
-
-
-def parse_event(line):
-    try:
-        event = json.loads(line)
-    except ValueError:
-        return None
-    return event if isinstance(event, dict) and "event" in event else None
 
 
 def record(report, event):

@@ -22,6 +22,7 @@ def main():
     path, prefix, alone, patterns = Path(sys.argv[1]), sys.argv[2], sys.argv[3] == "alone", sys.argv[4:]
     # The reports alone go to the standard output that the parent reads; whatever a case prints goes with the errors.
     channel = os.fdopen(os.dup(1), "w")
+    os.dup2(2, 1)
     signal.signal(signal.SIGALRM, raise_timeout)
     raise_descriptor_limit()
     trust_no_public_authority()
