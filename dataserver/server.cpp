@@ -189,7 +189,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     new_group_ = std::make_unique<NewGroup>(node_, confirmation, std::move(done));
   }
   Id128 shard_id() const { return node_.shard_id(); }
-  std::uint64_t backup_bytes() const { return node_.backup != nullptr ? node_.backup->written_bytes() : 0; }
+  std::uint64_t backup_bytes() const { return node_.backup != nullptr ? node_.backup->handled_bytes() : 0; }
   bool has_unsaved_changes() const {
     return node_.backup != nullptr && node_.backup->figures().changes_since > 0;
   }
@@ -223,6 +223,14 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     return {};
   }
 
+  // Null if the backup has none.
+  static Result<TopologyPtr> topology_in(const BackupHeader& header) {
+    if (header.topology.empty()) return TopologyPtr();
+    Result<Topology> topology = decode_topology(header.topology);
+    if (!topology) return Error{"its topology is invalid: " + topology.error().message};
+    return std::make_shared<const Topology>(std::move(*topology));
+  }
+
   // Restores the last backup, then creates the job for the next ones.
   Result<void> restore() {
     const std::string& path = node_.options.backup_file;
@@ -233,14 +241,12 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       Result<BackupSummary> summary = restore_backup(world().disk, path, node_.store, node_.log_time(),
                                                      RestoreProgress(path, world().clock));
       if (!summary) return summary.error();
-      if (!summary->header.topology.empty()) {
-        Result<Topology> topology = decode_topology(summary->header.topology);
-        if (!topology) {
-          return Error{fmt::format("the backup {} cannot be used: its topology is invalid: {}; {}", path,
-                                   topology.error().message, advice_on_backup(world().disk, path, {}))};
-        }
-        remembered_ = std::make_shared<const Topology>(std::move(*topology));
+      const Result<TopologyPtr> topology = topology_in(summary->header);
+      if (!topology) {
+        return Error{fmt::format("the backup {} cannot be used: {}; {}", path, topology.error().message,
+                                 advice_on_backup(world().disk, path, {}))};
       }
+      remembered_ = *topology;
       node_.keys_loaded = summary->keys - summary->expired;
       node_.keys_expired = summary->expired;
       const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world().clock.now() - started);
@@ -255,6 +261,10 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     options.log_time = [this] { return node_.log_time(); };
     options.served = [this] { return node_.stats.traffic().commands; };
     options.is_settled = [this] { return !node_.work.is_busy(); };
+    options.check_header = [](const BackupHeader& header) -> Result<void> {
+      const Result<TopologyPtr> topology = topology_in(header);
+      return topology ? Result<void>() : topology.error();
+    };
     node_.backup = std::make_unique<BackupJob>(world(), node_.store, std::move(options));
     node_.backup->on_room = [this] { node_.note_room(); };
     return {};

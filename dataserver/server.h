@@ -78,7 +78,7 @@ class DataServer {
   void on_fault(std::function<void(const std::string& why)> callback);
   // A client asked for SHUTDOWN; the owner calls stop() and ends the process.
   void on_shutdown_request(std::function<void()> callback);
-  // Bytes written of the current backup: while this grows, stop() is making progress.
+  // Bytes written and read back of the current backup: while this grows, stop() is making progress.
   std::uint64_t backup_bytes() const;
   // After stop(): the last backup failed.
   bool has_unsaved_changes() const;

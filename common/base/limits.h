@@ -293,6 +293,31 @@ inline constexpr std::size_t kRelaysMax = 1024;
 // Connections whose first frame has not arrived yet.
 inline constexpr std::size_t kPeerUndecidedMax = 256;
 
+// --- Replicas compare ---
+// A replica asks the others for their digests this often, while it applies entries.
+inline constexpr auto kCompareInterval = std::chrono::milliseconds(250);
+// It repeats a question this often before it goes on to later entries: others may be down, or behind.
+inline constexpr int kCompareTries = 8;
+// The digests of so many entries are kept (512 KB): several seconds of the busiest shard.
+inline constinit Knob kDigestsKept = 65'536;
+// The digest of an entry covers the keys of this many of its commands, and at most this many keys. That takes
+// about 10 microseconds, a hundredth of the time for a large batch.
+inline constexpr std::size_t kDigestCommandsMax = 32;
+inline constexpr std::size_t kDigestKeysMax = 64;
+// It covers this many bytes at either end of a string or an item.
+inline constexpr std::size_t kDigestEndBytes = 512;
+// It always covers the items of a collection with up to kDigestItemsAlways; those of a larger one so seldom
+// that the average cost is the same; and beyond kDigestItemsMax only their number.
+inline constexpr std::size_t kDigestItemsAlways = 8;
+inline constexpr std::size_t kDigestItemsMax = 1024;
+// A replica that is being refilled asks again after this time without an answer, and turns to another replica
+// after so many tries.
+inline constexpr auto kRefillPause = std::chrono::milliseconds(500);
+inline constexpr int kRefillTries = 20;
+// Meanwhile its log may grow to this multiple of the usual size before it takes a snapshot of its wrong
+// state.
+inline constexpr std::uint64_t kRefillLogFactor = 4;
+
 // --- Large replies ---
 // Larger replies of commands that read a large value are written in pieces of kSlowReplyPieceBytes, as fast
 // as the client reads them.
@@ -425,6 +450,11 @@ inline constexpr std::size_t kBackupChunkBytesMax = 2 * kGiB;
 inline constexpr std::size_t kBackupEntriesBytesMax = 16 * kMiB;
 inline constexpr std::size_t kBackupPartItemsMax = kMiB;
 inline constexpr std::size_t kBackupReadBytes = kMiB;
+// A check of a backup builds at most this much of one value at a time, so that it needs no second copy of a
+// huge one. It overlooks a member that comes twice with more than this in between.
+inline constinit Knob kCheckedValueBytesMax = 16 * kMiB;
+// Chunks that are read back in one turn (about 1 ms) while somebody waits for the backup; else it is one.
+inline constexpr int kReadBackStepsInHurry = 8;
 // A value of more than this is written in parts, over several slices.
 inline constinit Knob kBackupPartBytes = 256 * kKiB;
 // The number of keys in one slice of a backup (about 0.01 ms), and in one that only clears marks. After a

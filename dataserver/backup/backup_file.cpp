@@ -16,7 +16,6 @@ namespace ringhold {
 namespace {
 
 constexpr std::string_view kMagic = "RINGHOLD";
-constexpr std::size_t kFileHeaderBytes = 16;
 constexpr std::size_t kChunkHeaderBytes = 13;
 constexpr std::size_t kLengthAndKindBytes = 5;
 constexpr std::uint8_t kCompressed = 0x80;
@@ -105,8 +104,8 @@ void ChunkWriter::append(std::string& out, ChunkKind kind, std::string_view body
 
 Result<ChunkReader> ChunkReader::open(std::unique_ptr<ReadableFile> file) {
   ChunkReader reader(std::move(file));
-  if (reader.file_bytes() < kFileHeaderBytes) return cut_off(reader.file_bytes());
-  Result<std::string> header = reader.read(kFileHeaderBytes);
+  if (reader.file_bytes() < kBackupFileHeaderBytes) return cut_off(reader.file_bytes());
+  Result<std::string> header = reader.read(kBackupFileHeaderBytes);
   if (!header) return header.error();
   if (!header->starts_with(kMagic))
     return Error{"it is not a Ringhold backup (it does not begin with RINGHOLD)"};
@@ -139,6 +138,12 @@ Result<std::string> ChunkReader::read(std::uint64_t bytes) {
   }
   offset_ += bytes;
   return result;
+}
+
+std::uint64_t ChunkReader::bytes_of_chunk(std::string_view front) {
+  const std::uint64_t length = front.size() < kChunkHeaderBytes ? 0 : number_at<std::uint32_t>(front, 0);
+  // A longer one is refused by its header.
+  return kChunkHeaderBytes + (length > limits::kBackupChunkBytesMax ? 0 : length);
 }
 
 Result<Chunk> ChunkReader::next() {

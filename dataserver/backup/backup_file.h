@@ -34,6 +34,7 @@ inline constexpr std::uint32_t kBackupVersionDatabases = 4;
 inline constexpr std::uint32_t kBackupVersionOneDatabase = 3;
 inline constexpr std::uint32_t kBackupVersionMin = 1;  // the oldest version that can be read
 inline constexpr std::uint32_t kBackupVersionUncompressed = 2;
+inline constexpr std::size_t kBackupFileHeaderBytes = 16;
 
 // Values are part of the format.
 enum class ChunkKind : std::uint8_t {
@@ -75,6 +76,8 @@ class ChunkReader {
  public:
   // Reads the file header.
   static Result<ChunkReader> open(std::unique_ptr<ReadableFile> file);
+  // How many bytes next() needs for the chunk that begins with `front`, as far as that shows it.
+  static std::uint64_t bytes_of_chunk(std::string_view front);
   // Precondition: !at_end().
   Result<Chunk> next();
   bool at_end() const { return offset_ == file_->size(); }

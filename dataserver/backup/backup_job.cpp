@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
 
 namespace ringhold {
@@ -77,6 +78,8 @@ void BackupJob::go_on() {
       return begin_walk();
     case State::kWalking:
       return walk_some();
+    case State::kReadingBack:
+      return read_back_some();
     default:
       return;
   }
@@ -313,7 +316,35 @@ void BackupJob::on_synced(const Result<void>& outcome) {
   if (restart_) return restart();
   if (!outcome) return fail(outcome.error());
   file_.reset();
-  name();
+  state_ = State::kReadingBack;
+  read_back_ = std::make_unique<ReadBack>(writer_->bytes(), header_.created_ms, options_.check_header);
+  read_back_some();
+}
+
+void BackupJob::read_back_some() {
+  if (is_reading_) return;
+  for (int steps = pace_ == Pace::kHurry ? limits::kReadBackStepsInHurry : 1; steps > 0; --steps) {
+    if (read_back_->wants_bytes()) {
+      is_reading_ = true;
+      return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(),
+                                    limits::kBackupReadBytes, guarded(&BackupJob::on_read));
+    }
+    if (const Result<void> good = read_back_->step(); !good)
+      return fail(Error{"a start could not read it: " + good.error().message});
+    if (read_back_->is_finished()) return name();
+  }
+  rest();
+}
+
+void BackupJob::on_read(const Result<std::string>& bytes) {
+  is_reading_ = false;
+  if (!bytes) return fail(bytes.error());
+  read_back_->give(*bytes);
+  read_back_some();
+}
+
+std::uint64_t BackupJob::handled_bytes() const {
+  return (writer_ ? writer_->bytes() : 0) + (read_back_ != nullptr ? read_back_->offset() : 0);
 }
 
 void BackupJob::name() {
@@ -356,6 +387,7 @@ void BackupJob::restart() {
 
 // Drops what has not reached the file.
 void BackupJob::give_up_work() {
+  read_back_.reset();
   encoder_.clear();
   large_.clear();
   drop_pending();

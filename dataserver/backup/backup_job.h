@@ -1,8 +1,10 @@
 // BackupJob: writes the store as of one point in time to a file, while the store remains in use.
 //
-//   clear ─▶ create FILE.new ─▶ walk ─▶ footer ─▶ sync ─▶ FILE becomes FILE.previous ─▶ FILE.new becomes FILE
-//              (marks that an earlier,    (slices: some keys, an append to the disk, a pause)
-//               abandoned job left)
+//   clear ─▶ create FILE.new ─▶ walk ─▶ footer ─▶ sync ─▶ read back ─▶ FILE becomes FILE.previous
+//         ─▶ FILE.new becomes FILE
+//
+// `clear` removes the marks that an abandoned job left. The walk goes in slices: some keys, an append to the
+// disk, a pause. So does the check of what was written (ReadBack).
 //
 // A key that changes before it was written is written at once with its old value (Store::begin_backup), which
 // is kept in memory until it is on disk. Large values are read by an ItemReader, and written in parts. The
@@ -36,6 +38,8 @@
 
 namespace ringhold {
 
+class ReadBack;
+
 class BackupJob final : private BackupObserver {
  public:
   struct Options {
@@ -53,6 +57,8 @@ class BackupJob final : private BackupObserver {
     bool walk_after_flush = false;
     // Whether the store is in a state that may be saved now. If empty, it always is.
     std::function<bool()> is_settled;
+    // Checks the header that was read back, as a start would. May be empty.
+    std::function<Result<void>(const BackupHeader&)> check_header;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;
@@ -78,8 +84,8 @@ class BackupJob final : private BackupObserver {
   std::function<void()> on_room;
 
   const std::string& path() const { return options_.path; }
-  // The size of the file that is being written, or was written last.
-  std::uint64_t written_bytes() const { return writer_ ? writer_->bytes() : 0; }
+  // The bytes that the present or last job has written and read back: grows while it makes progress.
+  std::uint64_t handled_bytes() const;
   // Without the figures of keys that were loaded at the start.
   BackupState figures() const;
   // The last successful backup includes at least this number of changes (Store::changes).
@@ -94,6 +100,7 @@ class BackupJob final : private BackupObserver {
     kWalking,
     kFooter,
     kSyncing,
+    kReadingBack,
     kNaming
   };
 
@@ -115,6 +122,8 @@ class BackupJob final : private BackupObserver {
   bool may_skip_pause();
   void sync();
   void on_synced(const Result<void>& outcome);
+  void read_back_some();
+  void on_read(const Result<std::string>& bytes);
   void name();
   void fail(const Error& why);
   void restart();
@@ -145,6 +154,8 @@ class BackupJob final : private BackupObserver {
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<WritableFile> file_;
   std::optional<ChunkWriter> writer_;
+  std::unique_ptr<ReadBack> read_back_;
+  bool is_reading_ = false;  // the disk is reading for it
   EntriesEncoder encoder_;
   std::string pending_;            // the last bytes for the disk, after those in piled_
   std::deque<std::string> piled_;  // of kBackupAppendBytes, or somewhat more

@@ -56,6 +56,21 @@ class BatchKeys {
   BatchReader commands_;
 };
 
+// For a state that is only read to be checked.
+class NobodyListens final : public ReplyTaker {
+ public:
+  explicit NobodyListens(Id128 shard) : shard_(shard) {}
+  bool is_own(const BatchHead& /*head*/) override { return false; }
+  void take(ReplyStatus /*status*/, std::string_view /*reply*/) override {}
+  void on_topology(std::string_view /*encoded*/) override {}
+  Id128 own_shard() const override { return shard_; }
+  void on_log_level(ReleaseLevel /*level*/) override {}
+  void on_unknown(const std::string& /*why*/) override {}
+
+ private:
+  Id128 shard_;
+};
+
 // Null if it cannot be read.
 TopologyPtr topology_of(std::string_view encoded) {
   Result<Topology> topology = decode_topology(encoded);
@@ -375,6 +390,15 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   return about;
 }
 
+// Reads it as a start does, into a state that is thrown away.
+Result<std::string> ReplicatedStore::check_state(const BackupHeader& header) const {
+  Store keys({.seed = store_.options().seed});
+  NobodyListens nobody(taker_.own_shard());
+  ReplicatedStore scratch(world_, keys, nobody, known_);
+  scratch.log_time_ = header.log_time;
+  return scratch.decode_state(header.snapshot, /*take=*/true);
+}
+
 void ReplicatedStore::save(const std::string& path, std::function<std::string()> about,
                            std::function<void(Result<void>)> done) {
   INVARIANT(!saved_);
@@ -390,6 +414,10 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
     BackupHeader header;
     header.snapshot = encode_state(about());
     return header;
+  };
+  options.check_header = [this](const BackupHeader& header) -> Result<void> {
+    const Result<std::string> checked = check_state(header);
+    return checked ? Result<void>() : checked.error();
   };
   job_ = std::make_unique<BackupJob>(world_, store_, std::move(options));
   job_->start(BackupJob::Pace::kGentle, [this](const Result<void>& outcome) {
@@ -410,27 +438,37 @@ void ReplicatedStore::end_save_later(const Result<void>& outcome) {
 
 void ReplicatedStore::end_save(const Result<void>& outcome) {
   if (job_ != nullptr) {
-    const auto last_success_s = figures_.last_success_s;
-    figures_ = job_->figures();
-    if (!outcome.ok()) figures_.last_success_s = last_success_s;
+    const BackupState before = std::exchange(figures_, job_->figures());
+    figures_.done += before.done;
+    figures_.failed += before.failed;
+    if (outcome.ok()) {
+      saved_changes_ = job_->covered_changes();
+    } else {
+      figures_.last_success_s = before.last_success_s;
+      figures_.bytes = before.bytes;
+    }
   }
   job_.reset();
   ++saves_;
   std::exchange(saved_, nullptr)(outcome);
 }
 
+BackupState ReplicatedStore::snapshot_figures() const {
+  BackupState figures = figures_;
+  figures.running = job_ != nullptr;
+  if (figures.running) figures.running_s = job_->figures().running_s;
+  figures.changes_since = store_.changes() - saved_changes_;
+  return figures;
+}
+
 Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) {
-  std::string state;
   if (all) {
-    auto summary = check_backup(world_.disk, path, {});
-    if (!summary) return without_advice(summary.error());
-    state = std::move(summary->header.snapshot);
-  } else {
-    auto header = read_backup_header(world_.disk, path);
-    if (!header) return header.error();
-    state = std::move(header->snapshot);
+    const auto summary = check_backup(world_.disk, path, {});
+    return summary ? check_state(summary->header) : without_advice(summary.error());
   }
-  return decode_state(state, /*take=*/false);
+  const auto header = read_backup_header(world_.disk, path);
+  if (!header) return header.error();
+  return decode_state(header->snapshot, /*take=*/false);
 }
 
 Result<void> ReplicatedStore::restore(const std::string& path) {

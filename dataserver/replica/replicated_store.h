@@ -142,7 +142,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   FunctionLibraries& functions() { return functions_; }
   // Whether writes should wait, because too much old data is being kept for the current snapshot.
   bool is_behind() { return job_ != nullptr && job_->writes_must_wait(); }
-  BackupState snapshot_figures() const { return figures_; }
+  BackupState snapshot_figures() const;
 
  private:
   void apply_payload(std::string_view payload);
@@ -177,6 +177,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void end_save(const Result<void>& outcome);
   std::string encode_state(std::string_view about) const;
   Result<std::string> decode_state(std::string_view state, bool take);
+  Result<std::string> check_state(const BackupHeader& header) const;
 
   World world_;
   Store& store_;
@@ -211,6 +212,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::function<void(Result<void>)> saved_;
   std::uint64_t saves_ = 0;  // finished ones
   BackupState figures_;
+  std::uint64_t saved_changes_ = 0;  // Store::changes of the last snapshot
   Guard guard_;
 };
 

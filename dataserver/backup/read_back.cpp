@@ -1,0 +1,59 @@
+#include "dataserver/backup/read_back.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+// Ends with the present chunk, so that the reader cannot read ahead: unread() always begins with a chunk.
+class ReadBack::GivenBytes final : public ReadableFile {
+ public:
+  explicit GivenBytes(ReadBack& owner) : owner_(owner) {}
+  std::uint64_t size() const override { return owner_.file_bytes_; }
+  Result<std::string> read(std::size_t bytes_max) override {
+    const std::string_view bytes = owner_.unread().substr(0, std::min(bytes_max, owner_.readable_));
+    owner_.read_ += bytes.size();
+    owner_.readable_ -= bytes.size();
+    return std::string(bytes);
+  }
+
+ private:
+  ReadBack& owner_;
+};
+
+ReadBack::ReadBack(std::uint64_t file_bytes, std::uint64_t seed, CheckHeader check_header)
+    : file_bytes_(file_bytes), check_header_(std::move(check_header)), restorer_(seed) {}
+
+std::uint64_t ReadBack::next_bytes() const {
+  return reading_ ? ChunkReader::bytes_of_chunk(unread()) : kBackupFileHeaderBytes;
+}
+
+void ReadBack::give(std::string_view bytes) {
+  given_.erase(0, std::exchange(read_, 0));
+  given_ += bytes;
+  offset_ += bytes.size();
+  has_ended_ = bytes.empty();
+}
+
+Result<void> ReadBack::step() {
+  if (restorer_.free_dropped(limits::kFreeSliceEntries)) return {};
+  readable_ = next_bytes();
+  if (!reading_) {
+    Result<ChunkReader> reader = ChunkReader::open(std::make_unique<GivenBytes>(*this));
+    if (!reader) return reader.error();
+    reading_.emplace(std::move(*reader), [this](const BackupRecord& record, bool first, bool last) {
+      return restorer_.take(record, first, last);
+    });
+    return {};
+  }
+  if (Result<void> good = reading_->next(); !good) return good;
+  is_finished_ = reading_->is_finished();
+  if (reading_->chunks().chunks() > 1) return {};
+  // A replica's header may be large.
+  const BackupHeader header = std::move(reading_->summary().header);
+  return check_header_ ? check_header_(header) : Result<void>();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,56 @@
+#include "dataserver/backup/restorer.h"
+
+#include "common/base/limits.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/store/streams.h"
+
+namespace ringhold {
+
+// Values that were good when they were written are good now, whatever --value-bytes-max says.
+Restorer::Restorer(Store& store, UnixMs now) : store_(store), now_(now) {
+  store_.set_value_bytes_max(limits::kStringBytesMax);
+}
+
+Restorer::Restorer(std::uint64_t seed)
+    : scratch_(std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax})),
+      seen_(seed),
+      store_(*scratch_) {}
+
+Restorer::~Restorer() {
+  store_.set_value_bytes_max(value_bytes_max_);
+  store_.select({});
+}
+
+Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
+  const bool keeps = scratch_ == nullptr;
+  if (keeps && record.deadline != kNoDeadline && record.deadline <= now_) {
+    expired_ += last ? 1 : 0;
+    return {};
+  }
+  store_.select(record.database);
+  const HashedKey key = store_.hash(record.key);
+  if (first && (keeps ? store_.peek(key) != nullptr : !seen_->add(record.key, record.database)))
+    return Error{"it contains a key twice"};
+  if (!keeps && !first && !record.items.empty()) drop_checked_items(key);
+  if (Result<void> added = add_items(store_, record.type, record.key, record.items, now_); !added)
+    return added;
+  if (!last) return {};
+  Place place = store_.find(key, now_, Use::kWrite);
+  if (!place) return Error{"a list, set, sorted set or hash without content"};
+  if (record.deadline != kNoDeadline) store_.set_deadline(key, place, record.deadline);
+  place.entry->touch(now_ - std::int64_t{record.idle_s} * 1000);
+  if (!keeps) store_.erase(key, place);
+  return {};
+}
+
+// A single value may be most of the data.
+void Restorer::drop_checked_items(const HashedKey& key) {
+  const Place place = store_.find(key, now_, Use::kWrite);
+  if (!place || place.entry->bytes() < limits::kCheckedValueBytesMax) return;
+  if (place.entry->type() != ValueType::kStream) return store_.erase(key, place);
+  // Later items are checked against its marks, its last entry and its groups.
+  streams::Stream stream(store_, key.bytes, now_, Use::kWrite);
+  if (stream.value().size() > 1) stream.cut(stream.value().size() - 1);
+}
+
+}  // namespace ringhold
