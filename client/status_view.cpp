@@ -168,6 +168,24 @@ std::string times_text(const std::vector<Json>& shards, const StatusStyle& style
   return text.empty() ? "" : "\n" + text;
 }
 
+// Replicas whose keys differ from the others', or did.
+std::string differences_text(const std::vector<Json>& shards, const StatusStyle& style) {
+  std::string text;
+  for (const Json& shard : shards) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      if (number_of(replica, "differences").value_or(0) <= 0) continue;
+      const bool differs = field(replica, "differs") == true;
+      const std::string line = fitted(
+          fmt::format("the keys of {} {} those of other replicas of shard {}: see its log",
+                      dash_if_empty(text_of(replica, "addr")), differs ? "differ from" : "once differed from",
+                      dash_if_empty(text_of(shard, "name"))),
+          style.columns);
+      text += (style.colours ? coloured(line, differs ? Colour::kRed : Colour::kYellow) : line) + "\n";
+    }
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
 // Why servers are not up, as far as the document says, one line each.
 std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
@@ -214,6 +232,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += databases_text(shards);
   out += failovers_text(shards, style);
   out += times_text(shards, style);
+  out += differences_text(shards, style);
   out += reasons_text(shards, style);
   for (const std::string& text : {moves_text(field(status, "migration")),
                                   left_text(field(status, "left"), field(status, "given_up"))}) {

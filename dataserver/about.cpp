@@ -18,6 +18,8 @@ BackupState backup_state(const Node& node) {
   BackupState state;
   if (node.backup != nullptr) {
     state = node.backup->figures();
+  } else if (node.replica != nullptr) {
+    state = node.replica->snapshot_figures();
   } else {
     state.changes_since = node.store.changes();
   }
@@ -69,6 +71,7 @@ NodeFigures node_figures(Node& node) {
   figures.store.lua_bytes = node.scripts.memory_bytes();
   figures.store.max_memory = node.options.max_memory;
   figures.store.eviction = eviction_name(node.options.eviction);
+  figures.store.is_durable = node.is_durable();
   if (const TopologyPtr& topology = node.topology.current(); topology != nullptr) {
     figures.cluster.enabled = true;
     figures.cluster.cluster_id = topology->cluster.hex();
@@ -85,6 +88,12 @@ NodeFigures node_figures(Node& node) {
                    {"forwarded_commands", std::to_string(node.forwarded)},
                    {"log_time_ahead_ms", std::to_string(node.log_time_ahead().count())},
                    {"freeing_bytes", std::to_string(store.freeing_bytes())}};
+  if (node.replica != nullptr) {
+    const raft_io::Consistency consistency = node.replica->consistency();
+    figures.extra.emplace_back("replica_differs", consistency.differs ? "1" : "0");
+    figures.extra.emplace_back("replica_differences", std::to_string(consistency.differences));
+    figures.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
+  }
   figures.backup = backup_state(node);
   figures.replication = replication_figures(node);
   return figures;
@@ -138,6 +147,8 @@ ReplicaStatus replica_status(const Node& node, const raft::Member& member) {
   if (member.id == core.self()) {
     status.state = "up";
     status.match = core.applied().value;
+    status.differs = node.replica->consistency().differs;
+    status.differences = node.replica->consistency().differences;
     status.lag = static_cast<std::int64_t>(core.commit().value - core.applied().value);
   } else if (progress != nullptr) {
     status.state = is_heard(node, *progress) ? "up" : "down";
@@ -222,6 +233,19 @@ void write_replica_metrics(MetricsWriter& out, const Node& node) {
   write("ringhold_replica_log_written_bytes_total", Kind::kCounter, "Bytes written to the log.",
         log.bytes_written);
   write("ringhold_replica_log_syncs_total", Kind::kCounter, "Syncs of the log to disk.", log.syncs);
+  const BackupState snapshots = node.replica->snapshot_figures();
+  write("ringhold_replica_snapshot_last_failed", Kind::kGauge,
+        "Whether its last snapshot could not be written or read back, so that its log is not shortened.",
+        snapshots.last_ok ? 0 : 1);
+  write("ringhold_replica_snapshot_failures_total", Kind::kCounter,
+        "Snapshots that could not be written or read back.", snapshots.failed);
+  const raft_io::Consistency consistency = node.replica->consistency();
+  write("ringhold_replica_differs", Kind::kGauge, "Whether its keys differ from those of other replicas.",
+        consistency.differs ? 1 : 0);
+  write("ringhold_replica_differences_total", Kind::kCounter,
+        "How often its keys were found to differ from those of other replicas.", consistency.differences);
+  write("ringhold_replica_refills_total", Kind::kCounter,
+        "How often its keys were replaced by those of the majority.", consistency.refills);
   if (!core.is_leader()) return;
   out.family("ringhold_replica_behind_bytes", Kind::kGauge,
              "Bytes of the log that another replica has not received yet; reported by the leader.");

@@ -142,8 +142,12 @@ void DataSession::save_replica(const CommandRow& row) {
     reply().integer(node_.replica->snapshot_figures().last_success_s);
     return;
   }
+  if (row.id == CommandId::kSave) {
+    return node_.replica->save(guard_.wrap(
+        [this, ticket = defer()](const Result<void>& outcome) { complete_with(ticket, outcome); }));
+  }
   node_.replica->take_snapshot();
-  row.id == CommandId::kSave ? reply().ok() : reply().simple("Background saving started");
+  reply().simple("Background saving started");
 }
 
 // One that is under way may have passed the keys that this client has just changed: then another one follows.

@@ -90,6 +90,10 @@ void PeerSession::write_pong() {
   pong.is_busy = node_.work.is_busy();
   pong.refuses_keys = node_.work.is_long();
   pong.refuses_data = node_.is_full();
+  if (node_.replica != nullptr) {
+    pong.differs = node_.replica->consistency().differs;
+    pong.differences = node_.replica->consistency().differences;
+  }
   write_message(stream_->output(), pong);
 }
 

@@ -180,10 +180,15 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   TopologyPtr topology() const { return node_.topology.current(); }
   ReplicaView replica() const {
     if (node_.replica == nullptr || node_.replica->core() == nullptr) return {};
-    return {node_.replica->core(),        &node_.store,
-            node_.replica->log_time(),    node_.replica->reply_bytes(),
-            node_.replica->log_level(),   &node_.replica->moves(),
-            node_.mover.is_handing_over()};
+    return {node_.replica->core(),
+            &node_.store,
+            node_.replica->log_time(),
+            node_.replica->reply_bytes(),
+            node_.replica->log_level(),
+            &node_.replica->moves(),
+            node_.mover.is_handing_over(),
+            node_.replica->consistency().differences,
+            node_.replica->snapshot_figures().unreadable};
   }
   void force_new_group(const std::string& confirmation, NewGroup::Done done) {
     new_group_ = std::make_unique<NewGroup>(node_, confirmation, std::move(done));

@@ -96,7 +96,9 @@ class DataServer {
     std::size_t reply_bytes = 0;  // kept because a write may be sent again
     ReleaseLevel log_level = kFirstLevel;
     const SlotMoves* moves = nullptr;
-    bool is_handing_over = false;  // it is handing over slots, which no shard serves meanwhile
+    bool is_handing_over = false;            // it is handing over slots, which no shard serves meanwhile
+    std::uint64_t differences = 0;           // from other replicas, since its start: raft_io::Consistency
+    std::uint64_t unreadable_snapshots = 0;  // that it wrote since its start, and could not read back
   };
   ReplicaView replica() const;
 

@@ -33,6 +33,14 @@ groups:
           description: Look at its log, its disk and its network. A new replica is behind until it has all keys.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#a-replica-that-is-slower-than-the-others
 
+      - alert: RingholdReplicaDiffers
+        expr: ringhold_replica_differs == 1 or increase(ringhold_replica_differences_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: The keys of {{ $labels.instance }} differ from those of its shard's other replicas, or did within the last hour.
+          description: Its log says whether it was refilled, and where its old keys are kept. Check that machine's memory, and report the fault.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#a-replica-that-differs
+
       - alert: RingholdManyFailovers
         expr: max by (job, shard) (increase(ringhold_shard_failovers_total[1h])) > 3
         labels: {severity: warning}
@@ -78,6 +86,14 @@ groups:
         annotations:
           summary: The disk where {{ $labels.instance }} keeps its data has only {{ $value | humanizePercentage }} left.
           description: Make room. A durable server with a full disk accepts no writes, and a cache cannot write its backup.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#on-disk
+
+      - alert: RingholdSnapshotFailed
+        expr: ringhold_replica_snapshot_last_failed == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write its last snapshot, or not read it back. Its log grows until one succeeds."
+          description: Its log says why. Mostly the disk is full. SAVE tries again.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#on-disk
 
       - alert: RingholdBackupFailed

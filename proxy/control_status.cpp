@@ -39,6 +39,10 @@ ReplicaStatus Control::replica_status(const Address& address) const {
     return {address.text(), "unknown", "down: " + trouble};
   if (!server->holds) return {address.text(), "unknown", "connecting"};
   status.match = server->holds->applied;
+  if (const auto own = servers_.find(address); own != servers_.end() && own->second.pong) {
+    status.differs = own->second.pong->differs;
+    status.differences = own->second.pong->differences;
+  }
   if (server->holds->shard.is_none() || (server->holds->applied == 0 && !server->leads)) {
     status.role = "unknown";
     status.state = "joining";

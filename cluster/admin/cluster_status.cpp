@@ -20,8 +20,10 @@ Json number_or_null(const std::optional<T>& value) {
 }
 
 Json replica_json(const ReplicaStatus& replica) {
-  return {{"addr", replica.addr}, {"role", replica.role}, {"state", replica.state},
-          {"term", replica.term}, {"lag", replica.lag},   {"lag_bytes", replica.lag_bytes}};
+  return {{"addr", replica.addr},       {"role", replica.role},
+          {"state", replica.state},     {"term", replica.term},
+          {"lag", replica.lag},         {"lag_bytes", replica.lag_bytes},
+          {"differs", replica.differs}, {"differences", replica.differences}};
 }
 
 Json failover_json(const std::optional<ShardStatus::Failover>& failover) {

@@ -24,6 +24,9 @@ struct ReplicaStatus {
   std::uint64_t lag_bytes = 0;
   std::uint64_t term = 0;   // the latest term that it knows of; 0 for a cache
   std::uint64_t match = 0;  // the last log entry that it has applied
+  // Its keys differ from those of other replicas; how often that was found since its start.
+  bool differs = false;
+  std::uint64_t differences = 0;
 };
 
 struct ShardStatus {
@@ -113,12 +116,12 @@ std::string move_plan_json(const std::vector<MoveStatus>& moves);
 
 // {"cluster", "epoch", "generation", "authority", "shards": [{"name", "share", "slots", "keys", "bytes",
 // "ops", "hits", "misses", "expired", "evicted", "weight", "replicas": [{"addr", "role", "state", "term",
-// "lag", "lag_bytes"}], "last_failover": null | {"ago_ms", "took_ms"}, "time_ahead_ms", "release_level"}],
-// "total": {"keys", "bytes", "ops", "without": [names of the shards whose figures are not known]},
-// "migration": null | {"slots", "moves": [{"from", "to", "slots", "keys", "bytes"}], "paused", "waits": [why
-// slots do not move]}, "left": [{"name", "replicas"}], "given_up": [{"name", "replicas", "keys"}], "pending":
-// null | {"file", "error", "note"}} on one line. "share" is the part of all slots, 0..1. Text that is not
-// UTF-8 is shown with replacement characters.
+// "lag", "lag_bytes", "differs", "differences"}], "last_failover": null | {"ago_ms", "took_ms"},
+// "time_ahead_ms", "release_level"}], "total": {"keys", "bytes", "ops", "without": [names of the shards whose
+// figures are not known]}, "migration": null | {"slots", "moves": [{"from", "to", "slots", "keys", "bytes"}],
+// "paused", "waits": [why slots do not move]}, "left": [{"name", "replicas"}], "given_up": [{"name",
+// "replicas", "keys"}], "pending": null | {"file", "error", "note"}} on one line. "share" is the part of all
+// slots, 0..1. Text that is not UTF-8 is shown with replacement characters.
 std::string cluster_status_json(const ClusterStatus& status);
 
 }  // namespace ringhold

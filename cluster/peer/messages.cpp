@@ -252,7 +252,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   }
   const bool is_first = message.log_level == kFirstLevel && message.waits.empty() &&
                         message.databases.empty() && message.eviction.empty() && !message.is_busy &&
-                        !message.refuses_keys && !message.refuses_data;
+                        !message.refuses_keys && !message.refuses_data && message.differences == 0;
   if (message.expires == 0 && is_first) return;
   writer.varint(message.expires);
   writer.varint(message.average_ttl_ms);
@@ -267,8 +267,12 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   writer.varint(message.max_memory);
   writer.bytes(message.eviction);
   const int refused = (message.refuses_keys ? kRefusesKeys : 0) | (message.refuses_data ? kRefusesData : 0);
-  if (message.is_busy || refused != 0) writer.u8(message.is_busy ? 1 : 0);
-  if (refused != 0) writer.u8(static_cast<std::uint8_t>(refused));
+  const bool has_differed = message.differences > 0;
+  if (message.is_busy || refused != 0 || has_differed) writer.u8(message.is_busy ? 1 : 0);
+  if (refused != 0 || has_differed) writer.u8(static_cast<std::uint8_t>(refused));
+  if (!has_differed) return;
+  writer.u8(message.differs ? 1 : 0);
+  writer.varint(message.differences);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -314,6 +318,8 @@ bool read_message(std::string_view body, PongMessage& message) {
   const std::uint8_t refused = in.left() > 0 ? in.u8() : std::uint8_t{0};
   message.refuses_keys = (refused & kRefusesKeys) != 0;
   message.refuses_data = (refused & kRefusesData) != 0;
+  message.differs = in.left() > 0 && in.u8() != 0;
+  message.differences = in.left() > 0 ? in.varint() : 0;
   return in.ok();
 }
 

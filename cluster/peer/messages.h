@@ -66,6 +66,7 @@ enum class PeerMessage : std::uint8_t {
   kScript = 30,
   kEndWait = 31,
   kEvent = 32,
+  kCheck = 33,  // between replicas, from kLevelOfDigests on
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The
@@ -188,6 +189,9 @@ struct PongMessage {
   // memory.
   bool refuses_keys = false;
   bool refuses_data = false;
+  // Its keys differ from those of other replicas; how often that was found since its start.
+  bool differs = false;
+  std::uint64_t differences = 0;
 };
 
 struct TopologyMessage {

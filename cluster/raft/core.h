@@ -213,6 +213,7 @@ class Core {
   void handle(DiskStalled event);
   void handle(DiskWorks event);
   void handle(MayLead event);
+  void handle(const Message& /*message*/, const CheckMessage& /*body*/) {}
   void receive(const Message& message);
   void say(ReplicaId to, MessageBody body);
   void say_when(Until until, ReplicaId to, MessageBody body);

@@ -91,8 +91,13 @@ struct SnapshotReply {
   LogIndex match;
 };
 
+// Not Raft's: between the shells of two replicas, which compare their states. The core ignores it.
+struct CheckMessage {
+  Payload data;  // cluster/raft_io/check_messages.h
+};
+
 using MessageBody = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, Heartbeat,
-                                 HeartbeatReply, TimeoutNow, SnapshotChunk, SnapshotReply>;
+                                 HeartbeatReply, TimeoutNow, SnapshotChunk, SnapshotReply, CheckMessage>;
 
 struct Message {
   ReplicaId from;

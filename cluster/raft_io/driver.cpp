@@ -185,7 +185,7 @@ void Driver::apply(const std::vector<raft::Entry>& entries) {
   }
   const Guard::Watch life = guard_.watch();
   for (const raft::Entry& entry : entries) {
-    if (!is_rebuilding()) machine_.apply(entry);
+    if (!is_rebuilding()) apply_to_machine(entry);
     settle_proposals(entry);
     if (life.expired()) return;
   }
@@ -316,6 +316,7 @@ void Driver::note_changes() {
   const Seen now{core_->role(), core_->term(), core_->leader(), core_->removed(), core_->leads_with_all()};
   if (now == seen_) return;
   seen_ = now;
+  has_led_ = has_led_ || core_->is_leader();
   handler_.on_change();
 }
 
@@ -358,7 +359,7 @@ void Driver::on_peer_clock(raft::ReplicaId peer, UnixMs wall, MonoTime at) {
 }
 
 void Driver::say_whether_it_may_lead() {
-  set_may_lead(clock_ != ClockVerdict::kWrong && !is_rebuilding());
+  set_may_lead(clock_ != ClockVerdict::kWrong && !is_rebuilding() && !is_outvoted());
 }
 
 void Driver::fault(const std::string& why) {

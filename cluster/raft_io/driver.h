@@ -26,9 +26,11 @@
 
 #include "cluster/raft/core.h"
 #include "cluster/raft_io/clock_watch.h"
+#include "cluster/raft_io/consistency_check.h"
 #include "cluster/raft_io/identity.h"
 #include "cluster/raft_io/lag_watch.h"
 #include "cluster/raft_io/log_store.h"
+#include "cluster/raft_io/refill.h"
 #include "cluster/raft_io/snapshot_files.h"
 #include "cluster/raft_io/state_machine.h"
 #include "cluster/raft_io/transport.h"
@@ -74,6 +76,13 @@ enum class ProposalEnd : std::uint8_t {
   kRefused,   // not accepted, and never will be
   kReplaced,  // accepted, but replaced by another leader's entry: it had no effect
   kUnknown,   // accepted; whether it was committed can no longer be determined
+};
+
+// What comparing with the other replicas has shown: see ConsistencyCheck. Counted since the start.
+struct Consistency {
+  bool differs = false;
+  std::uint64_t differences = 0;
+  std::uint64_t refills = 0;
 };
 
 class DriverHandler {
@@ -145,6 +154,13 @@ class Driver final : private TransportHandler {
   void resume();
   // Takes a snapshot now, unless one is being taken.
   void take_snapshot();
+  // `done` is called, perhaps at once, when the newest snapshot contains all entries that are applied now, or
+  // with the reason why there is none.
+  using Saved = std::function<void(const Result<void>&)>;
+  void take_snapshot(Saved done);
+  Consistency consistency() const;
+  // Whether a majority has another state than this replica, which is being refilled.
+  bool is_outvoted() const { return refill_ != nullptr; }
 
   // This process is about to execute something that may take so long, and says nothing meanwhile: the other
   // replicas are asked to wait. At any time.
@@ -190,7 +206,6 @@ class Driver final : private TransportHandler {
   void begin(raft::Recovered recovered);
 
   // driver.cpp
-  void on_message(raft::Message message) override { feed(std::move(message)); }
   void on_peer_lost(raft::ReplicaId peer) override { feed(raft::PeerLost{peer}); }
   void on_peer_clock(raft::ReplicaId peer, UnixMs wall, MonoTime at) override;
   void feed(raft::Event event) { feed_task({std::move(event), nullptr}); }
@@ -213,6 +228,15 @@ class Driver final : private TransportHandler {
   void fault(const std::string& why);
   void end_all();
 
+  // driver_checks.cpp
+  void on_message(raft::Message message) override;
+  void begin_checks();
+  void apply_to_machine(const raft::Entry& entry);
+  void send_check(raft::ReplicaId to, const CheckBody& body);
+  void serve_refill(raft::ReplicaId to, const RefillRequest& request);
+  void begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex last);
+  void end_refill(bool is_refilled);
+
   // driver_snapshots.cpp
   void carry_out_snapshots(raft::Output& out);
   void give_snapshot(raft::ReplicaId to);
@@ -223,6 +247,8 @@ class Driver final : private TransportHandler {
   void rebuild_with(const std::vector<raft::Entry>& entries);
   void say_whether_it_may_lead();
   void take_snapshot_if_due();
+  bool may_take_snapshot() const;
+  void answer_savers(const Result<raft::SnapshotMeta>& saved);
   void on_saved(const Result<raft::SnapshotMeta>& saved);
   void compact(const raft::SnapshotMeta& snapshot);
   raft::LogIndex keep_log_from(const raft::SnapshotMeta& snapshot) const;
@@ -272,6 +298,12 @@ class Driver final : private TransportHandler {
   std::optional<raft::LogIndex> rebuilt_to_;
   std::uint64_t log_bytes_ = 0;  // written since the last snapshot was begun
   std::vector<raft::ReplicaId> want_snapshot_;
+  std::vector<std::pair<raft::LogIndex, Saved>> savers_;  // wait for a snapshot with that entry
+  DigestHistory digests_;
+  std::unique_ptr<ConsistencyCheck> check_;
+  std::unique_ptr<Refill> refill_;  // null unless it is outvoted
+  std::uint64_t refills_ = 0;
+  bool has_led_ = false;  // since the start
   Guard guard_;
 };
 

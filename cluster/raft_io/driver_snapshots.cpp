@@ -55,15 +55,43 @@ void Driver::give_snapshot(raft::ReplicaId to) {
 // So the log is at most about as large as the state, and each byte is written twice.
 void Driver::take_snapshot_if_due() {
   const std::uint64_t due = std::max(options_.snapshot_log_bytes, machine_.bytes());
-  if (log_bytes_ >= due) take_snapshot();
+  // A wrong state should not replace the snapshot and the log from which a start may find the right one.
+  if (log_bytes_ >= due * (is_outvoted() ? limits::kRefillLogFactor : 1)) take_snapshot();
   // Else the log would grow by much more meanwhile, where clients write all they can.
   if (snapshots_.saving() && log_bytes_ >= due / kHurryShare) machine_.hurry_save();
 }
 
-void Driver::take_snapshot() {
-  if (!core_ || faulty_ || snapshots_.saving() || installing_ || is_rebuilding()) return;
+bool Driver::may_take_snapshot() const {
+  if (!core_ || faulty_ || installing_ || is_rebuilding()) return false;
   // A joining replica may not have the entry with the members yet: its snapshot would be useless.
-  if (core_->log().membership_at(core_->applied()).empty()) return;
+  return !core_->log().membership_at(core_->applied()).empty();
+}
+
+void Driver::take_snapshot(Saved done) {
+  if (is_outvoted()) return done(Error{"this replica differs from the others, and is being refilled"});
+  if (!may_take_snapshot()) return done(Error{"this replica is still getting its keys: try again later"});
+  savers_.emplace_back(core_->applied(), std::move(done));
+  take_snapshot();
+  machine_.hurry_save();
+}
+
+// A snapshot that was under way may show an earlier moment: then another one follows.
+void Driver::answer_savers(const Result<raft::SnapshotMeta>& saved) {
+  const Guard::Watch life = guard_.watch();
+  for (auto& [index, done] : std::exchange(savers_, {})) {
+    if (!saved.ok()) {
+      done(saved.error());
+    } else if (index <= saved->position.index) {
+      done({});
+    } else {
+      take_snapshot(std::move(done));
+    }
+    if (life.expired()) return;
+  }
+}
+
+void Driver::take_snapshot() {
+  if (snapshots_.saving() || !may_take_snapshot()) return;
   log_bytes_ = 0;
   snapshots_.save([this] { return core_->describe_applied(draw_id(world_.rng), 0); },
                   [this](const Result<raft::SnapshotMeta>& saved) { on_saved(saved); });
@@ -85,6 +113,7 @@ void Driver::on_saved(const Result<raft::SnapshotMeta>& saved) {
     }
     if (life.expired()) return;
   }
+  answer_savers(saved);
 }
 
 void Driver::compact(const raft::SnapshotMeta& snapshot) {
@@ -115,6 +144,7 @@ void Driver::rebuild_state() {
   const auto restored = snapshots_.restore_newest();
   if (!restored.ok()) return fault(restored.error().message);
   rebuilt_to_ = *restored;
+  digests_.restart(*restored);
   is_state_lost_ = false;
   held_bytes_ = 0;
   for (const raft::Entry& entry : std::exchange(held_, {})) settle_proposals(entry);
@@ -148,7 +178,7 @@ void Driver::rebuild_more() {
 void Driver::rebuild_with(const std::vector<raft::Entry>& entries) {
   for (const raft::Entry& entry : entries) {
     if (entry.position.index > core_->applied()) return;
-    machine_.apply(entry);
+    apply_to_machine(entry);
     rebuilt_to_ = entry.position.index;
   }
 }
@@ -183,6 +213,8 @@ void Driver::on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFile
     return feed(raft::SnapshotUnusable{snapshot.id});
   }
   // It is the state by now.
+  digests_.restart(snapshot.position.index);
+  end_refill(/*is_refilled=*/true);
   if (rebuilt_to_) rebuilt_to_ = snapshot.position.index;
   is_state_lost_ = false;
   held_.clear();

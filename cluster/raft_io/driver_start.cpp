@@ -77,6 +77,7 @@ void Driver::open_log(const Started& done) {
   } else if (!options_.identity.has_log) {
     newest.members = options_.founders;
   }
+  digests_.restart(newest.position.index);
   LogCallbacks callbacks;
   callbacks.on_persisted = guard_.wrap([this](std::uint64_t number) { on_persisted(number); });
   callbacks.on_stalled = guard_.wrap([this](const std::string& why) {
@@ -95,7 +96,7 @@ void Driver::open_log(const Started& done) {
       newest,
       [this](const raft::Entry& entry) {
         log_bytes_ += entry.cost();
-        machine_.apply(entry);
+        apply_to_machine(entry);
       },
       [this, done, incoming = found->incoming](Result<raft::Recovered> recovered) {
         if (recovered.ok()) recovered->incoming = incoming;
@@ -124,6 +125,7 @@ void Driver::begin(raft::Recovered recovered) {
   core.bounds = options_.bounds;
   core_ = std::make_unique<raft::Core>(core, std::move(recovered), world_.clock.now());
   timer_ = world_.scheduler.make_timer([this] { on_timer(); });
+  begin_checks();
   update_peers();
   note_changes();
   arm_timer();

@@ -116,6 +116,10 @@ void write_body(WireWriter& out, const raft::SnapshotReply& body) {
   out.varint(body.match.value);
 }
 
+void write_body(WireWriter& out, const raft::CheckMessage& body) {
+  out.bytes(bytes_of(body.data));
+}
+
 // --- Reading ---
 
 // The state of reading one body.
@@ -254,6 +258,10 @@ void read_body(Reading& reading, raft::SnapshotReply& body) {
   body.match = reading.index();
 }
 
+void read_body(Reading& reading, raft::CheckMessage& body) {
+  body.data = reading.payload();
+}
+
 // An empty body of the kind that the frame says; false: it is none of Raft's.
 template <std::size_t i = 0>
 bool make_body(std::uint8_t type, raft::MessageBody& body) {
@@ -275,6 +283,7 @@ struct TypeOf {
   PeerMessage operator()(const raft::TimeoutNow&) const { return PeerMessage::kTimeoutNow; }
   PeerMessage operator()(const raft::SnapshotChunk&) const { return PeerMessage::kSnapshotChunk; }
   PeerMessage operator()(const raft::SnapshotReply&) const { return PeerMessage::kSnapshotReply; }
+  PeerMessage operator()(const raft::CheckMessage&) const { return PeerMessage::kCheck; }
 };
 
 }  // namespace
@@ -293,6 +302,7 @@ Channel channel_of(const raft::MessageBody& body) {
     case PeerMessage::kAppendReply:
     case PeerMessage::kSnapshotChunk:
     case PeerMessage::kSnapshotReply:
+    case PeerMessage::kCheck:
       return Channel::kBulk;
     default:
       return Channel::kSmall;
@@ -310,6 +320,8 @@ std::size_t frame_bytes(const raft::Message& message) {
     for (const raft::Entry& entry : append->entries) bytes += kEntryHeadBytesMax + entry.payload_bytes();
   } else if (const auto* chunk = std::get_if<raft::SnapshotChunk>(&message.body)) {
     bytes += encode(chunk->snapshot.members).size() + bytes_of(chunk->data).size();
+  } else if (const auto* check = std::get_if<raft::CheckMessage>(&message.body)) {
+    bytes += bytes_of(check->data).size();
   }
   return bytes;
 }

@@ -234,6 +234,37 @@ void SnapshotFiles::read_chunk(const SnapshotMeta& snapshot, std::uint64_t offse
                          }));
 }
 
+// --- of a replica that differs ---
+
+void SnapshotFiles::save_aside(std::function<SnapshotMeta()> describe,
+                               std::function<void(Result<std::string>)> done) {
+  INVARIANT(!saving_);
+  saving_ = true;
+  std::string path = directory_ + "/differed.rh";
+  if (world_.disk.file_exists(path)) path = directory_ + "/differed-again.rh";
+  machine_.save(path, guarded_about(std::move(describe)),
+                guard_.wrap([this, path, done = std::move(done)](const Result<void>& outcome) {
+                  saving_ = false;
+                  done(outcome.ok() ? Result<std::string>(path) : outcome.error());
+                }));
+}
+
+std::string SnapshotFiles::refill_path() const {
+  return fmt::format("{}/{}.refill", directory_, kTaking);
+}
+
+void SnapshotFiles::adopt_refill(const SnapshotMeta& snapshot, DiskDone done) {
+  if (const Result<void> good = verify(refill_path(), snapshot); !good) return done(good);
+  world_.disk.rename_file(refill_path(), path_of(snapshot),
+                          guard_.wrap([this, snapshot, done = std::move(done)](const Result<void>& renamed) {
+                            if (renamed.ok()) {
+                              add(snapshot);
+                              remove_unneeded();
+                            }
+                            done(renamed);
+                          }));
+}
+
 // --- one that comes in ---
 
 void SnapshotFiles::store_chunk(const raft::StoreChunk& chunk,
@@ -310,19 +341,22 @@ void SnapshotFiles::drop_incoming() {
   remove(incoming_path(id, "rh"));
 }
 
+Result<void> SnapshotFiles::verify(const std::string& path, const SnapshotMeta& announced) {
+  const auto meta = read_meta(path, true);
+  if (!meta.ok()) return meta.error();
+  if (meta->id != announced.id || meta->position != announced.position || meta->bytes != announced.bytes)
+    return Error{path + " is not the snapshot that the leader announced"};
+  return {};
+}
+
 void SnapshotFiles::install(const SnapshotMeta& snapshot, std::function<void(const Installed&)> done) {
   INVARIANT(incoming_ && incoming_->snapshot.id == snapshot.id);
   const std::string path = incoming_path(snapshot.id, "rh");
   incoming_->file.reset();
-  const auto meta = read_meta(path, true);
-  std::string problem = meta.ok() ? "" : meta.error().message;
-  if (meta.ok() &&
-      (meta->id != snapshot.id || meta->position != snapshot.position || meta->bytes != snapshot.bytes))
-    problem = path + " is not the snapshot that the leader announced";
-  if (!problem.empty()) {
+  if (const Result<void> good = verify(path, snapshot); !good) {
     drop_incoming();
     // From a later turn, like the rest.
-    world_.scheduler.post(guard_.wrap([problem, done] { done({false, problem}); }));
+    world_.scheduler.post(guard_.wrap([good, done] { done({false, good.error().message}); }));
     return;
   }
   world_.disk.rename_file(path, path_of(snapshot),

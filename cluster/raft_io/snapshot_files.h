@@ -4,6 +4,9 @@
 //   taking.rh                    one that is being written
 //   incoming-<id>.rh             one that another replica sends, as far as it has come
 //   incoming-<id>.meta           what it will be; written, and durable, before the first byte of it
+//   taking.rh.refill             one that this replica fetches because it differs (refill.h)
+//   differed.rh                  the state that it had before the first refill; of later ones,
+//   differed-again.rh
 //
 // The newest snapshot is kept, and those that are being sent to other replicas. A received snapshot is
 // verified completely before it replaces the state.
@@ -45,6 +48,12 @@ class SnapshotFiles {
   void save(std::function<raft::SnapshotMeta()> describe,
             std::function<void(Result<raft::SnapshotMeta>)> done);
   bool saving() const { return saving_; }
+  // Likewise, but as a file for the operator, which replaces no snapshot. `done` gets its path.
+  void save_aside(std::function<raft::SnapshotMeta()> describe,
+                  std::function<void(Result<std::string>)> done);
+  std::string refill_path() const;
+  // Verifies the durable file at refill_path(), which blocks, and makes it a snapshot of this replica.
+  void adopt_refill(const raft::SnapshotMeta& snapshot, DiskDone done);
   const raft::SnapshotMeta* newest() const { return files_.empty() ? nullptr : &files_.back(); }
 
   // Keeps that file for as long as it is sent to that replica.
@@ -75,6 +84,7 @@ class SnapshotFiles {
   std::string path_of(const raft::SnapshotMeta& snapshot) const;
   std::string incoming_path(const Id128& id, const char* suffix) const;
   Result<raft::SnapshotMeta> read_meta(const std::string& path, bool all);
+  Result<void> verify(const std::string& path, const raft::SnapshotMeta& announced);
   Result<void> find_snapshots(const std::vector<std::string>& names);
   std::optional<raft::Recovered::Incoming> find_incoming(const std::vector<std::string>& names);
   std::function<std::string()> guarded_about(std::function<raft::SnapshotMeta()> describe);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "cluster/raft/types.h"
@@ -21,11 +22,14 @@ class StateMachine {
   // Applies a committed entry; called once for each, in order. The result must depend only on the state and
   // the entry.
   virtual void apply(const raft::Entry& entry) = 0;
+  // A digest of what the last apply() did, equal on all replicas whose states are right. Nullopt: replicas
+  // must not be compared at that entry, or at any before it.
+  virtual std::optional<std::uint64_t> digest() const { return std::nullopt; }
 
   // Writes the state as of one moment to a file at `path`. The state machine chooses the moment, and calls
   // `about` in that same turn for a description to be stored with the state. (If it has to choose again, it
-  // calls `about` again, and the last result counts.) `done` is called when the file is durable, or with an
-  // error, and then there is no file. One at a time.
+  // calls `about` again, and the last result counts.) `done` is called when the file is durable and has
+  // passed the checks of restore(), or with an error, and then there is no file. One at a time.
   virtual void save(const std::string& path, std::function<std::string()> about,
                     std::function<void(Result<void>)> done) = 0;
   // Gives priority to the current save, if any, because the driver is waiting for it.

@@ -38,6 +38,7 @@ inline constexpr ReleaseLevel kLevelOfFunctions = 6;
 inline constexpr ReleaseLevel kLevelOfOneOrder = 7;
 inline constexpr ReleaseLevel kLevelOfValueEdits = 7;
 inline constexpr ReleaseLevel kLevelOfMovedTimes = 7;
+inline constexpr ReleaseLevel kLevelOfDigests = 7;
 inline constexpr ReleaseLevel kLevelOfBounds = 7;
 
 inline constexpr ReleaseLevel kOwnLevel = 7;

@@ -13,6 +13,7 @@ struct BackupState {
   std::int64_t running_s = -1;
   std::uint64_t done = 0;           // since the start
   std::uint64_t failed = 0;         // since the start
+  std::uint64_t unreadable = 0;     // of these: they were written, and failed the checks of a start
   std::uint64_t changes_since = 0;  // changes of keys since the last successful one began
   std::uint64_t set_aside = 0;      // keys copied because they changed, by the last or present one
   std::uint64_t bytes = 0;          // of the last successful one

@@ -132,9 +132,10 @@ void persistence_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("rdb_last_load_keys_expired", backup.keys_expired);
   out.field("rdb_last_load_keys_loaded", backup.keys_loaded);
   out.field("backup_failures", backup.failed);
+  out.field("backup_unreadable", backup.unreadable);
   out.field("backup_last_bytes", backup.bytes);
   out.field("backup_keys_set_aside", backup.set_aside);
-  out.field("aof_enabled", 0);
+  out.field("aof_enabled", process.store.is_durable ? 1 : 0);
   out.field("aof_rewrite_in_progress", 0);
   out.field("aof_rewrite_scheduled", 0);
   out.field("aof_last_rewrite_time_sec", -1);

@@ -52,6 +52,7 @@ struct StoreFigures {
   std::uint64_t script_bytes = 0;               // of their texts
   std::uint64_t lua_bytes = 0;                  // memory of the interpreter
   std::vector<DatabaseFigures> databases = {};  // the part of `keys` that is in whole databases
+  bool is_durable = false;                      // writes go through a log; at a proxy, those of all shards
 };
 
 // The whole databases that have keys, and in front of them database 0, which has the rest.

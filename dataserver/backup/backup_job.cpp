@@ -329,8 +329,10 @@ void BackupJob::read_back_some() {
       return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(),
                                     limits::kBackupReadBytes, guarded(&BackupJob::on_read));
     }
-    if (const Result<void> good = read_back_->step(); !good)
+    if (const Result<void> good = read_back_->step(); !good) {
+      ++figures_.unreadable;
       return fail(Error{"a start could not read it: " + good.error().message});
+    }
     if (read_back_->is_finished()) return name();
   }
   rest();

@@ -55,7 +55,7 @@ LeaderMessage Replica::leadership() const {
 }
 
 bool Replica::is_current(MonoTime fresh_now) const {
-  if (state_.is_ahead() || state_.is_lost() || driver_.is_rebuilding()) return false;
+  if (state_.is_ahead() || state_.is_lost() || driver_.is_rebuilding() || driver_.is_outvoted()) return false;
   if (core() == nullptr || driver_.faulty() || core()->removed() || !core()->leader().has_value() ||
       !core()->membership().has_voter(core()->self()))
     return false;
@@ -409,8 +409,26 @@ void Replica::raise_log_level() {
   });
 }
 
+void Replica::save(raft_io::Driver::Saved done) {
+  saves_.emplace_back(world_.clock.now(), std::move(done));
+  begin_saves();
+}
+
+// A follower learns only later that a write is committed.
+void Replica::begin_saves() {
+  while (!saves_.empty()) {
+    const MonoTime asked = saves_.front().first;
+    const bool has_all = core() != nullptr && (leads_with_all() || core()->shown_until() >= asked);
+    if (!has_all && world_.clock.turn_time() - asked < options_.deadline) return;
+    raft_io::Driver::Saved done = std::move(saves_.front().second);
+    saves_.pop_front();
+    driver_.take_snapshot(std::move(done));
+  }
+}
+
 void Replica::tick() {
   rebuild_state();
+  begin_saves();
   // Also of one that follows: so it knows when the last entries came.
   const UnixMs now = owner_.next_log_time();
   if (leads()) {

@@ -126,7 +126,13 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   }
   std::string transfer(std::optional<raft::ReplicaId> to) { return driver_.transfer(to); }
   std::uint64_t missing(raft::LogIndex match) const { return driver_.missing(match); }
-  void take_snapshot() { driver_.take_snapshot(); }
+  void take_snapshot() {
+    if (!driver_.is_outvoted()) driver_.take_snapshot();
+  }
+  // `done` is called, perhaps at once, when a snapshot on disk contains all writes that were acknowledged
+  // before this call; on a follower without a leader, all that it has.
+  void save(raft_io::Driver::Saved done);
+  raft_io::Consistency consistency() const { return driver_.consistency(); }
   void force_new_group() { driver_.force_new_group(); }
   BackupState snapshot_figures() const { return state_.snapshot_figures(); }
 
@@ -254,6 +260,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void on_state_lost() override;
 
   void raise_log_level();
+  void begin_saves();
   void begin_batch();
   void close_at_turn_end();
   bool gathers_on();
@@ -306,6 +313,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   std::size_t taken_ = 0;    // of them
   SlotWrites writes_;
   ReleaseLevel raising_to_ = kFirstLevel;  // the level in an entry that is being proposed
+
+  // Calls of save(), with their times, that wait until this replica has caught up.
+  std::deque<std::pair<MonoTime, raft_io::Driver::Saved>> saves_;
 
   std::vector<End> ends_;  // outcomes to be reported
   std::vector<End> telling_;

@@ -16,6 +16,7 @@
 #include "dataserver/commands/expected_time.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
+#include "dataserver/replica/entry_digest.h"
 #include "dataserver/store/keys_ahead.h"
 #include "dataserver/store/repeated_members.h"
 
@@ -91,6 +92,7 @@ ReplicatedStore::~ReplicatedStore() = default;
 // --- entries ---
 
 void ReplicatedStore::apply(const raft::Entry& entry) {
+  digest_ = 0;
   if (is_stopped_ || is_lost_) return;
   // Another leader has taken over, and what this one ran ahead with is not in the log.
   if (ahead_ != nullptr && entry.position.term > ahead_->term()) return lose_state();
@@ -111,6 +113,7 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
   switch (kind) {
     case PayloadKind::kCommands:
       apply_batch(payload);
+      record_digest(payload);
       return;
     case PayloadKind::kTopology:
       apply_topology(payload);
@@ -132,6 +135,19 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
       return;
   }
   stop_at(fmt::format("an entry of kind {}", static_cast<int>(payload.front())));
+}
+
+// What other entries do shows in the digests of later batches.
+void ReplicatedStore::record_digest(std::string_view batch) {
+  if (!digest()) return;
+  const Store* arrived = moves_.hidden_keys();
+  digest_ = digest_after_batch(batch, store_, log_time_) + functions_.all().size() +
+            (arrived == nullptr ? 0 : arrived->size());
+}
+
+std::optional<std::uint64_t> ReplicatedStore::digest() const {
+  if (log_level_ < kLevelOfDigests || is_lost_ || is_stopped_) return std::nullopt;
+  return digest_;
 }
 
 // The entry's checksum was right, so a newer release has written it, and this one cannot apply it correctly.
@@ -441,6 +457,7 @@ void ReplicatedStore::end_save(const Result<void>& outcome) {
     const BackupState before = std::exchange(figures_, job_->figures());
     figures_.done += before.done;
     figures_.failed += before.failed;
+    figures_.unreadable += before.unreadable;
     if (outcome.ok()) {
       saved_changes_ = job_->covered_changes();
     } else {

@@ -96,6 +96,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
   bool may_change(raft::Term term, bool is_urgent) override;
   void apply(const raft::Entry& entry) override;
+  std::optional<std::uint64_t> digest() const override;
   void save(const std::string& path, std::function<std::string()> about,
             std::function<void(Result<void>)> done) override;
   void hurry_save() override;
@@ -147,6 +148,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
  private:
   void apply_payload(std::string_view payload);
   void apply_batch(std::string_view payload);
+  void record_digest(std::string_view batch);
   bool is_busy() const;
   void begin_batch(const BatchHead& head);
   void reclaim_if_grown();
@@ -202,6 +204,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // The parts of a split payload so far.
   std::string parts_;
   raft::Term parts_term_;
+  std::uint64_t digest_ = 0;  // of the last entry
 
   std::vector<std::string_view> args_;    // scratch
   std::vector<std::uint32_t> positions_;  // scratch

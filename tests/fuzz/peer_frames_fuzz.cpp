@@ -118,6 +118,7 @@ void handle(const Frame& frame) {
     case PeerMessage::kTimeoutNow:
     case PeerMessage::kSnapshotChunk:
     case PeerMessage::kSnapshotReply:
+    case PeerMessage::kCheck:
       raft_round_trip(frame);
       break;
     case PeerMessage::kCommand: {

@@ -58,6 +58,7 @@ struct BodyText {
   }
   std::string operator()(const HeartbeatReply& m) const { return fmt::format("heard {}", m.round); }
   std::string operator()(const TimeoutNow& /*m*/) const { return "campaign-now"; }
+  std::string operator()(const CheckMessage& /*m*/) const { return "check"; }
   std::string operator()(const SnapshotChunk& m) const {
     if (m.data == nullptr) {
       return fmt::format("offer {} of {}, {} bytes", text_of_snapshot(m.snapshot),

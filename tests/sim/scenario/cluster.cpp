@@ -225,6 +225,10 @@ std::string SimCluster::describe_replicas() const {
 }
 
 void SimCluster::crash(SimServer& server, CrashMode mode) {
+  if (server.program != nullptr) {
+    server.differences += server.program->replica().differences;
+    server.unreadable_snapshots += server.program->replica().unreadable_snapshots;
+  }
   server.process->crash(mode, [&] { server.program.reset(); });
   if (plan_.upgrades) server.level = kNextLevel;
   ownership_.crashed(server.name);

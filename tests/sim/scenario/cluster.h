@@ -33,6 +33,9 @@ struct SimServer {
   ReleaseLevel level = kOwnLevel;  // of the release that it runs from its next start on
   std::unique_ptr<DataServer> program;
   std::uint64_t compared = 0;  // the last entry after which its state was looked at
+  // DataServer::ReplicaView's counters, of the lives that have ended.
+  std::uint64_t differences = 0;
+  std::uint64_t unreadable_snapshots = 0;
 };
 
 bool is_listed(const std::vector<ShardSpec>& wanted, const SimServer& server);

@@ -93,12 +93,25 @@ std::string check_lock_times(const RunLog& log) {
   return check_locks(log.locks, {milliseconds(50), seconds(5), seconds(5)});
 }
 
+// The servers' own safety nets hide faults from clients, so each catch is a failure.
+std::string check_safety_nets(const SimCluster& cluster) {
+  for (const SimServer& server : cluster.servers()) {
+    const auto now = server.program == nullptr ? DataServer::ReplicaView() : server.program->replica();
+    if (server.differences + now.differences > 0)
+      return fmt::format("{} found that its keys differ from those of other replicas", server.name);
+    if (server.unreadable_snapshots + now.unreadable_snapshots > 0)
+      return fmt::format("{} wrote a snapshot that it could not read back", server.name);
+  }
+  return {};
+}
+
 }  // namespace
 
 RunVerdict check_run(const RunEvidence& run) {
   RunVerdict verdict = check_histories(run);
   if (verdict.failure.empty()) verdict.failure = check_requests(run);
   if (verdict.failure.empty()) verdict.failure = check_lock_times(run.log);
+  if (verdict.failure.empty()) verdict.failure = check_safety_nets(run.cluster);
   return verdict;
 }
 

@@ -1,0 +1,47 @@
+// DigestHistory: the digests (StateMachine::digest) of the last limits::kDigestsKept applied entries.
+//
+// The digest of a range is the sum of its entries'. So it does not depend on what came before, and neither
+// the log nor a snapshot has to carry one.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "cluster/raft_io/check_messages.h"
+#include "common/base/limits.h"
+
+namespace ringhold::raft_io {
+
+class DigestHistory {
+ public:
+  // The state was loaded, and ends with this entry.
+  void restart(raft::LogIndex index) {
+    sums_.assign(1, 0);
+    loaded_at_ = last_ = index;
+  }
+  // Of the entry behind last().
+  void add(raft::LogIndex index, std::optional<std::uint64_t> digest) {
+    if (!digest || index != last_.next()) return restart(index);
+    last_ = index;
+    sums_.push_back(sums_.back() + *digest);
+    if (sums_.size() > limits::kDigestsKept + 1) sums_.pop_front();
+  }
+
+  std::optional<std::uint64_t> of(const EntryRange& range) const {
+    if (range.after < known_after() || range.last > last_ || range.after > range.last) return std::nullopt;
+    return sum_up_to(range.last) - sum_up_to(range.after);
+  }
+  raft::LogIndex known_after() const { return {last_.value - (sums_.size() - 1)}; }
+  raft::LogIndex last() const { return last_; }
+  raft::LogIndex loaded_at() const { return loaded_at_; }
+
+ private:
+  std::uint64_t sum_up_to(raft::LogIndex index) const { return sums_[index.value - known_after().value]; }
+
+  std::deque<std::uint64_t> sums_ = {0};  // up to known_after(), and each later entry
+  raft::LogIndex last_;
+  raft::LogIndex loaded_at_;
+};
+
+}  // namespace ringhold::raft_io

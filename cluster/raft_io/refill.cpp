@@ -1,0 +1,143 @@
+#include "cluster/raft_io/refill.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/base/log.h"
+#include "common/reactor/draw_id.h"
+
+namespace ringhold::raft_io {
+
+Refill::Refill(const World& world, const raft::Core& core, SnapshotFiles& snapshots, Options options)
+    : world_(world),
+      core_(core),
+      snapshots_(snapshots),
+      options_(std::move(options)),
+      timer_(world.scheduler.make_timer([this] { on_timer(); })) {
+  // Followers first: the leader has more to do.
+  std::stable_partition(options_.sources.begin(), options_.sources.end(),
+                        [&core](raft::ReplicaId id) { return core.leader() != id; });
+  timer_->start(limits::kRefillPause);
+}
+
+void Refill::on_timer() {
+  timer_->start(limits::kRefillPause);
+  if (is_working_) return;
+  switch (step_) {
+    case Step::kSave:
+      return save();
+    case Step::kFetch:
+      return fetch();
+    case Step::kAdopt:
+      return adopt();
+    case Step::kLoad:
+      if (snapshots_.newest()->id != snapshot_->id) return fetch_again("it has taken a newer one itself");
+      if (options_.may_load()) options_.on_end(true);
+      return;
+  }
+}
+
+void Refill::save() {
+  if (snapshots_.saving() || !options_.may_save()) return;
+  is_working_ = true;
+  // The driver outlives the files' use of this, but the Refill may not.
+  const auto describe = [&core = core_, &rng = world_.rng] { return core.describe_applied(draw_id(rng), 0); };
+  snapshots_.save_aside(
+      describe, [this, life = guard_.watch(), notify = options_.on_saved](const Result<std::string>& path) {
+        if (!life.expired()) on_saved(path);
+        notify();
+      });
+}
+
+void Refill::on_saved(const Result<std::string>& path) {
+  is_working_ = false;
+  if (path.ok()) {
+    log::warn("the keys of this replica, as they differ, are kept in {}", *path);
+  } else {
+    log::error("cannot keep the keys of this replica before it is refilled: {}", path.error().message);
+    if (options_.needs_copy) return timer_->start(limits::kRefillTries * limits::kRefillPause);
+  }
+  step_ = Step::kFetch;
+}
+
+void Refill::fetch() {
+  std::vector<raft::ReplicaId>& sources = options_.sources;
+  std::erase_if(sources, [this](raft::ReplicaId id) { return core_.membership().find(id) == nullptr; });
+  if (sources.empty()) return options_.on_end(false);
+  if (++tries_ > limits::kRefillTries) {
+    tries_ = 0;
+    std::rotate(sources.begin(), sources.begin() + 1, sources.end());
+  }
+  request();
+}
+
+// The log before the newest snapshot may be gone, so an older one is of no use.
+void Refill::request() {
+  const raft::SnapshotMeta* own = snapshots_.newest();
+  const raft::LogIndex least =
+      std::max(options_.least, own == nullptr ? raft::LogIndex{} : own->position.index);
+  options_.send(options_.sources.front(), RefillRequest{least, snapshot_ ? snapshot_->id : Id128{}, stored_});
+}
+
+void Refill::take(raft::ReplicaId from, const RefillChunk& chunk) {
+  if (step_ != Step::kFetch || is_working_ || from != options_.sources.front()) return;
+  const bool goes_on = snapshot_ && snapshot_->id == chunk.snapshot.id;
+  if (chunk.offset != (goes_on ? stored_ : 0) || chunk.snapshot.position.index < options_.least) return;
+  tries_ = 0;
+  is_working_ = true;
+  if (goes_on) return write(std::string(chunk.data));
+  snapshot_ = chunk.snapshot;
+  stored_ = 0;
+  file_.reset();
+  world_.disk.create_file(
+      snapshots_.refill_path(),
+      guard_.wrap([this, data = std::string(chunk.data)](Result<std::unique_ptr<WritableFile>> file) {
+        if (!file) return fetch_again(file.error().message);
+        file_ = std::move(*file);
+        write(data);
+      }));
+}
+
+void Refill::write(std::string data) {
+  const std::uint64_t end = stored_ + data.size();
+  file_->write_synced(stored_, SharedBytes(std::move(data)),
+                      guard_.wrap([this, end](const Result<void>& written) {
+                        if (!written) return fetch_again(written.error().message);
+                        is_working_ = false;
+                        stored_ = end;
+                        timer_->start(limits::kRefillPause);
+                        if (stored_ < snapshot_->bytes) return request();
+                        file_.reset();
+                        step_ = Step::kAdopt;
+                      }));
+}
+
+void Refill::adopt() {
+  const raft::Position position = snapshot_->position;
+  if (core_.applied() < position.index || !options_.may_load()) return;
+  const raft::SnapshotMeta* own = snapshots_.newest();
+  if (own != nullptr && own->position.index > position.index)
+    return fetch_again("it has taken a newer one itself");
+  if (!core_.log().has(position)) return fetch_again("its log does not have the snapshot's last entry");
+  is_working_ = true;
+  snapshots_.adopt_refill(*snapshot_, guard_.wrap([this](const Result<void>& adopted) {
+    if (!adopted) return fetch_again(adopted.error().message);
+    is_working_ = false;
+    step_ = Step::kLoad;
+    timer_->start(std::chrono::microseconds(0));
+  }));
+}
+
+// From another source, in case it was this one's file.
+void Refill::fetch_again(const std::string& why) {
+  log::warn("this replica cannot be refilled from the snapshot that it was fetching: {}", why);
+  is_working_ = false;
+  step_ = Step::kFetch;
+  tries_ = limits::kRefillTries;
+  snapshot_.reset();
+  stored_ = 0;
+  file_.reset();
+}
+
+}  // namespace ringhold::raft_io
