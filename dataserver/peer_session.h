@@ -89,7 +89,7 @@ class PeerSession final : private StreamHandler,
   bool handle(const Frame& frame);
   bool handle_hello(std::string_view body);
   bool handle_ping(std::string_view body);
-  void write_pong();
+  void write_pong(std::uint64_t ping = 0);
   LeaderMessage leadership() const;
   bool handle_topology(std::string_view body);
   bool handle_command(std::string_view body);

@@ -58,11 +58,11 @@ bool PeerSession::handle_ping(std::string_view body) {
   if (!read_message(body, ping)) return false;
   peer_version_ = ping.version;
   show_topology();
-  write_pong();
+  write_pong(ping.number);
   return true;
 }
 
-void PeerSession::write_pong() {
+void PeerSession::write_pong(std::uint64_t ping) {
   const StoreStats& stats = node_.store.stats();
   const std::int64_t average_ttl_ms = node_.store.average_ttl_ms(node_.log_time());
   // A new leader's store may lack the end of its log. Proxies go by no number of keys without `applied`.
@@ -94,6 +94,8 @@ void PeerSession::write_pong() {
     pong.differs = node_.replica->consistency().differs;
     pong.differences = node_.replica->consistency().differences;
   }
+  pong.ping = ping;
+  if (ping != 0) pong.resident_bytes = node_.options.probe->usage().resident_bytes;
   write_message(stream_->output(), pong);
 }
 

@@ -28,7 +28,8 @@ Control::Control(World world, ControlOptions options)
         for (const auto& [address, server] : servers_) server.link->ask_figures();
       })),
       report_timer_(world_.scheduler.make_timer([this] { report_figures(); })),
-      retire_timer_(world_.scheduler.make_timer([this] { retired_links_.clear(); })) {
+      retire_timer_(world_.scheduler.make_timer([this] { retired_links_.clear(); })),
+      refresh_timer_(world_.scheduler.make_timer([this] { end_refresh(); })) {
   topology_.on_change = [this](const TopologyPtr& before) {
     if (before != nullptr) note_left_shards(*before, *topology_.current());
     on_topology_changed();
@@ -92,8 +93,11 @@ void Control::on_link_down(PeerLink& link) {
   if (Server* server = server_of(link); server != nullptr) {
     server->pong.reset();
     server->ops = 0;
+    server->awaited_ping = 0;
+    server->holds_up_refresh = false;
   }
   tell(link);
+  end_refresh_if_answered();
 }
 
 void Control::on_link_failed(PeerLink& link) {
@@ -107,23 +111,35 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
   if (server == nullptr) return;
   const MonoTime now = world_.clock.turn_time();
   // Two reports in quick succession give no useful rate.
-  if (server->pong && now - server->pong_at > limits::kPingInterval / 2 && pong.ops >= server->pong->ops) {
-    const double seconds = std::chrono::duration<double>(now - server->pong_at).count();
-    server->ops = static_cast<double>(pong.ops - server->pong->ops) / seconds;
+  const bool is_first = !server->pong || pong.ops < server->counted_ops;
+  if (is_first || now - server->counted_at > limits::kPingInterval / 2) {
+    const double seconds = std::chrono::duration<double>(now - server->counted_at).count();
+    if (!is_first) server->ops = static_cast<double>(pong.ops - server->counted_ops) / seconds;
+    server->counted_ops = pong.ops;
+    server->counted_at = now;
   }
   server->pong = pong;
-  server->pong_at = now;
+  if (pong.ping != 0) server->resident_bytes = pong.resident_bytes;
+  // Older releases do not say which ping they answer.
+  if (pong.ping == server->awaited_ping || link.peer_level() < kLevelOfNumberedPings) {
+    server->awaited_ping = 0;
+    server->holds_up_refresh = false;
+  }
   count_use(link, pong.figures);
   tell(link);
   if (on_figures && !report_timer_->active()) report_timer_->start(kReportPause);
+  end_refresh_if_answered();
 }
 
-void Control::report_figures() const {
+void Control::report_figures() {
   const auto& known = reconciler_.servers();
   const bool all_know = std::all_of(known.begin(), known.end(), [](const auto& item) {
     return !item.second.holds || !item.second.leads || item.second.knows_keys();
   });
-  if (all_know) on_figures(figures());
+  if (!all_know) return;
+  StoreFigures sum = figures();
+  sum.peak_bytes = peak_bytes_ = std::max(peak_bytes_, sum.used_bytes);
+  on_figures(sum);
 }
 
 void Control::on_link_edit_result(PeerLink& /*link*/, const EditResultMessage& result) {

@@ -42,6 +42,9 @@ class Control final : private PeerLinkHandler {
   // A worker has received a topology.
   void offer(TopologyPtr topology) { topology_.offer(std::move(topology)); }
   ClusterStatus status() const;
+  // Asks the data servers for their figures now. `done` is called, perhaps at once, when status() and
+  // on_figures have them, or after limits::kFreshFiguresWait.
+  void refresh_figures(std::function<void()> done);
   // Carries out a client's request: saves an edit of servers.json, as if a person had made it, or sends a
   // request to the authority. `done` may be called later.
   using ChangeDone = std::function<void(const Result<std::string>&)>;
@@ -57,8 +60,13 @@ class Control final : private PeerLinkHandler {
   struct Server {
     std::unique_ptr<PeerLink> link;
     std::optional<PongMessage> pong;
-    MonoTime pong_at{};
     double ops = 0;  // per second
+    // The pong from which the next rate is counted.
+    std::uint64_t counted_ops = 0;
+    MonoTime counted_at{};
+    std::uint64_t resident_bytes = 0;  // 0: not known
+    std::uint64_t awaited_ping = 0;    // the number of the last one that it has not answered; 0: none
+    bool holds_up_refresh = false;
   };
 
   void on_file(const Result<ServersFile>& file);
@@ -93,7 +101,10 @@ class Control final : private PeerLinkHandler {
   bool has_leader(const Shard& shard) const;
 
   void count_use(const PeerLink& link, const KeyFigures& figures);
-  void report_figures() const;
+  void report_figures();
+  void begin_refresh();
+  void end_refresh_if_answered();
+  void end_refresh();
   StoreFigures figures() const;
   ReplicaStatus replica_status(const Address& address) const;
   void add_removed_without_leader(ClusterStatus& status) const;
@@ -110,6 +121,12 @@ class Control final : private PeerLinkHandler {
   std::unique_ptr<Timer> figures_timer_;
   std::unique_ptr<Timer> report_timer_;  // of on_figures
   std::unique_ptr<Timer> retire_timer_;
+  std::unique_ptr<Timer> refresh_timer_;
+  // Callers of refresh_figures: those that the pings under way are for, and those that came later.
+  std::vector<std::function<void()>> refreshing_;
+  std::vector<std::function<void()>> next_refresh_;
+  std::uint64_t pings_ = 0;                               // numbered ones
+  std::uint64_t peak_bytes_ = 0;                          // of all keys, as far as reports have shown it
   std::vector<std::unique_ptr<PeerLink>> retired_links_;  // for limits::kDepartedLinkTime
   std::unique_ptr<FileSaver> saver_;                      // of servers.json
   std::vector<LeftShard> left_;                           // since the proxy's start, newest first

@@ -124,6 +124,38 @@ ClusterStatus Control::status() const {
   return status;
 }
 
+// Pings that are under way may have been answered before the caller's last write.
+void Control::refresh_figures(std::function<void()> done) {
+  next_refresh_.push_back(std::move(done));
+  if (refreshing_.empty()) begin_refresh();
+}
+
+void Control::begin_refresh() {
+  refreshing_.swap(next_refresh_);
+  ++pings_;
+  for (auto& [address, server] : servers_) {
+    if (!server.link->up()) continue;
+    // A follower's figures show only its lag: one that is slow is not waited for again.
+    server.holds_up_refresh = server.link->leads() || server.awaited_ping == 0;
+    server.awaited_ping = pings_;
+    server.link->ask_figures(pings_);
+  }
+  refresh_timer_->start(limits::kFreshFiguresWait);
+  end_refresh_if_answered();
+}
+
+void Control::end_refresh_if_answered() {
+  const auto holds_up = [](const auto& item) { return item.second.holds_up_refresh; };
+  if (!refreshing_.empty() && std::none_of(servers_.begin(), servers_.end(), holds_up)) end_refresh();
+}
+
+void Control::end_refresh() {
+  refresh_timer_->stop();
+  if (on_figures) report_figures();
+  for (const auto& done : std::exchange(refreshing_, {})) done();
+  if (!next_refresh_.empty()) begin_refresh();
+}
+
 void Control::count_use(const PeerLink& link, const KeyFigures& figures) {
   const Shard* shard =
       topology_.current() == nullptr ? nullptr : topology_.current()->find_shard_at(link.address());
@@ -146,8 +178,13 @@ StoreFigures Control::figures() const {
   StoreFigures sum;
   std::uint64_t ttl_ms = 0;
   bool is_bounded = true;
+  const auto is_durable = [](const Shard& shard) { return shard.is_durable(); };
+  if (const TopologyPtr& topology = topology_.current(); topology != nullptr)
+    sum.is_durable = std::all_of(topology->shards.begin(), topology->shards.end(), is_durable);
   for (const auto& [address, server] : servers_) {
     if (!server.pong || !server.link->leads()) continue;
+    sum.used_bytes += server.pong->bytes;
+    sum.resident_bytes += server.resident_bytes != 0 ? server.resident_bytes : server.pong->bytes;
     sum.keys += server.pong->keys;
     sum.expires += server.pong->expires;
     ttl_ms += server.pong->expires * server.pong->average_ttl_ms;

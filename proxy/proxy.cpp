@@ -96,10 +96,13 @@ class Proxy::Impl final : private WorkerHost {
   void post_topology(TopologyPtr topology) override {
     world_.scheduler.post([this, topology = std::move(topology)] { control_.offer(topology); });
   }
-  void post_status_request(Worker& asker, std::function<void(const ClusterStatus&)> answer) override {
-    world_.scheduler.post([this, &asker, answer = std::move(answer)] {
+  void post_status_request(Worker& asker, bool is_fresh,
+                           std::function<void(const ClusterStatus&)> answer) override {
+    const auto report = [this, &asker, answer = std::move(answer)] {
       asker.post([status = control_.status(), answer] { answer(status); });
-    });
+    };
+    world_.scheduler.post(
+        [this, is_fresh, report] { is_fresh ? control_.refresh_figures(report) : report(); });
   }
   void post_change(Worker& asker, const ClusterChange& change,
                    std::function<void(const Result<std::string>&)> answer) override {

@@ -17,6 +17,7 @@
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
 #include "common/process/metrics_text.h"
+#include "common/process/standalone.h"
 #include "common/wire/codec.h"
 #include "proxy/worker.h"
 
@@ -53,6 +54,12 @@ void gather(const std::shared_ptr<Gathering>& gathering) {
 // METRICS has no row among the commands that both kinds of process answer alike.
 ServerNeeds needs_of(const CommandRow& row) {
   return row.id == CommandId::kMetrics ? ServerNeeds{.stats = true} : server_command_needs(row);
+}
+
+// Whether the reply has figures of the cluster's keys, which must include every write acknowledged so far.
+bool shows_keys(const CommandRow& row, std::span<const std::string_view> args) {
+  if (row.id == CommandId::kInfo) return info_shows_keys(args.subspan(1));
+  return row.id == CommandId::kClusterStatus || row.id == CommandId::kMemoryStats;
 }
 
 // As runs_scripts() says of its row, without a look-up for every reply. `arguments`: see ReplySink.
@@ -170,6 +177,7 @@ void ProxySession::on_reply(std::uint64_t tag, std::string_view reply, std::stri
 }
 
 void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
+  if (is_refused_as_standalone(client(), row)) return error(kClusterDisabled);
   switch (row.id) {
     case CommandId::kShutdown:
       shut_down(args, [&host = worker_.host()] { host.post_shutdown_request(); });
@@ -211,6 +219,8 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   }
   if (row.name.starts_with("cluster")) {
     execute_cluster(row, args);
+  } else if (shows_keys(row, args)) {
+    ask_for_status(question(row, args));
   } else {
     gather_and_answer(question(row, args));
   }
@@ -291,18 +301,21 @@ void ProxySession::answer(const Question& question, std::string_view reply) {
 
 void ProxySession::ask_for_status(const Question& asked) {
   hold();  // unauthenticated clients may ask READY: one such request of a client at a time
-  worker_.host().post_status_request(worker_, [&worker = worker_, asked,
-                                               id = client().id](const ClusterStatus& status) {
-    ProxySession* session = worker.find_session(id);
-    if (session == nullptr) return;
-    const auto shared = std::make_shared<const ClusterStatus>(status);  // by the workers that are asked next
-    session->answer_status({asked.row, asked.args, asked.ticket, shared});
-    session->release();
-  });
+  worker_.host().post_status_request(
+      worker_, shows_keys(asked.row, views(asked.args)),
+      [&worker = worker_, asked, id = client().id](const ClusterStatus& status) {
+        ProxySession* session = worker.find_session(id);
+        if (session == nullptr) return;
+        const auto shared =
+            std::make_shared<const ClusterStatus>(status);  // by the workers that are asked next
+        session->answer_status({asked.row, asked.args, asked.ticket, shared});
+        session->release();
+      });
 }
 
 void ProxySession::answer_status(const Question& asked) {
-  if (asked.row.id == CommandId::kMetrics) {
+  if (asked.row.id == CommandId::kMetrics || asked.row.id == CommandId::kInfo ||
+      asked.row.id == CommandId::kMemoryStats) {
     gather_and_answer(asked);
     return;
   }
@@ -360,7 +373,7 @@ void ProxySession::gather_and_answer(const Question& asked) {
 
 void ProxySession::answer_about_process(const Question& asked, const WorkerReport& workers) {
   ClusterFigures cluster;
-  cluster.enabled = true;
+  cluster.enabled = !sees_standalone(client());
   cluster.is_whole = true;
   if (const TopologyPtr& topology = worker_.topology(); topology != nullptr) {
     cluster.cluster_id = topology->cluster.hex();
@@ -373,12 +386,15 @@ void ProxySession::answer_about_process(const Question& asked, const WorkerRepor
       {"upstream_requests", std::to_string(router.requests)},
       {"upstream_retries", std::to_string(router.retries)},
       {"upstream_deadlines_passed", std::to_string(router.expired)},
-      {"upstream_uncertain_writes", std::to_string(router.uncertain)}};
+      {"upstream_uncertain_writes", std::to_string(router.uncertain)},
+      {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
   StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
   const ScriptTexts::Figures scripts = worker_.host().scripts().figures();
   store.scripts = scripts.count;
   store.script_bytes = scripts.bytes;
-  const ProcessSnapshot process{worker_.host().facts(),
+  ProcessFacts facts = worker_.host().facts();
+  if (sees_standalone(client())) facts.addr.port = facts.advertise.port = client().local_address.port;
+  const ProcessSnapshot process{facts,
                                 workers.own,
                                 store,
                                 cluster,

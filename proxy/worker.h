@@ -47,8 +47,9 @@ class WorkerHost {
   virtual ~WorkerHost() = default;
   // A worker has received a newer topology from a data server.
   virtual void post_topology(TopologyPtr topology) = 0;
-  // `answer` is called on `asker`'s loop.
-  virtual void post_status_request(Worker& asker, std::function<void(const ClusterStatus&)> answer) = 0;
+  // `answer` is called on `asker`'s loop. `is_fresh`: after Control::refresh_figures.
+  virtual void post_status_request(Worker& asker, bool is_fresh,
+                                   std::function<void(const ClusterStatus&)> answer) = 0;
   // See Control::change; `answer` is called on `asker`'s loop.
   virtual void post_change(Worker& asker, const ClusterChange& change,
                            std::function<void(const Result<std::string>&)> answer) = 0;

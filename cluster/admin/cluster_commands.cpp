@@ -7,11 +7,11 @@
 #include "cluster/admin/cluster_view.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
+#include "common/process/standalone.h"
 
 namespace ringhold {
 namespace {
 
-constexpr std::string_view kDisabled = "ERR This instance has cluster support disabled";
 constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
 
 ClusterView view_of(const ClusterCommandContext& context) {
@@ -236,7 +236,7 @@ void execute_cluster_command(ClusterCommandContext& context) {
   if (entry == nullptr) {
     context.reply.error(fmt::format("ERR '{}' is not available on this kind of process", context.row.name));
   } else if (entry->needs_cluster && !context.is_proxy && context.topology == nullptr) {
-    context.reply.error(kDisabled);
+    context.reply.error(kClusterDisabled);
   } else if (entry->long_reply && context.cache != nullptr) {
     context.cache->reply_to(entry->id, *context.topology, context.health, context.reply,
                             [&] { entry->execute(context); });

@@ -222,11 +222,13 @@ void write_message(ByteBuffer& out, const PingMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kPing));
   WireWriter writer(out);
   write_version(writer, message.version);
+  if (message.number != 0) writer.varint(message.number);
 }
 
 bool read_message(std::string_view body, PingMessage& message) {
   WireReader in(body);
   message.version = read_version(in);
+  message.number = in.left() > 0 ? in.varint() : 0;
   return in.ok();
 }
 
@@ -250,9 +252,11 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
+  const bool has_tail =
+      message.differs || message.differences > 0 || message.ping != 0 || message.resident_bytes > 0;
   const bool is_first = message.log_level == kFirstLevel && message.waits.empty() &&
                         message.databases.empty() && message.eviction.empty() && !message.is_busy &&
-                        !message.refuses_keys && !message.refuses_data && message.differences == 0;
+                        !message.refuses_keys && !message.refuses_data && !has_tail;
   if (message.expires == 0 && is_first) return;
   writer.varint(message.expires);
   writer.varint(message.average_ttl_ms);
@@ -267,12 +271,12 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   writer.varint(message.max_memory);
   writer.bytes(message.eviction);
   const int refused = (message.refuses_keys ? kRefusesKeys : 0) | (message.refuses_data ? kRefusesData : 0);
-  const bool has_differed = message.differences > 0;
-  if (message.is_busy || refused != 0 || has_differed) writer.u8(message.is_busy ? 1 : 0);
-  if (refused != 0 || has_differed) writer.u8(static_cast<std::uint8_t>(refused));
-  if (!has_differed) return;
+  if (message.is_busy || refused != 0 || has_tail) writer.u8(message.is_busy ? 1 : 0);
+  if (refused != 0 || has_tail) writer.u8(static_cast<std::uint8_t>(refused));
+  if (!has_tail) return;
   writer.u8(message.differs ? 1 : 0);
-  writer.varint(message.differences);
+  for (const std::uint64_t figure : {message.differences, message.ping, message.resident_bytes})
+    writer.varint(figure);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -319,7 +323,8 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.refuses_keys = (refused & kRefusesKeys) != 0;
   message.refuses_data = (refused & kRefusesData) != 0;
   message.differs = in.left() > 0 && in.u8() != 0;
-  message.differences = in.left() > 0 ? in.varint() : 0;
+  for (std::uint64_t* figure : {&message.differences, &message.ping, &message.resident_bytes})
+    *figure = in.left() > 0 ? in.varint() : 0;
   return in.ok();
 }
 

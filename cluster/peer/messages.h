@@ -140,6 +140,7 @@ struct GoodbyeMessage {};
 
 struct PingMessage {
   TopologyVersion version;
+  std::uint64_t number = 0;  // comes back in the Pong, from kLevelOfNumberedPings on; 0: none
 };
 
 // Counters of what happened to keys since the server's start.
@@ -192,6 +193,9 @@ struct PongMessage {
   // Its keys differ from those of other replicas; how often that was found since its start.
   bool differs = false;
   std::uint64_t differences = 0;
+  // The number of the Ping that it answers, if that has one; then also the resident memory of the process.
+  std::uint64_t ping = 0;
+  std::uint64_t resident_bytes = 0;
 };
 
 struct TopologyMessage {

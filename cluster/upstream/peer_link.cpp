@@ -76,9 +76,9 @@ void PeerLink::on_timer() {
   timer_->start(until_beat(now, options_.ping_interval));
 }
 
-void PeerLink::ping() {
+void PeerLink::ping(std::uint64_t number) {
   pinged_version_ = topology_.version();
-  write_message(output(), PingMessage{pinged_version_});
+  write_message(output(), PingMessage{pinged_version_, number});
   flush();
 }
 

@@ -108,8 +108,8 @@ class PeerLink final : private StreamHandler {
   // pongs.
   UnixMs log_time() const;
   // Asks the server for its figures now, and not only at the next interval: see on_link_pong.
-  void ask_figures() {
-    if (up()) ping();
+  void ask_figures(std::uint64_t ping_number = 0) {
+    if (up()) ping(ping_number);
   }
   // Sends the holder's new topology to the server, before anything that is sent later.
   void show_topology();
@@ -129,7 +129,7 @@ class PeerLink final : private StreamHandler {
   void handle_topology(std::string_view body);
   void handle_remembered(std::string_view body);
   void note_log_time(UnixMs log_time);
-  void ping();
+  void ping(std::uint64_t number = 0);
   // Drops the connection.
   void fail(const std::string& reason);
   void go_down(const std::string& reason);

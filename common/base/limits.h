@@ -169,6 +169,9 @@ inline constexpr auto kReconnectDelayMin = std::chrono::milliseconds(50);
 // The longest pause between two attempts to connect, so that a server is used again within 1 s of its return.
 inline constexpr auto kReconnectDelayMax = std::chrono::milliseconds(400);
 inline constexpr auto kPingInterval = std::chrono::milliseconds(500);
+// INFO and `ringhold status` at a proxy wait so long for the data servers' present figures; of a server that
+// is slower, they show the last ones.
+inline constexpr auto kFreshFiguresWait = std::chrono::milliseconds(500);
 // If a leader is silent for this long (two pings) although another replica can reach it, commands are relayed
 // by that replica; early enough for waiting commands.
 inline constexpr auto kDetourAfter = std::chrono::milliseconds(1000);

@@ -352,6 +352,13 @@ bool is_wanted(const Section& section, std::span<const std::string_view> names) 
 
 }  // namespace
 
+bool info_shows_keys(std::span<const std::string_view> sections) {
+  return std::any_of(kSections.begin(), kSections.end(), [sections](const Section& section) {
+    return (section.write == keyspace_section || section.write == memory_section) &&
+           is_wanted(section, sections);
+  });
+}
+
 std::string info_text(const ProcessSnapshot& process, std::span<const std::string_view> sections) {
   InfoWriter out;
   for (const Section& section : kSections) {

@@ -30,16 +30,16 @@ MemoryFigures memory_figures(const ProcessSnapshot& process) {
   for (const ClientState& client : process.workers.clients) {
     figures.clients_bytes += client.input_bytes + client.output_bytes;
   }
+  // A proxy shows the cluster's memory, which maxmemory bounds, and not its own.
   if (process.facts.kind == "proxy") {
-    // It keeps no data: what it uses is all overhead.
-    figures.used_bytes = figures.allocated_bytes != 0 ? figures.allocated_bytes : usage.resident_bytes;
-    figures.overhead_bytes = figures.used_bytes;
-  } else {
-    figures.overhead_bytes = process.store.overhead_bytes + figures.clients_bytes;
-    figures.dataset_bytes =
-        process.store.used_bytes - std::min(process.store.overhead_bytes, process.store.used_bytes);
+    figures.resident_bytes = process.store.resident_bytes;
+    figures.allocated_bytes = process.store.used_bytes;
   }
-  figures.peak_bytes = std::max(process.workers.stats.used_bytes_peak(), figures.used_bytes);
+  figures.overhead_bytes = process.store.overhead_bytes + figures.clients_bytes;
+  figures.dataset_bytes =
+      process.store.used_bytes - std::min(process.store.overhead_bytes, process.store.used_bytes);
+  figures.peak_bytes =
+      std::max({process.workers.stats.used_bytes_peak(), process.store.peak_bytes, figures.used_bytes});
   return figures;
 }
 

@@ -53,6 +53,9 @@ struct StoreFigures {
   std::uint64_t lua_bytes = 0;                  // memory of the interpreter
   std::vector<DatabaseFigures> databases = {};  // the part of `keys` that is in whole databases
   bool is_durable = false;                      // writes go through a log; at a proxy, those of all shards
+  // At a proxy only: the resident memory of the shards' leaders, and the most that used_bytes has been.
+  std::uint64_t resident_bytes = 0;
+  std::uint64_t peak_bytes = 0;
 };
 
 // The whole databases that have keys, and in front of them database 0, which has the rest.
@@ -175,5 +178,7 @@ void execute_server_command(ServerCommandContext& context);
 // INFO's text: `sections` as the client named them (any case; empty: the default ones). For tests, and for
 // the dashboard to come.
 std::string info_text(const ProcessSnapshot& process, std::span<const std::string_view> sections);
+// Whether these sections have the number of keys, or their memory.
+bool info_shows_keys(std::span<const std::string_view> sections);
 
 }  // namespace ringhold

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/process/standalone.h"
 #include "common/session/connection_handlers.h"
 
 namespace ringhold {
@@ -80,6 +81,7 @@ Result<Database> database_named(std::string_view number, Database first) {
 }
 
 void execute_connection_command(ConnectionContext& context) {
+  if (is_refused_as_standalone(context.client, context.row)) return context.reply.error(kClusterDisabled);
   switch (context.row.id) {
     case CommandId::kPing:
       return handle_ping(context);

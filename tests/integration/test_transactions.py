@@ -49,6 +49,21 @@ def one_redis_behind_the_second_door(make):
             assert before.flushall() and before.dbsize() == 0 and third.dbsize() == 0
 
 
+@case(timeout=60)
+def the_second_door_is_no_cluster():
+    """Libraries that find a cluster would follow it to the other address, and use another database."""
+    with cluster_with_second_door(of_caches) as (cluster, door), door.connect() as behind, cluster.proxy.connect() as before:
+        for command in ("CLUSTER INFO", "CLUSTER SLOTS", "CLUSTER SHARDS", "CLUSTER NODES", "CLUSTER MYID", "CLUSTER KEYSLOT a", "CLUSTER HELP",
+                        "CLUSTER COUNTKEYSINSLOT 1", "READONLY", "READWRITE", "ASKING"):  # fmt: skip
+            assert "cluster support disabled" in str(behind.command(*command.split())), command
+            assert "disabled" not in str(before.command(*command.split())), command
+        assert "shards" in str(behind.command("CLUSTER", "STATUS"))
+        with door.redis(db=3) as client, cluster.proxy.redis() as other:
+            info = client.info()
+            assert (info["cluster_enabled"], info["redis_mode"], info["tcp_port"]) == (0, "standalone", door.port), info
+            assert other.info()["cluster_enabled"] == 1
+
+
 @case(timeout=60, variants={"dataserver": standalone, "proxy": of_caches})
 def transactions_in_every_order(make):
     with make() as place, getattr(place, "proxy", place).connect() as connection:
