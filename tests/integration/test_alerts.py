@@ -24,6 +24,11 @@ CASES = {
         {'ringhold_replica_behind_bytes{job="ringhold", instance="s:1", replica="s:2"}': "100000000x40"},
         {'ringhold_replica_behind_bytes{job="ringhold", instance="s:1", replica="s:2"}': "16000000x40"},
     ),
+    "RingholdReplicaDiffers": (
+        {f"ringhold_replica_differs{SERVER}": "0x40", f"ringhold_replica_differences_total{SERVER}": "0x20 1x20"},
+        {f"ringhold_replica_differs{SERVER}": "0x40", f"ringhold_replica_differences_total{SERVER}": "1x40"},
+    ),
+    "RingholdSnapshotFailed": ({f"ringhold_replica_snapshot_last_failed{SERVER}": "1x40"}, {f"ringhold_replica_snapshot_last_failed{SERVER}": "0x40"}),
     "RingholdManyFailovers": (
         {f"ringhold_shard_failovers_total{SHARD}": "0+1x40"},
         {f"ringhold_shard_failovers_total{SHARD}": "0x20 1x20"},

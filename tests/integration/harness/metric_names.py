@@ -53,6 +53,11 @@ REPLICA = {
     "ringhold_replica_log_disk_bytes": ("gauge", set()),
     "ringhold_replica_log_written_bytes_total": ("counter", set()),
     "ringhold_replica_log_syncs_total": ("counter", set()),
+    "ringhold_replica_snapshot_last_failed": ("gauge", set()),
+    "ringhold_replica_snapshot_failures_total": ("counter", set()),
+    "ringhold_replica_differs": ("gauge", set()),
+    "ringhold_replica_differences_total": ("counter", set()),
+    "ringhold_replica_refills_total": ("counter", set()),
 }
 # ... at the leader of a shard with several replicas.
 LEADER = {"ringhold_replica_behind_bytes": ("gauge", {"replica"})}
