@@ -303,8 +303,10 @@ inline constexpr auto kCompareInterval = std::chrono::milliseconds(250);
 inline constexpr int kCompareTries = 8;
 // The digests of so many entries are kept (512 KB): several seconds of the busiest shard.
 inline constinit Knob kDigestsKept = 65'536;
-// The digest of an entry covers the keys of this many of its commands, and at most this many keys. That takes
-// about 10 microseconds, a hundredth of the time for a large batch.
+// The digest of an entry covers the keys of so many of its commands for each millisecond since the entry
+// before, and for one more. So it takes less than a hundredth of a busy replica's time, and covers all that a
+// quiet one writes, up to the two maxima.
+inline constexpr std::size_t kDigestCommandsPerMs = 4;
 inline constexpr std::size_t kDigestCommandsMax = 32;
 inline constexpr std::size_t kDigestKeysMax = 64;
 // It covers this many bytes at either end of a string or an item.

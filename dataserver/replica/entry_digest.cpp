@@ -158,18 +158,21 @@ class BatchDigest {
 
 }  // namespace
 
-std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now) {
+std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before) {
   BatchReader batch(payload);
   BatchDigest digest(store, now, batch.head().seed);
   // The last commands up to a random byte of the batch, or its first ones.
   const char* const end = payload.data() + batch.head().seed % payload.size();
   std::array<BatchCommand, limits::kDigestCommandsMax> sample;
+  const std::size_t pause_ms = std::min(static_cast<std::size_t>(now - before), sample.size());
+  const std::size_t wanted = std::min((pause_ms + 1) * limits::kDigestCommandsPerMs, sample.size());
   std::size_t count = 0;
   for (BatchCommand command; batch.next(command);) {
     sample[count++ % sample.size()] = command;
-    if (count >= sample.size() && command.arguments.data() >= end) break;
+    if (count >= wanted && command.arguments.data() >= end) break;
   }
-  for (std::size_t i = 0; i < std::min(count, sample.size()); ++i) digest.add_command(sample[i]);
+  for (std::size_t i = count - std::min(count, wanted); i < count; ++i)
+    digest.add_command(sample[i % sample.size()]);
   digest.add_other_key();
   return digest.value();
 }

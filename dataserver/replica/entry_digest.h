@@ -16,7 +16,7 @@
 
 namespace ringhold {
 
-// `payload`: of PayloadKind::kCommands. `now`: the log's time.
-std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now);
+// `payload`: of PayloadKind::kCommands. `now`: the log's time. `before`: its time at the batch before.
+std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before);
 
 }  // namespace ringhold

@@ -141,7 +141,7 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
 void ReplicatedStore::record_digest(std::string_view batch) {
   if (!digest()) return;
   const Store* arrived = moves_.hidden_keys();
-  digest_ = digest_after_batch(batch, store_, log_time_) + functions_.all().size() +
+  digest_ = digest_after_batch(batch, store_, log_time_, time_before_) + functions_.all().size() +
             (arrived == nullptr ? 0 : arrived->size());
 }
 
@@ -196,6 +196,7 @@ void ReplicatedStore::apply_batch(std::string_view payload) {
 }
 
 void ReplicatedStore::begin_batch(const BatchHead& head) {
+  time_before_ = log_time_;
   log_time_ = std::max(log_time_, head.wall_ms);
   store_.keep_due_after(log_time_);
   records_.advance(log_time_);

@@ -205,6 +205,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::string parts_;
   raft::Term parts_term_;
   std::uint64_t digest_ = 0;  // of the last entry
+  UnixMs time_before_ = 0;    // log time before the last batch
 
   std::vector<std::string_view> args_;    // scratch
   std::vector<std::uint32_t> positions_;  // scratch

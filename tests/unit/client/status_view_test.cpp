@@ -73,6 +73,19 @@ a      h:1      leader    up           0  16,384  100.0%  ####################  
   CHECK(headless->find("follower  up       -") != std::string::npos);
 }
 
+TEST_CASE("render_status: replicas that differ, or did, are named") {
+  const auto text = render_status(R"({"shards": [{"name": "a", "replicas": [
+    {"addr": "h:1", "role": "leader", "state": "up", "differs": false, "differences": 0},
+    {"addr": "h:2", "role": "follower", "state": "up", "differs": true, "differences": 1},
+    {"addr": "h:3", "role": "follower", "state": "up", "differs": false, "differences": 2}]}]})",
+                                  {});
+  CHECK(text->ends_with(R"(
+
+the keys of h:2 differ from those of other replicas of shard a: see its log
+the keys of h:3 once differed from those of other replicas of shard a: see its log
+)"));
+}
+
 TEST_CASE("render_status: a total says what it lacks") {
   const std::string document = R"({"cluster": "c", "epoch": 1, "shards": [
     {"name": "a", "slots": 8192, "share": 0.5, "keys": 1000, "bytes": 2048, "ops": 5, "replicas": []},
