@@ -93,8 +93,9 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (submitted_ > 0 && changes_client(row)) return true;
   // While the channel is not idle a reply is still to come, and lets this session go on.
   const bool channel_is_busy = channel_ != nullptr && !channel_->idle();
-  // The snapshot has to contain what this client has written before.
-  if (row.id == CommandId::kSave && (submitted_ > 0 || channel_is_busy)) return true;
+  // These have to show what this client has written before.
+  if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || channel_is_busy))
+    return true;
   if (row.routing == Routing::kScatter && channel_is_busy && !nothing_to_overtake()) return true;
   if (node_.replica == nullptr || row.routing == Routing::kServer || row.routing == Routing::kConnection)
     return false;

@@ -42,6 +42,10 @@ class ProxySession final : public RespSession, private ReplySink, private Listen
   }
   bool is_spread(Database database) const override { return !database.is_whole(); }
   bool awaits_script() const override;
+  // INFO has to show what this client has written before.
+  bool must_wait(const CommandRow& row) override {
+    return row.id == CommandId::kInfo && channel_ != nullptr && !channel_->idle();
+  }
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
   void note_scripts(const CommandRow& row, Args args);
   void forget_unused_scripts(std::string_view reply, std::string_view arguments);

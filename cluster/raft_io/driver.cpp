@@ -316,7 +316,6 @@ void Driver::note_changes() {
   const Seen now{core_->role(), core_->term(), core_->leader(), core_->removed(), core_->leads_with_all()};
   if (now == seen_) return;
   seen_ = now;
-  has_led_ = has_led_ || core_->is_leader();
   handler_.on_change();
 }
 

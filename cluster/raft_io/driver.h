@@ -303,7 +303,6 @@ class Driver final : private TransportHandler {
   std::unique_ptr<ConsistencyCheck> check_;
   std::unique_ptr<Refill> refill_;  // null unless it is outvoted
   std::uint64_t refills_ = 0;
-  bool has_led_ = false;  // since the start
   Guard guard_;
 };
 

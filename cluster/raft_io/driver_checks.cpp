@@ -56,7 +56,7 @@ void Driver::serve_refill(raft::ReplicaId to, const RefillRequest& request) {
 }
 
 void Driver::begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex last) {
-  Refill::Options options{.sources = std::move(majority), .least = last, .needs_copy = has_led_};
+  Refill::Options options{.sources = std::move(majority), .least = last};
   options.send = [this](raft::ReplicaId to, const CheckBody& body) { send_check(to, body); };
   options.may_save = [this] { return may_take_snapshot(); };
   options.on_saved = [this] {

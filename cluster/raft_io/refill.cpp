@@ -52,12 +52,11 @@ void Refill::save() {
 
 void Refill::on_saved(const Result<std::string>& path) {
   is_working_ = false;
-  if (path.ok()) {
-    log::warn("the keys of this replica, as they differ, are kept in {}", *path);
-  } else {
-    log::error("cannot keep the keys of this replica before it is refilled: {}", path.error().message);
-    if (options_.needs_copy) return timer_->start(limits::kRefillTries * limits::kRefillPause);
+  if (!path) {
+    log::error("this replica is not refilled before its keys are kept in a file: {}", path.error().message);
+    return timer_->start(limits::kRefillTries * limits::kRefillPause);
   }
+  log::warn("the keys of this replica, as they differ, are kept in {}", *path);
   step_ = Step::kFetch;
 }
 

@@ -3,6 +3,8 @@
 //   save the own state aside ─▶ fetch a snapshot ─▶ wait until the own log has reached it ─▶ check it, and
 //   make it the newest snapshot ─▶ load it, and apply the log behind it again
 //
+// A majority can be wrong, so the own state is not given up before it is in a file.
+//
 // Raft knows nothing of it: the replica keeps its log and its vote, and goes on acknowledging entries. The
 // snapshot stands for entries that are committed and applied here, like one that it has taken itself. After
 // any failure, the step is tried again or the fetch begins anew.
@@ -30,8 +32,6 @@ class Refill {
   struct Options {
     std::vector<raft::ReplicaId> sources;  // the majority
     raft::LogIndex least;                  // the last entry that was compared
-    // Clients may have been answered from this state, so it is not given up before its copy is on disk.
-    bool needs_copy = false;
     SendCheck send;
     std::function<bool()> may_save;         // whether the state is that of the applied entries
     std::function<void()> on_saved;         // snapshots can be taken again

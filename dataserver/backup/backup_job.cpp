@@ -316,6 +316,7 @@ void BackupJob::on_synced(const Result<void>& outcome) {
   if (restart_) return restart();
   if (!outcome) return fail(outcome.error());
   file_.reset();
+  std::string().swap(header_.snapshot);  // it may be large
   state_ = State::kReadingBack;
   read_back_ = std::make_unique<ReadBack>(writer_->bytes(), header_.created_ms, options_.check_header);
   read_back_some();

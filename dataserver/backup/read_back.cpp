@@ -52,6 +52,8 @@ Result<void> ReadBack::step() {
   is_finished_ = reading_->is_finished();
   if (reading_->chunks().chunks() > 1) return {};
   // A replica's header may be large.
+  given_.erase(0, std::exchange(read_, 0));
+  given_.shrink_to_fit();
   const BackupHeader header = std::move(reading_->summary().header);
   return check_header_ ? check_header_(header) : Result<void>();
 }

@@ -279,6 +279,10 @@ TEST_CASE("regression: INFO and the status at a proxy have the write that was ju
     w.ask(w.client, {"SET", fmt::format("k{}", keys + 1), "v"});
     CHECK(has({"CLUSTER", "STATUS"}, fmt::format(R"("total":{{"keys":{},)", keys + 1)));
   }
+  for (RespClient* client : {&w.client, &w.connect(w.leader().address)}) {
+    CHECK(w.ask_all(*client, {{"DEL", "n"}, {"INFO", "keyspace"}}).find("keys=10,") != std::string::npos);
+    w.ask(*client, {"SET", "n", "1"});
+  }
   w.ask(w.client, {"SET", "large", std::string(100'000, 'x')});
   CHECK(has({"INFO", "memory"},
             fmt::format("used_memory:{}\r\n", Compared::store_of(w.leader()).used_bytes())));
