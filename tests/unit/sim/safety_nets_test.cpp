@@ -29,7 +29,12 @@ struct Compared : ClusterWorld {
     REQUIRE(is_complete_within(*this, seconds(5)));
     REQUIRE(ask(client, {"SET", "n", "10"}) == "+OK\r\n");
     sim.run_for(seconds(1));
+    // The simulator's own comparison of replicas would end the run.
+    for (SimServer& each : cluster.servers()) each.process->after_turn = nullptr;
   }
+  ~Compared() { CHECK(sim.violations().empty()); }
+  Compared(const Compared&) = delete;
+  Compared& operator=(const Compared&) = delete;
 
   SimServer& with_role(bool leads, std::size_t skip = 0) {
     for (SimServer& each : cluster.servers()) {
@@ -73,8 +78,9 @@ struct Compared : ClusterWorld {
     return ask_at(server, {command}).find(line) != std::string::npos;
   }
   void restart(SimServer& server) {
-    cluster.crash(server, CrashMode::kReset);
+    if (server.program != nullptr) cluster.crash(server, CrashMode::kReset);
     cluster.start(server);
+    server.process->after_turn = nullptr;
     REQUIRE(sim.run_until([&] { return server.program->replica().core != nullptr; }, seconds(5)));
   }
   static std::vector<std::string> snapshots_of(SimServer& server) {
@@ -148,8 +154,7 @@ TEST_CASE("safety nets: without a majority for either state, nothing is replaced
   CHECK(Compared::value_at(wrong) == "501");
   CHECK(Compared::value_at(right) == "11");
   for (SimServer* each : {&wrong, &right}) CHECK(w.says(*each, "INFO", "replica_differs:1"));
-  w.cluster.start(absent);
-  REQUIRE(w.sim.run_until([&] { return absent.program->replica().core != nullptr; }, seconds(5)));
+  w.restart(absent);
   REQUIRE(w.all_have("11"));
   for (SimServer* each : {&wrong, &right, &absent}) CHECK(w.says(*each, "INFO", "replica_differs:0"));
   CHECK(!right.process->files().exists(kDifferedFile));
