@@ -43,7 +43,7 @@ inline std::size_t inner_arguments_max() {
 // durable shard. Libraries that send thousands in one transaction stay far below. On durable shards,
 // kReplicaCommandBytesMax also applies.
 inline constinit Knob kTransactionCommandsMax = 64 * kKiB;
-inline constexpr std::size_t kTransactionBytesMax = 512 * kMiB;
+inline constinit Knob kTransactionBytesMax = 512 * kMiB;
 // The names of the keys that a client watches. EXEC carries them twice, in one frame with its commands.
 inline constexpr std::size_t kWatchedBytesMax = 32 * kMiB;
 // The reply to a write; in a transaction, the replies to all writes, and apart from those the replies to all

@@ -357,6 +357,9 @@ void RespSession::call_script(const CommandRow& row, Args args) {
   const CommandRow& executed = *row_executed(row);
   rewritten_.assign({executed.name, key});
   rewritten_.insert(rewritten_.end(), args.begin(), args.end());
+  // With its key twice, it must still fit into a frame.
+  if (key.size() + parser_.consumed() > limits::kRequestBytesMax)
+    return refuse(&row, "ERR the script's arguments are too large");
   dispatch(executed, rewritten_, row);
 }
 

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::string_view kNotAllowed = "ERR Command not allowed inside a transaction";
 
+constexpr std::string_view kTransactionTooLarge = "ERR the transaction is too large: split it";
+
 constexpr std::string_view kOtherDatabase =
     "ERR a transaction uses the keys of one database, watched ones included: others may be on other shards";
 
@@ -74,16 +76,20 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   if (size > limits::kTransactionBytesMax || commands_.size() >= limits::kTransactionCommandsMax ||
       ends_.size() + args.size() > limits::transaction_words_max() ||
       (*place == Place::kSession && session_commands_ >= limits::kInFlightCommandsMax))
-    return "ERR the transaction is too large: split it";
+    return std::string(kTransactionTooLarge);
   if (*place == Place::kShard && (!may_watch(database) || used_.value_or(database) != database))
     return std::string(kOtherDatabase);
   std::vector<std::uint32_t> positions;
   // Where the arguments do not say which keys are meant, that is the command's reply: it looks at none.
   if (*place != Place::kShard || !has_keys(row) || !key_positions(row, args, positions)) positions.clear();
+  std::size_t key_bytes = key_bytes_;
   for (const std::uint32_t at : positions) {
+    key_bytes += args[at].size();
     const std::string_view first = keys_.empty() ? args[positions.front()] : argument(keys_.front());
     if (is_spread && slot_of(args[at], database) != slot_of(first, database)) return std::string(kCrossSlot);
   }
+  if (size + key_bytes > limits::kTransactionBytesMax) return std::string(kTransactionTooLarge);
+  key_bytes_ = key_bytes;
   if (*place == Place::kShard) {
     used_ = database;
     has_scripts_ = has_scripts_ || is_about_scripts(row) || row.id == CommandId::kFlushdb || is_script(row);

@@ -106,6 +106,7 @@ class Transaction {
   std::vector<std::uint32_t> ends_;  // the end of each argument in bytes_
   std::vector<Command> commands_;
   std::vector<std::uint32_t> keys_;  // indexes of the arguments that are keys
+  std::size_t key_bytes_ = 0;        // of those: the combined command may have them twice
   // The state of each watched key.
   std::map<std::string, std::string, std::less<>> watched_;
   std::size_t watched_bytes_ = 0;      // of those keys

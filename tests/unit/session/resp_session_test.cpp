@@ -457,6 +457,14 @@ TEST_CASE_FIXTURE(MixedTransactionFixture,
   CHECK(session->under_way.size() == 3);
 }
 
+TEST_CASE_FIXTURE(TransactionFixture,
+                  "a transaction's keys count twice, as they do on the way to its shard") {
+  const testing::ShrunkLimit bytes(limits::kTransactionBytesMax, 100);
+  const std::string word(60, 'x');
+  CHECK(answer("MULTI\r\nSET k " + word + "\r\nDISCARD\r\n") == "+OK\r\n+QUEUED\r\n+OK\r\n");
+  CHECK(answer("MULTI\r\nGET " + word + "\r\n") == "+OK\r\n-ERR the transaction is too large: split it\r\n");
+}
+
 TEST_CASE_FIXTURE(TransactionFixture, "clients do not know what a transaction becomes") {
   CHECK(answer("TRANSACT 1 k 0 2 GET k\r\n").starts_with("-ERR unknown command 'TRANSACT'"));
 }
