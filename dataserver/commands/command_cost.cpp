@@ -5,6 +5,7 @@
 namespace ringhold {
 
 void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start) {
+  if (reply.out().view().substr(start).starts_with('-')) return;
   reply.out().truncate(start);
   reply.error(row.is_read_only() ? kTooLargeToReply : kReplyDropped);
 }

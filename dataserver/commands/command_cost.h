@@ -25,11 +25,14 @@ inline std::size_t write_reply_bytes_max(const Store& store) {
   return std::min(bytes, limits::kRequestBytesMax);
 }
 
-// Replaces the reply that begins at `start` by the error for one that is too large.
+// Replaces the reply that begins at `start` by the error for one that is too large, unless it is an error.
 void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start);
 
 class CommandCost {
  public:
+  // GET and the like allocate nothing, and use BoundedReply if they return several values.
+  static bool is_negligible(const CommandRow& row) { return row.has(kFast) && row.has(kReadOnly); }
+
   CommandCost(const CommandRow& row, CommandContext& context)
       : row_(row),
         context_(context),

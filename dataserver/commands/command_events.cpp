@@ -290,6 +290,7 @@ class Teller {
 void run_handler(const CommandRow& row, CommandContext& context) {
   const Handler handler = store_handler(row.id);
   INVARIANT(handler != nullptr);
+  if (CommandCost::is_negligible(row)) return handler(context);
   const CommandCost cost(row, context);
   if (context.store.event_listener() == nullptr || !row.is_write()) [[likely]]
     return handler(context);

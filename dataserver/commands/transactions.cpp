@@ -62,7 +62,7 @@ class ReplyAllowance {
     if (!is_script(row) && !is_recorded) reply.set_end_max(end_max);
     run_queued(row, context);
     reply.set_end_max(SIZE_MAX);
-    if (is_recorded && reply.out().size() > end_max) replace_large_reply(row, reply, start);
+    if (!is_script(row) && reply.out().size() > end_max) replace_large_reply(row, reply, start);
     const std::string_view written = reply.out().view().substr(start);
     // Further reads would be built only to be thrown away.
     const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);

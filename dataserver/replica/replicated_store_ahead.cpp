@@ -73,8 +73,10 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites writes(seed, log_level_, memory.script_writes_max());
-  Lead lead{.memory_ceiling = memory.ceiling()};
+  Lead lead;
   if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
+  // Nothing may be refused within a transaction that enters the log as it is.
+  if (lead.writes != nullptr || !is_transaction(row)) lead.memory_ceiling = memory.ceiling();
   if (growth != Growth::kNone && needs_room(row, args)) {
     lead.is_refused = store_.live_bytes() > memory.refuses_above();
   } else if (growth != Growth::kNone && lead.writes == nullptr) {

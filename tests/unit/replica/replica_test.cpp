@@ -11,7 +11,9 @@
 #include "cluster/peer/messages.h"
 #include "common/base/log.h"
 #include "common/base/slot.h"
+#include "dataserver/scripts/long_work.h"
 #include "tests/sim/world/sim_world.h"
+#include "tests/unit/shrunk_limit.h"
 
 using namespace ringhold;
 
@@ -43,6 +45,7 @@ class Server {
     options.driver.directory = "data/raft";
     options.driver.address = "10.0.0.1:9501";
     options.driver.level = level;
+    options.scripts = {nullptr, &work_, [this] { return memory; }};
     options.driver.identity = {id_of(1), id_of(2), raft::ReplicaId{id_of(3)}, "shard-a", false};
     options.driver.founders =
         raft::Membership({{options.driver.identity.replica, "10.0.0.1:9501", raft::MemberRole::kVoter}});
@@ -67,12 +70,15 @@ class Server {
   std::uint64_t entries() const { return replica_->core()->log().last_index().value; }
   std::size_t keys() const { return store_.size(); }
 
+  MemoryBound memory;
+
  private:
   sim::SimWorld sim_{1};
   sim::SimProcess& process_ = sim_.add_process({.name = "r1", .host = "10.0.0.1", .role = Role::kNode});
   sim::SimLoop& loop_ = process_.add_loop("main");
   Store store_{{}};
   Owner owner_;
+  LongWork work_{loop_.world()};
   std::unique_ptr<Replica> replica_;
 };
 
@@ -105,6 +111,38 @@ class Client final : public ReplicaClient {
   int left_;
   bool is_done_ = false;
 };
+
+// Sends commands without waiting for replies.
+class Pipeline final : public ReplicaClient {
+ public:
+  explicit Pipeline(Server& server) : server_(server) {}
+
+  void send(const std::vector<std::string_view>& args) {
+    ByteBuffer arguments;
+    encode_arguments(arguments, args);
+    const Growth growth = growth_of(*find_command(args).row, args);
+    server_.replica().submit({.command = {.arguments = arguments.view()}, .growth = growth}, *this, sent_++);
+  }
+  bool is_done() const { return replies.size() == sent_; }
+
+  std::vector<std::string> replies;
+
+ private:
+  void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) override {
+    CHECK(end == CommandEnd::kDone);
+    CHECK(tag == replies.size());
+    replies.emplace_back(text);
+  }
+
+  Server& server_;
+  std::uint64_t sent_ = 0;
+};
+
+void wait_for_own_level(Server& server) {
+  REQUIRE(server.until([&] { return server.replica().leads_with_all(); }));
+  server.run([&] { server.replica().tick(); });
+  REQUIRE(server.until([&] { return server.replica().log_level() == kOwnLevel; }));
+}
 
 }  // namespace
 
@@ -191,4 +229,47 @@ TEST_CASE("replica: its log comes to the level that all replicas understand, and
   CHECK(entries_after_a_second(later) == 1);
   CHECK(later.replica().log_level() == 3);
   CHECK(later.replica().level_to_join() == 3);
+}
+
+TEST_CASE("replica: a pipeline stops at --max-memory") {
+  Server server;
+  wait_for_own_level(server);
+  server.memory.bytes_max = 100'000;
+  const std::string value(10'000, 'x');
+  for (const bool is_short : {true, false}) {
+    CAPTURE(is_short);
+    Pipeline pipeline(server);
+    server.run([&] {
+      pipeline.send({"FLUSHALL"});
+      for (int i = 0; i < 40; ++i) {
+        const std::string key = std::to_string(i);
+        is_short ? pipeline.send({"SETRANGE", key, "10000", "x"}) : pipeline.send({"SET", key, value});
+      }
+    });
+    REQUIRE(server.until([&] { return pipeline.is_done(); }));
+    CHECK(pipeline.replies.back().starts_with("-OOM"));
+    CHECK(server.keys() >= 5);
+    CHECK(server.keys() <= 10);
+  }
+}
+
+TEST_CASE("replica: commands that a batch did not get to are executed next, once and in their order") {
+  const testing::ShrunkLimit small_batches(limits::kReplicaCommandBytesMax, 100);
+  Server server;
+  wait_for_own_level(server);
+  server.memory.bytes_max = 1'000'000;
+  const std::uint64_t before = server.entries();
+  Pipeline pipeline(server);
+  const auto count_on = [&] {
+    pipeline.send({"SETBIT", "bits", "0", "0"});
+    for (int i = 0; i < 50; ++i) pipeline.send({"INCR", "n"});
+  };
+  server.run(count_on);
+  REQUIRE(server.until([&] { return !pipeline.replies.empty(); }));
+  server.run(count_on);
+  REQUIRE(server.until([&] { return pipeline.is_done(); }));
+  CHECK(server.entries() - before > 10);
+  std::erase(pipeline.replies, ":0\r\n");
+  REQUIRE(pipeline.replies.size() == 100);
+  for (std::size_t i = 0; i < 100; ++i) CHECK(pipeline.replies[i] == ":" + std::to_string(i + 1) + "\r\n");
 }
