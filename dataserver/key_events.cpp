@@ -3,8 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
+#include "common/base/log.h"
 #include "dataserver/node.h"
 
 namespace ringhold {
@@ -71,6 +73,13 @@ void KeyEvents::on_command(std::string_view name, KeyEventClass which, const Has
 
 void KeyEvents::add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position) {
   if (!tells_of(which)) return;
+  if (bytes_ > limits::kKeyEventsBytesMax) {
+    ++dropped_;
+    return;
+  }
+  bytes_ += sizeof(Event) + key.name.size();
+  const std::uint64_t ahead = node_.replica != nullptr ? node_.replica->batch_ahead() : 0;
+  if (std::exchange(ahead_, ahead) != ahead) committed_ = events_.size();
   events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
                  {name, which, std::move(key)});
   if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
@@ -82,10 +91,28 @@ bool KeyEvents::tells_of(KeyEventClass which) const {
          classes_.find(static_cast<char>(which)) != std::string::npos;
 }
 
+// A leader may be ahead of its log all the time, with one batch after the other.
+std::vector<KeyEvents::Event> KeyEvents::take_committed() {
+  std::vector<Event> events = std::exchange(events_, {});
+  if (ahead_ != 0 && node_.replica != nullptr && node_.replica->batch_ahead() == ahead_) {
+    const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_);
+    events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
+    events.erase(rest, events.end());
+    timer_->start(kScriptPause);
+  }
+  committed_ = 0;
+  for (const Event& event : events) bytes_ -= sizeof(Event) + event.key.name.size();
+  return events;
+}
+
 void KeyEvents::tell() {
-  if (node_.replica != nullptr && node_.replica->is_ahead()) return timer_->start(kScriptPause);
-  const std::vector<Event> events = std::exchange(events_, {});
+  // A command that has paused relies on the positions of events.
+  if (node_.replica != nullptr && node_.replica->is_ahead() && node_.work.is_busy())
+    return timer_->start(kScriptPause);
+  const std::vector<Event> events = take_committed();
+  const std::uint64_t dropped = std::exchange(dropped_, 0);
   if (!node_.leads()) return;
+  if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
   for (const auto& [event, which, key] : events) {

@@ -45,10 +45,15 @@ class KeyEvents final : private KeyEventListener {
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
   bool tells_of(KeyEventClass which) const;
+  std::vector<Event> take_committed();
   void tell();
 
   Node& node_;
   std::vector<Event> events_;
+  std::size_t bytes_ = 0;      // of those
+  std::uint64_t dropped_ = 0;  // beyond limits::kKeyEventsBytesMax, and not logged yet
+  std::uint64_t ahead_ = 0;    // Replica::batch_ahead() at the last event
+  std::size_t committed_ = 0;  // the events before that batch
   std::unique_ptr<Timer> timer_;
   bool is_wanted_ = false;
   bool overwrites_ = false;  // the next key that is created has just been removed for that

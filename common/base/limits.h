@@ -225,6 +225,9 @@ inline constexpr std::size_t kSubscriptionsMax = 100'000;
 inline constexpr std::size_t kMessagesWaitingMax = 32 * kMiB;
 inline constexpr std::size_t kMessagesWaitingHigh = 8 * kMiB;
 inline constexpr auto kSlowListenerTime = std::chrono::seconds(60);
+// Key events that wait for the end of their transaction, script or batch; further ones are dropped. No
+// subscriber could take them all at once.
+inline constexpr std::size_t kKeyEventsBytesMax = 2 * kMessagesWaitingMax;
 // A server that has just become responsible for a channel delays messages for this long, until the
 // subscribers have registered with it.
 inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);

@@ -165,8 +165,10 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   bool may_read(MonoTime fresh_now) const;
   // Whether the store contains writes of a script that are not in the log yet.
   bool is_ahead() const { return state_.is_ahead(); }
-  // The same by asking a majority, if may_read() is false. `done` may be called at once; with false if this
-  // replica does not lead.
+  // A number by which to tell that batch from the next; 0 if there is none.
+  std::uint64_t batch_ahead() const { return state_.batch_ahead(); }
+  // Confirms reads by asking a majority, if may_read() is false. `done` may be called at once; with false if
+  // this replica does not lead.
   void confirm_reads(std::function<void(bool)> done) { driver_.read(std::move(done)); }
   // Whether a read by `sender` must be submitted like a write (see above).
   bool reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const;

@@ -119,6 +119,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // Whether the command that is being executed is the leader's own, to make room.
   bool is_evicting() const { return is_evicting_; }
   bool is_ahead() const { return ahead_ != nullptr; }
+  // The origin of that batch; 0 if there is none.
+  std::uint64_t batch_ahead() const;
   // Whether a snapshot is waiting for a moment at which the state is not ahead.
   bool is_snapshot_settling() const { return job_ != nullptr && job_->is_settling(); }
   // Whether a read of the slot (nullopt: of several) would see writes that are not in the log yet.

@@ -128,6 +128,10 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, BatchWriter& log) {
   }
 }
 
+std::uint64_t ReplicatedStore::batch_ahead() const {
+  return ahead_ != nullptr ? ahead_->origin() : 0;
+}
+
 std::size_t ReplicatedStore::commands_ahead() const {
   return ahead_->commands();
 }

@@ -4,7 +4,7 @@ from collections import Counter
 
 import redis
 from harness.case import case, note
-from harness.cluster import Cluster, keys_of
+from harness.cluster import Cluster, keys_of, standalone
 from harness.real_redis import redis_server
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
@@ -211,3 +211,18 @@ def behind_the_second_door():
         for session in sessions:
             client.set(session, "basket", px=50)
         assert {session for _, session in next_messages(listener, len(sessions))} == sessions
+
+
+@case(timeout=60)
+def a_transaction_cannot_pile_them_up():
+    """Each event has a copy of its key's name."""
+    with standalone() as server, server.redis() as client:
+        listener = listen(server, "__keyevent@0__:del")
+        with client.pipeline() as transaction:
+            for _ in range(40):
+                transaction.set("k" * (1 << 20), 1, ex=100)  # two events
+            assert transaction.execute() == [True] * 40
+        server.wait_log(r"dropped \d+ key events")
+        client.set("later", 1)
+        client.delete("later")
+        assert next_messages(listener, 1) == [("__keyevent@0__:del", "later")]
