@@ -19,6 +19,8 @@ if(RINGHOLD_SANITIZE)
   target_compile_options(ringhold_flags INTERFACE -fsanitize=${RINGHOLD_SANITIZE} -fno-omit-frame-pointer
                                                   -fno-sanitize-recover=all)
   target_link_options(ringhold_flags INTERFACE -fsanitize=${RINGHOLD_SANITIZE})
+  # xxHash forces the inlining of calls through pointers, which GCC need not manage at -Og.
+  target_compile_definitions(ringhold_flags INTERFACE XXH_NO_INLINE_HINTS=1)
   # GCC's own instrumentation makes it see uninitialised variables where there are none (GCC bug 105562 and others).
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_compile_options(ringhold_flags INTERFACE -Wno-maybe-uninitialized)
