@@ -164,6 +164,8 @@ void Enrolment::begin(const raft::Membership& founders, const Done& done) {
   options.driver.address = node_.self.text();
   options.driver.reads = read_mode(node_.options.reads);
   options.driver.timing.heartbeat = limits::kHeartbeatInterval;
+  options.driver.timing.set_election_timeout(node_.options.election_timeout);
+  options.driver.timing.backoff_max = limits::kElectionBackoffMax;
   options.driver.timing.resend = limits::kResendAfter;
   // With what stands around them, they fit into a receiver's buffer that need not be made of pages each time.
   options.driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;

@@ -11,7 +11,6 @@
 #include "common/resp/reply_parser.h"
 #include "dataserver/about.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/expected_time.h"
 #include "dataserver/commands/functions.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/commands/sent_message.h"
@@ -132,10 +131,6 @@ std::unique_ptr<ReplySource> Executor::run(const Call& call, ReplyWriter& reply,
   if (!has_room(call)) {
     reply.error(no_room_error(*call.row));
     return nullptr;
-  }
-  if (node_.replica != nullptr) {
-    const auto time = expected_time(*call.row, call.args, node_.store, call.database);
-    if (time >= limits::kLongCommand) node_.replica->announce_silence(time);
   }
   node_.store.select(call.database);
   const bool clustered = node_.topology.current() != nullptr && !call.database.is_whole();

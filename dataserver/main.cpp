@@ -46,6 +46,7 @@ struct Flags : ServerFlags {
   bool bootstrap = false;
   std::string force_new_group;
   Reads reads = Reads::kLease;
+  std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
   std::string backup;
   std::string backup_interval = "300s";
   std::string check_backup;
@@ -72,6 +73,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.join = flags.join;
   options.bootstrap = flags.bootstrap;
   options.reads = flags.reads;
+  options.election_timeout = flags.election_timeout;
   options.backup_file = flags.backup;
   options.backup_interval = *parse_duration(flags.backup_interval);
   options.connections_max = flags.connections_max;
@@ -206,6 +208,9 @@ int run(int argc, char** argv) {
       "reads", flags.reads, {{"lease", Reads::kLease}, {"quorum", Reads::kQuorum}, {"local", Reads::kLocal}},
       "How a replica makes sure that a read is not stale: by the leader's lease, by asking a majority, "
       "or not at all");
+  line.duration("election-timeout", flags.election_timeout,
+                "A replica asks for votes when its leader has been silent for one to two times this; raise "
+                "it for slow networks");
   line.text("backup", flags.backup,
             "The file that the keys are backed up to, and restored from at the start");
   line.text("backup-interval", flags.backup_interval,
@@ -220,6 +225,12 @@ int run(int argc, char** argv) {
   if (flags.value_bytes_max == 0 || flags.value_bytes_max > limits::kStringBytesMax) {
     return line.usage_error(
         fmt::format("--value-bytes-max must be between 1 and {}", limits::kStringBytesMax));
+  }
+  if (flags.election_timeout < limits::kElectionTimeoutMin ||
+      flags.election_timeout > limits::kElectionTimeoutMax) {
+    return line.usage_error(fmt::format("--election-timeout must be between {}ms and {}s",
+                                        limits::kElectionTimeoutMin.count(),
+                                        limits::kElectionTimeoutMax.count()));
   }
   if (!flags.check_backup.empty()) return check(line, flags.check_backup);
   if (!flags.data_dir.empty() && !flags.backup.empty()) {

@@ -241,7 +241,7 @@ bool is_about_keys(const CommandRow& row) {
 }  // namespace
 
 bool Node::is_too_busy_for(const CommandRow& row) const {
-  return work.is_busy() && is_about_keys(row) && row.id != CommandId::kScriptKill;
+  return work.is_busy() && is_about_keys(row) && !row.passes_scripts();
 }
 
 bool Node::must_wait(const CommandRow& row, Database database) {

@@ -167,7 +167,8 @@ struct Node {
   LongWork work{world};
   ScriptEngine scripts{{.is_full = [this] { return !make_room({}); },
                         .on_slice_end = [this] { work.pause(); },
-                        .now = [this] { return fresh_log_time(); }}};
+                        .now = [this] { return fresh_log_time(); },
+                        .is_slice_over = [this] { return work.is_slice_over(); }}};
   Authority authority{*this};
   SlotMover mover{*this};
   SlotArrivals arrivals{*this};

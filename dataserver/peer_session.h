@@ -59,6 +59,8 @@ class PeerSession final : private StreamHandler,
   void show_topology();
   // Tells the peer which topology this server has now, so that it need not send it, and what it refuses.
   void report();
+  // Tells the peer that its commands have to wait: see BusyMessage.
+  void report_busy();
   // Reports a change of the shard's leader.
   void show_leader();
   // The session can go on after Node::must_wait.
@@ -73,7 +75,7 @@ class PeerSession final : private StreamHandler,
     return {message.session, message.sequence, message.acknowledged_below, message.deadline};
   }
   void on_input() override {
-    heard_at_ = node_.world.clock.turn_time();
+    heard_at_ = node_.world.clock.listening_time();
     process();
   }
   void on_drained() override { process(); }

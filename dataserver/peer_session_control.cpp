@@ -31,6 +31,7 @@ bool PeerSession::handle_hello(std::string_view body) {
   const std::string& shard = node_.ownership.shard().empty() ? node_.options.name : node_.ownership.shard();
   write_message(stream_->output(), WelcomeMessage{shard, node_.topology.cluster(), node_.topology.version(),
                                                   node_.log_time(), leadership(), node_.options.level});
+  if (peer_level_ >= kLevelOfBusy) stream_->set_busy_signal(busy_frame());
   show_topology();
   if (const TopologyPtr& remembered = node_.topology.remembered(); remembered != nullptr) {
     write_message(stream_->output(), node_.topology.remembered_message());
@@ -50,6 +51,12 @@ void PeerSession::show_topology() {
 void PeerSession::report() {
   if (!greeted_ || closing_ || gone_) return;
   write_pong();
+  stream_->flush();
+}
+
+void PeerSession::report_busy() {
+  if (!greeted_ || closing_ || gone_ || peer_level_ < kLevelOfBusy) return;
+  write_message(stream_->output(), BusyMessage{});
   stream_->flush();
 }
 

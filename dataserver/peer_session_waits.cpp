@@ -69,7 +69,7 @@ void PeerSession::on_listening_end(std::uint64_t request, ReplyStatus status) {
 }
 
 bool PeerSession::is_heard() const {
-  return node_.world.clock.turn_time() - heard_at_ < limits::kPeerSilenceMax;
+  return node_.world.clock.listening_time() - heard_at_ < limits::kPeerSilenceMax;
 }
 
 }  // namespace ringhold

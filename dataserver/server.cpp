@@ -106,6 +106,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     node_.on_tick = [this] {
       note_role();
       note_load();
+      report_if_busy();
       node_.note_members();
       std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
       for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->note_held();
@@ -209,6 +210,12 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     const std::pair<bool, bool> refused{node_.work.is_long(), node_.is_full()};
     if (refused == std::exchange(refused_, refused)) return;
     for (const auto& [id, peer] : peers_) peer->report();
+  }
+
+  // The loop runs, so its streams send no busy signal, but commands wait all the same.
+  void report_if_busy() {
+    if (!node_.work.is_busy() && (node_.replica == nullptr || !node_.replica->awaits_busy_replica())) return;
+    for (const auto& [id, peer] : peers_) peer->report_busy();
   }
 
   // Two servers with one backup file would overwrite each other's data. If locking is impossible, the server

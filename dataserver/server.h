@@ -44,6 +44,7 @@ struct DataServerOptions {
   bool bootstrap = false;  // creates a shard of one replica in an empty data_dir, even with a `name`
   std::string join;        // HOST:PORT of a replica whose shard it joins, if data_dir is empty
   Reads reads = Reads::kLease;
+  std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;  // raft_io::DriverOptions
   std::uint64_t max_memory = 0;                                  // of the store, in bytes; 0: no bound
   Eviction eviction = Eviction::kLru;

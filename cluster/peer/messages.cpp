@@ -218,6 +218,16 @@ void write_message(ByteBuffer& out, const GoodbyeMessage& /*message*/) {
   const FrameWriter frame(out, type_of(PeerMessage::kGoodbye));
 }
 
+void write_message(ByteBuffer& out, const BusyMessage& /*message*/) {
+  const FrameWriter frame(out, type_of(PeerMessage::kBusy));
+}
+
+std::string busy_frame() {
+  ByteBuffer frame;
+  write_message(frame, BusyMessage{});
+  return std::string(frame.view());
+}
+
 void write_message(ByteBuffer& out, const PingMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kPing));
   WireWriter writer(out);

@@ -67,6 +67,7 @@ enum class PeerMessage : std::uint8_t {
   kEndWait = 31,
   kEvent = 32,
   kCheck = 33,  // between replicas, from kLevelOfDigests on
+  kBusy = 34,   // also between replicas
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The
@@ -137,6 +138,12 @@ struct RefusalMessage {
 
 // The accepting side is stopping: it has not executed, and never will, what it has not answered before this.
 struct GoodbyeMessage {};
+
+// "Alive, and busy": from a server that computes, or waits for replicas that do. The receiver keeps the
+// connection and postpones deadlines. To callers and replicas of kLevelOfBusy.
+struct BusyMessage {};
+// The same as a frame, for Stream::set_busy_signal.
+std::string busy_frame();
 
 struct PingMessage {
   TopologyVersion version;
@@ -321,6 +328,7 @@ void write_message(ByteBuffer& out, const ScriptMessage& message);
 void write_message(ByteBuffer& out, const EndWaitMessage& message);
 void write_message(ByteBuffer& out, const RefusalMessage& message);
 void write_message(ByteBuffer& out, const GoodbyeMessage& message);
+void write_message(ByteBuffer& out, const BusyMessage& message);
 void write_message(ByteBuffer& out, const PingMessage& message);
 void write_message(ByteBuffer& out, const PongMessage& message);
 void write_message(ByteBuffer& out, const TopologyMessage& message);

@@ -68,7 +68,7 @@ Output Core::step(MonoTime now, Event event) {
 
 MonoTime Core::next_deadline() const {
   if (const Leader* leader = leading()) return leader->heartbeat_at;
-  return std::max(election_deadline_, excused_until_);
+  return election_deadline_ + leader_asks_;
 }
 
 RoleName Core::role() const {
@@ -105,11 +105,15 @@ bool Core::transferring() const {
   return leader != nullptr && leader->transfer.has_value();
 }
 
-void Core::handle(Tick /*event*/) {
+void Core::handle(Tick event) {
+  const MonoTime read_until = event.read_until.value_or(now_);
   if (leading() != nullptr) {
     if (now_ < leading()->heartbeat_at) return;
-    if (!has_recent_quorum(membership())) return step_down();
-    leading()->heartbeat_at = now_ + until_beat(now_, options_.timing.heartbeat);
+    if (!has_recent_quorum(membership(), read_until)) return step_down();
+    // If the answers may be unread, the next tick decides, and it is due at once.
+    if (has_recent_quorum(membership(), now_))
+      leading()->heartbeat_at = now_ + until_beat(now_, options_.timing.heartbeat);
+    backoff_.shorten_if_quiet(now_);
     if (!may_lead_) hand_over();
     continue_transfer();
     look_after_peers();
@@ -117,7 +121,8 @@ void Core::handle(Tick /*event*/) {
     answer_reads();
     return;
   }
-  if (now_ < election_deadline_ || now_ < excused_until_) return;
+  if (read_until < next_deadline()) return;
+  leader_asks_ = {};
   restart_election_timer();
   // It has not asked for votes yet, because a slow disk is still writing its own.
   if (std::holds_alternative<Candidate>(role_) && vote_number_ > persisted_ && !stalled_) return;

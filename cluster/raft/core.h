@@ -11,6 +11,7 @@
 // The contract, the states and where each rule comes from: README.md beside this file.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/raft/election_backoff.h"
 #include "cluster/raft/events.h"
 #include "cluster/raft/freshness.h"
 #include "cluster/raft/log.h"
@@ -37,14 +39,16 @@ namespace ringhold::raft {
 
 using std::chrono::microseconds;
 
-// Time-outs and intervals. All replicas of a shard must use the same values.
+// Time-outs and intervals. Replicas of a shard may differ only by set_election_timeout().
 struct Timing {
   microseconds heartbeat = std::chrono::milliseconds(50);
   // A follower campaigns when it has not heard from a leader for a random time between these two.
   microseconds election_min = std::chrono::milliseconds(300);
   microseconds election_max = std::chrono::milliseconds(600);
-  // A replica that has announced its silence is waited for so long at most.
+  // A replica that asks for more time (Heartbeat::silence) gets so much at most.
   microseconds silence_max = std::chrono::seconds(5);
+  // The most that needless elections add to the time-outs: see ElectionBackoff.
+  microseconds backoff_max{0};
   // A lease is shorter than election_min by this margin, which makes up for clocks that run at different
   // rates: 30 ms of 300 allow for 10%.
   microseconds drift_margin = std::chrono::milliseconds(30);
@@ -57,7 +61,17 @@ struct Timing {
   // messages (PeerLost) should use a longer time, or it doubles the load of a network that is merely slow.
   microseconds resend = std::chrono::milliseconds(300);
 
-  microseconds lease() const { return election_min - drift_margin; }
+  // Does not grow with set_election_timeout(): the other replicas may promise less than this one, also after
+  // a restart.
+  microseconds lease_max = microseconds::max();
+
+  microseconds lease() const { return std::min(election_min - drift_margin, lease_max); }
+  // Precondition: `timeout` is at least election_min.
+  void set_election_timeout(microseconds timeout) {
+    lease_max = lease();
+    election_min = timeout;
+    election_max = 2 * timeout;
+  }
 };
 
 struct Bounds {
@@ -106,9 +120,10 @@ class Core {
   // `now` never goes backwards.
   Output step(MonoTime now, Event event);
 
-  // What to send before this replica executes something that takes long: the others then wait for it, longer
-  // than usual, while their connections to it last. `fresh_now`: read from the clock just now.
-  std::vector<Message> announce_silence(MonoTime fresh_now, microseconds silence) const;
+  // What the shell may send to `peer`, as often as it likes, while this replica is too busy to take steps. It
+  // postpones elections, and promises nothing: no lease or read rests on it. Changes with term() and
+  // leader().
+  std::optional<Message> sign_of_life(ReplicaId peer) const;
   // The time at which the shell must send the next Tick.
   MonoTime next_deadline() const;
   // Whether a read can be served from the state machine at once. Preconditions: `fresh_now` was read from the
@@ -141,6 +156,8 @@ class Core {
   // The follower's progress, or null if there is no such replica. Leader only.
   const Progress* progress(ReplicaId peer) const;
   bool transferring() const;
+  // By how much needless elections have lengthened the election time-out.
+  microseconds election_backoff() const { return backoff_.extra(); }
   // The metadata of a snapshot that is taken of the state machine now.
   SnapshotMeta describe_applied(Id128 id, std::uint64_t bytes) const;
 
@@ -181,6 +198,7 @@ class Core {
     bool sent_timeout_now = false;  // a TimeoutNow was sent in this term, and may still arrive
     MonoTime hand_over_at;          // when to try again to hand over, if it should not lead
     int hand_overs = 0;             // attempts to hand over for that reason
+    MonoTime elected_at;
     std::optional<Transfer> transfer;
     std::deque<WaitingRead> reads;
     std::deque<std::uint64_t> reads_before_no_op;
@@ -244,6 +262,7 @@ class Core {
   void become_leader();
   void step_down();
   void restart_election_timer();
+  void judge_election(ReplicaId heard);
 
   // core_append.cpp: what a follower does with what its leader sends
   void handle(const Message& message, const AppendRequest& request);
@@ -276,8 +295,8 @@ class Core {
   void update_lease();
   void answer_reads();
   void admit_reads();
-  // Whether a majority of these voters has answered recently.
-  bool has_recent_quorum(const Membership& members) const;
+  // Whether a majority of these voters had answered recently, as of that time.
+  bool has_recent_quorum(const Membership& members, MonoTime as_of) const;
 
   // core_membership.cpp: members and transfers of leadership
   void handle(const ChangeMembership& event);
@@ -327,7 +346,10 @@ class Core {
   Role role_ = Follower{};
   MonoTime election_deadline_;
   MonoTime refuse_votes_until_;
-  MonoTime excused_until_;  // the leader has announced its silence
+  microseconds leader_asks_{0};  // so much more time than those two give it: Heartbeat::silence
+  ElectionBackoff backoff_{options_.timing.backoff_max};
+  // The last other leader, unless it has handed over or its connection has ended.
+  std::optional<ReplicaId> former_leader_;
   bool stalled_ = false;
   bool may_lead_ = true;
   int elections_waited_ = 0;  // election time-outs in a row without a leader

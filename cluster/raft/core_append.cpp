@@ -27,7 +27,7 @@ bool Core::hear_leader(const Message& message) {
   become_follower(message.term, message.from);
   restart_election_timer();
   refuse_votes_until_ = std::max(refuse_votes_until_, now_ + options_.timing.election_min);
-  excused_until_ = {};
+  former_leader_ = message.from;
   return true;
 }
 
@@ -43,8 +43,10 @@ void Core::handle(const Message& message, const Heartbeat& heartbeat) {
                     "entries have been lost from its disk",
                     message.from.value.hex(), heartbeat.commit.value, log_.last_index().value));
   }
-  if (heartbeat.silence.count() > 0)
-    excused_until_ = now_ + std::min(heartbeat.silence, options_.timing.silence_max);
+  if (heartbeat.round > 0) {
+    leader_asks_ = std::min(heartbeat.silence, options_.timing.silence_max);
+    backoff_.set(heartbeat.silence, now_);
+  }
   commit_to(heartbeat.commit);
   note_commit_news(broken(Bug::kLagNotNoticed) && heartbeat.news
                        ? CommitNews{heartbeat.commit, heartbeat.news->age, heartbeat.news->heard}

@@ -46,7 +46,7 @@ bool Core::may_campaign() const {
 // (6.4.1), and a replica that was cut off for a while must not disrupt a working leader (4.2.3).
 bool Core::refuses_votes() const {
   if (const Leader* leader = leading()) return now_ < leader->lease_until;
-  return now_ < refuse_votes_until_ || now_ < excused_until_;
+  return now_ < refuse_votes_until_ + leader_asks_;
 }
 
 void Core::ask_before_campaign() {
@@ -57,6 +57,7 @@ void Core::ask_before_campaign() {
 }
 
 void Core::campaign(bool transfer) {
+  if (transfer) former_leader_.reset();
   become_follower(vote_.term.next(), std::nullopt);
   vote_.candidate = self();
   role_.emplace<Candidate>();
@@ -168,12 +169,20 @@ void Core::handle(const Message& message, const TimeoutNow& /*order*/) {
   campaign(true);
 }
 
+// If the replica that led before answers its successor at once, it was only slow.
+void Core::judge_election(ReplicaId heard) {
+  if (former_leader_ != heard) return;
+  former_leader_.reset();
+  if (now_ - leading()->elected_at <= options_.timing.election_max + backoff_.extra())
+    backoff_.lengthen(now_);
+}
+
 // --- roles ---
 
 void Core::become_follower(Term term, std::optional<ReplicaId> leader) {
   INVARIANT(term >= vote_.term);
   if (term > vote_.term) {
-    excused_until_ = {};
+    leader_asks_ = {};
     vote_ = {term, std::nullopt};
     vote_changed_ = true;
     // The held messages belong to a past term. Acknowledgements among them would be wrong now, because this
@@ -201,6 +210,7 @@ void Core::step_down() {
 void Core::become_leader() {
   auto& leader = role_.emplace<Leader>();
   leader.heartbeat_at = now_ + until_beat(now_, options_.timing.heartbeat);
+  leader.elected_at = now_;
   leader.no_op = log_.last_index().next();
   for (const Member& member : membership().members()) {
     if (member.id == self()) continue;

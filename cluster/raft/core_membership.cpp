@@ -36,7 +36,7 @@ void Core::handle(const ChangeMembership& event) {
     out_.refused = after.error().message;
     return;
   }
-  if (!has_recent_quorum(*after)) {
+  if (!has_recent_quorum(*after, now_)) {
     out_.refused = "no majority of the resulting voters has answered recently";
     return;
   }

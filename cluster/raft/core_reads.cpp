@@ -31,20 +31,14 @@ void Core::send_round() {
   if (leader.rounds.size() > kRoundsRemembered) leader.rounds.pop_front();
   update_lease();
   for (auto& [id, peer] : leader.peers)
-    say(id, Heartbeat{leader.round, std::min(peer.match, commit_), news_for(peer)});
+    say(id, Heartbeat{leader.round, std::min(peer.match, commit_), news_for(peer), backoff_.extra()});
 }
 
-std::vector<Message> Core::announce_silence(MonoTime fresh_now, microseconds silence) const {
-  std::vector<Message> messages;
-  if (const Leader* leading_now = leading()) {
-    for (const auto& [id, peer] : leading_now->peers) {
-      const Heartbeat heartbeat{leading_now->round, std::min(peer.match, commit_), news_for(peer), silence};
-      messages.push_back({self(), id, vote_.term, heartbeat});
-    }
-  } else if (const auto leader_now = leader()) {
-    messages.push_back({self(), *leader_now, vote_.term, HeartbeatReply{0, fresh_now, silence}});
-  }
-  return messages;
+// No round has the number 0, so neither message confirms anything.
+std::optional<Message> Core::sign_of_life(ReplicaId peer) const {
+  if (leading() != nullptr) return Message{self(), peer, vote_.term, Heartbeat{0, {}, CommitNews{}}};
+  if (leader() == peer) return Message{self(), peer, vote_.term, HeartbeatReply{}};
+  return std::nullopt;
 }
 
 // Once a leader has committed an entry of its own, it knows all committed entries for as long as there is no
@@ -72,8 +66,8 @@ void Core::compare_clocks(Progress& peer, const HeartbeatReply& reply) {
   if (!reply.at) return;
   const microseconds ahead_least = *reply.at - now_;
   // A peer that was silent for longer may have been restarted on another machine, with another clock.
-  const bool is_known =
-      peer.clock_ahead_most && now_ - peer.clocks_compared_at <= options_.timing.election_min;
+  const bool is_known = peer.clock_ahead_most && now_ - peer.clocks_compared_at <=
+                                                     options_.timing.lease() + options_.timing.drift_margin;
   if (is_known && ahead_least > *peer.clock_ahead_most + options_.timing.drift_margin) {
     if (now_ >= no_lease_until_) out_.clock_stood_still = ahead_least - *peer.clock_ahead_most;
     no_lease_until_ = now_ + options_.timing.no_lease_after_pause;
@@ -128,15 +122,15 @@ bool Core::lease_holds(MonoTime fresh_now) const {
   return fresh_now < leader->lease_until || broken(Bug::kReadAfterLease);
 }
 
-bool Core::has_recent_quorum(const Membership& members) const {
+bool Core::has_recent_quorum(const Membership& members, MonoTime as_of) const {
   const Leader& leader = *leading();
+  const microseconds timeout = options_.timing.election_max + backoff_.extra();
   std::size_t heard = 0;
   for (const Member& member : members.members()) {
     if (member.role != MemberRole::kVoter) continue;
     const auto it = leader.peers.find(member.id);
-    const bool of_late =
-        it != leader.peers.end() &&
-        (now_ - it->second.heard_at <= options_.timing.election_max || now_ < it->second.excused_until);
+    const bool of_late = it != leader.peers.end() &&
+                         (as_of - it->second.heard_at <= timeout || as_of < it->second.excused_until);
     if (member.id == self() || of_late) ++heard;
   }
   return heard >= members.quorum();

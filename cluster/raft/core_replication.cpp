@@ -94,7 +94,8 @@ void Core::handle(LogRead event) {
 
 void Core::handle(const PeerLost& event) {
   // It will not come back from its silence.
-  if (leader() == event.peer) excused_until_ = {};
+  if (leader() == event.peer) leader_asks_ = {};
+  if (former_leader_ == event.peer) former_leader_.reset();
   Progress* peer = peer_of(event.peer);
   if (peer != nullptr) peer->excused_until = {};
   if (peer == nullptr || peer->state != Progress::State::kReplicate) return;
@@ -110,6 +111,7 @@ Progress* Core::hear_peer(const Message& message) {
   if (peer != nullptr) {
     peer->heard_at = now_;
     peer->excused_until = {};
+    judge_election(message.from);
   }
   return peer;
 }

@@ -17,7 +17,11 @@ namespace ringhold::raft {
 
 // --- what the core is told ---
 
-struct Tick {};  // at next_deadline() or later
+// At next_deadline() or later.
+struct Tick {
+  // Messages that arrived after this time may be unread, so later silence means nothing. nullopt: now.
+  std::optional<MonoTime> read_until;
+};
 struct Propose {
   Payload payload;
 };

@@ -57,16 +57,17 @@ struct CommitNews {
 // Sent by a leader at regular intervals, on a connection of its own, so that it never waits behind large
 // messages.
 struct Heartbeat {
-  std::uint64_t round = 0;         // the leader knows when it sent each
+  std::uint64_t round = 0;         // the leader knows when it sent each; 0: Core::sign_of_life
   LogIndex commit;                 // at most what the receiver is known to have
   std::optional<CommitNews> news;  // none: from an older release
-  // The sender is about to execute something that takes long, and may say nothing for this time.
+  // Followers wait so much longer than usual for the sender, while their connections to it last: see
+  // ElectionBackoff. Releases before level 7 announce long commands by it.
   std::chrono::microseconds silence{0};
 };
 struct HeartbeatReply {
   std::uint64_t round = 0;
   std::optional<MonoTime> at;            // by the sender's clock; comes back as CommitNews::heard
-  std::chrono::microseconds silence{0};  // as in Heartbeat
+  std::chrono::microseconds silence{0};  // announced by releases before level 7
 };
 
 // Tells a follower to campaign at once (transfer of leadership, 3.10).

@@ -14,13 +14,6 @@
 
 namespace ringhold::raft_io {
 
-namespace {
-
-// One announcement serves many commands of a busy client.
-constexpr std::chrono::milliseconds kShortestSilence{1000};
-
-}  // namespace
-
 // --- what others ask for ---
 
 void Driver::propose(raft::Payload payload, ProposalDone done) {
@@ -156,7 +149,7 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
     }
     const bool has_entries = !out.persist->entries.empty();
     asked_ = out.persist->number;
-    if (!asked_disk_at_) asked_disk_at_ = world_.clock.now();
+    if (!asked_disk_at_) asked_disk_at_ = world_.clock.listening_time();
     log_->persist(std::move(*out.persist));
     if (has_entries) update_peers();
   }
@@ -168,6 +161,7 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
         std::chrono::duration_cast<std::chrono::hours>(options_.timing.no_lease_after_pause).count());
   }
   for (const raft::Message& message : out.send) transport_->send(message);
+  renew_busy_signals();
   apply(out.apply);
   if (life.expired()) return;
   answer_reads(out);
@@ -260,34 +254,38 @@ void Driver::arm_timer() {
   timer_->start(std::max(due - world_.clock.now(), std::chrono::microseconds(0)));
 }
 
+// This process may have been busy or stopped, and messages that wait in its sockets must not be mistaken for
+// silence. So the core judges by the timer's previous firing, and is asked again if that settles nothing.
 void Driver::on_timer() {
-  const bool is_late = world_.clock.now() - timer_due_ > limits::kLateTick;
-  if (is_late && !std::exchange(was_late_, true)) return timer_->start(limits::kLateTickGrace);
-  was_late_ = false;
+  const MonoTime read_until = std::exchange(fired_at_, world_.clock.now());
   const Guard::Watch life = guard_.watch();
   watch_disk();
   if (life.expired() || faulty_) return;
-  if (core_->next_deadline() <= world_.clock.now()) return feed(raft::Tick{});
-  arm_timer();
+  if (core_->next_deadline() > fired_at_) return arm_timer();
+  feed(raft::Tick{read_until});
+  if (!life.expired() && !faulty_ && core_->next_deadline() <= fired_at_)
+    timer_->start(limits::kListenAgainTime);
 }
 
 // A disk that neither fails nor finishes counts as a failed one, so that another replica takes over.
 void Driver::watch_disk() {
-  const bool hangs = asked_disk_at_ && world_.clock.now() - *asked_disk_at_ > limits::kLogSilenceMax;
+  const bool hangs =
+      asked_disk_at_ && world_.clock.listening_time() - *asked_disk_at_ > limits::kLogSilenceMax;
   if (hangs == disk_hangs_) return;
   disk_hangs_ = hangs;
   if (hangs) log::warn("the disk is not responding: a write of the log has not finished for over a second");
   note_disk();
 }
 
-// By itself, and not by a step of the core: it may be called in the middle of one.
-void Driver::announce_silence(std::chrono::milliseconds silence) {
-  if (!core_ || faulty_ || transport_ == nullptr) return;
-  const MonoTime now = world_.clock.now();
-  if (now + silence <= silent_until_) return;
-  silence = std::max(silence, kShortestSilence);
-  silent_until_ = now + silence;
-  for (const raft::Message& message : core_->announce_silence(now, silence)) transport_->send_now(message);
+std::optional<raft::Message> Driver::sign_of_life(raft::ReplicaId peer) const {
+  if (core_ == nullptr || broken(Bug::kBusyTakenForDead)) return std::nullopt;
+  return core_->sign_of_life(peer);
+}
+
+// Before entries are applied, which may take long.
+void Driver::renew_busy_signals() {
+  const std::pair now{core_->term(), core_->leader()};
+  if (std::exchange(signalled_, now) != now) transport_->renew_busy_signals();
 }
 
 void Driver::note_disk() {
@@ -304,7 +302,7 @@ void Driver::note_disk() {
 void Driver::on_persisted(std::uint64_t number) {
   persisted_ = number;
   asked_disk_at_.reset();
-  if (persisted_ < asked_) asked_disk_at_ = world_.clock.now();
+  if (persisted_ < asked_) asked_disk_at_ = world_.clock.listening_time();
   const Guard::Watch life = guard_.watch();
   feed(raft::Persisted{number});
   if (life.expired()) return;

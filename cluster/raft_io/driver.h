@@ -162,9 +162,8 @@ class Driver final : private TransportHandler {
   // Whether a majority has another state than this replica, which is being refilled.
   bool is_outvoted() const { return refill_ != nullptr; }
 
-  // This process is about to execute something that may take so long, and says nothing meanwhile: the other
-  // replicas are asked to wait. At any time.
-  void announce_silence(std::chrono::milliseconds silence);
+  // Whether another replica has just said that it is busy, so that entries and reads may have to wait for it.
+  bool has_busy_peer() const { return transport_ != nullptr && transport_->has_busy_peer(); }
 
   // A peer stream whose first frame is a RaftHello.
   void accept(std::unique_ptr<Stream> stream);
@@ -208,6 +207,7 @@ class Driver final : private TransportHandler {
   // driver.cpp
   void on_peer_lost(raft::ReplicaId peer) override { feed(raft::PeerLost{peer}); }
   void on_peer_clock(raft::ReplicaId peer, UnixMs wall, MonoTime at) override;
+  std::optional<raft::Message> sign_of_life(raft::ReplicaId peer) const override;
   void feed(raft::Event event) { feed_task({std::move(event), nullptr}); }
   void feed_task(Task task);
   std::string ask(raft::Event event);
@@ -224,6 +224,7 @@ class Driver final : private TransportHandler {
   void note_disk();
   void note_changes();
   void note_lags();
+  void renew_busy_signals();
   void update_peers();
   void fault(const std::string& why);
   void end_all();
@@ -280,11 +281,12 @@ class Driver final : private TransportHandler {
   std::multimap<raft::LogIndex, std::function<void(bool)>> reads_to_apply_;
   std::uint64_t next_read_ = 1;
   MonoTime timer_due_;
-  MonoTime silent_until_;  // as was announced last
-  bool was_late_ = false;
-  std::uint64_t asked_ = 0;  // the last request to the log
+  MonoTime fired_at_;  // when the timer fired last: sockets have been read since
+  std::pair<raft::Term, std::optional<raft::ReplicaId>> signalled_;  // term and leader in the busy signals
+  std::uint64_t asked_ = 0;                                          // the last request to the log
   std::uint64_t persisted_ = 0;
-  std::optional<MonoTime> asked_disk_at_;  // since when an answer of the disk has been awaited
+  std::optional<MonoTime>
+      asked_disk_at_;  // since when an answer of the disk has been awaited: listening_time
   bool log_stalled_ = false;
   bool disk_hangs_ = false;
   bool disk_stalled_ = false;  // as the core was told

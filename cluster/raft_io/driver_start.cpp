@@ -124,6 +124,7 @@ void Driver::begin(raft::Recovered recovered) {
   core.timing = options_.timing;
   core.bounds = options_.bounds;
   core_ = std::make_unique<raft::Core>(core, std::move(recovered), world_.clock.now());
+  fired_at_ = world_.clock.now();
   timer_ = world_.scheduler.make_timer([this] { on_timer(); });
   begin_checks();
   update_peers();

@@ -19,7 +19,7 @@ IncomingLink::IncomingLink(World world, std::uint64_t number, std::unique_ptr<St
       frame_bytes_max_(frame_bytes_max),
       host_(&host),
       timer_(world.scheduler.make_timer([this] { on_timer(); })),
-      heard_at_(world.clock.turn_time()) {
+      heard_at_(world.clock.listening_time()) {
   stream_->set_handler(this);
   timer_->start(limits::kHandshakeTimeout);
 }
@@ -32,7 +32,7 @@ void IncomingLink::detach() {
 }
 
 void IncomingLink::on_input() {
-  heard_at_ = world_.clock.turn_time();
+  heard_at_ = world_.clock.listening_time();
   process();
 }
 
@@ -59,6 +59,7 @@ void IncomingLink::process() {
 
 bool IncomingLink::handle(const Frame& frame) {
   if (state_ == State::kGreeting) return handle_hello(frame);
+  if (static_cast<PeerMessage>(frame.type) == PeerMessage::kBusy) return true;
   return static_cast<PeerMessage>(frame.type) == PeerMessage::kRaftPing ? handle_ping(frame)
                                                                         : handle_message(frame);
 }
@@ -66,7 +67,9 @@ bool IncomingLink::handle(const Frame& frame) {
 bool IncomingLink::handle_ping(const Frame& frame) {
   RaftPing ping;
   if (!read_message(frame.body, ping)) return refuse("it sent a malformed ping");
-  write_message(stream_->output(), RaftPong{world_.clock.wall_ms()});
+  // After a long command, the time at which this turn began would look like a wrong clock.
+  const auto in_turn = world_.clock.now() - world_.clock.turn_time();
+  write_message(stream_->output(), RaftPong{world_.clock.wall_ms() + in_turn / std::chrono::milliseconds(1)});
   if (std::exchange(hello_.wanted, ping.wanted) != ping.wanted) host_->on_wanted_changed(*this);
   return true;
 }
@@ -82,6 +85,7 @@ bool IncomingLink::handle_hello(const Frame& frame) {
   parser_ =
       FrameParser(hello_.channel == Channel::kSmall ? limits::kRaftSmallFrameBytesMax : frame_bytes_max_);
   write_message(stream_->output(), RaftWelcome{kRaftProtocolVersion, hello_.to, host_->identity().level});
+  if (hello_.level >= kLevelOfBusy) stream_->set_busy_signal(busy_frame());
   timer_->start(limits::kPeerSilenceMax);
   return true;
 }
@@ -116,7 +120,7 @@ bool IncomingLink::refuse(const std::string& reason) {
 void IncomingLink::on_timer() {
   const Busy busy(busy_);
   if (state_ == State::kClosing) return;
-  const auto silence = world_.clock.turn_time() - heard_at_;
+  const auto silence = world_.clock.listening_time() - heard_at_;
   if (state_ == State::kOpen && silence < limits::kPeerSilenceMax) {
     timer_->start(limits::kPeerSilenceMax);
     return;

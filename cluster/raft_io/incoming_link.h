@@ -79,7 +79,7 @@ class IncomingLink final : private StreamHandler {
   FrameParser parser_{limits::kRaftSmallFrameBytesMax};
   RaftHello hello_;
   State state_ = State::kGreeting;
-  MonoTime heard_at_;
+  MonoTime heard_at_;  // Clock::listening_time
   int busy_ = 0;
 };
 

@@ -45,7 +45,7 @@ void OutgoingLink::ping() {
 
 // After a late answer, it is unknown when the other clock was read.
 void OutgoingLink::handle_pong(const RaftPong& pong) {
-  const auto took = world_.clock.turn_time() - pinged_at_;
+  const auto took = world_.clock.now() - pinged_at_;
   const bool is_prompt = pings_ == 1 && took < limits::kClockAnswerMax;
   pings_ = std::max(pings_ - 1, 0);
   if (is_prompt) host_->on_clock(*this, pong.wall, pinged_at_ + took / 2);
@@ -72,7 +72,7 @@ void OutgoingLink::connect() {
 void OutgoingLink::on_connected() {
   const Busy busy(busy_);
   state_ = State::kGreeting;
-  heard_at_ = world_.clock.turn_time();
+  heard_at_ = world_.clock.listening_time();
   const RaftIdentity own = host_->identity();
   said_wanted_ = wanted_;
   write_message(stream_->output(),
@@ -101,8 +101,16 @@ bool OutgoingLink::send(const raft::Message& message) {
   return true;
 }
 
-void OutgoingLink::flush_now() {
-  if (state_ == State::kUp) stream_->flush_now();
+void OutgoingLink::renew_busy_signal() {
+  if (state_ != State::kUp) return;
+  ByteBuffer signal;
+  const auto sign = options_.channel == Channel::kSmall ? host_->sign_of_life(options_.to) : std::nullopt;
+  if (sign) {
+    write_message(signal, *sign);
+  } else if (level_ >= kLevelOfBusy) {
+    ringhold::write_message(signal, BusyMessage{});
+  }
+  stream_->set_busy_signal(signal.view());
 }
 
 // As much as leaves soon: the same memory serves again and again, where megabytes at once would need new.
@@ -123,8 +131,8 @@ void OutgoingLink::on_timer() {
   }
   // While entries leave, the answer to a ping waits behind them; that they leave is a sign of life.
   const std::size_t unsent_now = unsent();
-  if (unsent_now < std::exchange(unsent_before_, unsent_now)) heard_at_ = world_.clock.turn_time();
-  const auto silence = world_.clock.turn_time() - heard_at_;
+  if (unsent_now < std::exchange(unsent_before_, unsent_now)) heard_at_ = world_.clock.listening_time();
+  const auto silence = world_.clock.listening_time() - heard_at_;
   if (silence > silence_max()) {
     fail(fmt::format("no answer for {} ms",
                      std::chrono::duration_cast<std::chrono::milliseconds>(silence).count()));
@@ -145,7 +153,7 @@ std::chrono::microseconds OutgoingLink::silence_max() const {
 
 void OutgoingLink::on_input() {
   const Busy busy(busy_);
-  heard_at_ = world_.clock.turn_time();
+  heard_at_ = world_.clock.listening_time();
   while (host_ != nullptr && stream_ != nullptr) {
     const FrameParser::Status status = parser_.next(stream_->input().view());
     if (status == FrameParser::Status::kNeedMore) return;
@@ -169,6 +177,8 @@ void OutgoingLink::handle(const Frame& frame) {
     refused(ringhold::read_message(frame.body, refusal) ? refusal.reason : "it sent a malformed refusal");
   } else if (type == PeerMessage::kRaftWelcome && state_ == State::kGreeting) {
     handle_welcome(frame.body);
+  } else if (type == PeerMessage::kBusy && state_ == State::kUp) {
+    peer_busy_until_ = world_.clock.turn_time() + limits::kBusyRemembered;
   } else if (RaftPong pong;
              type == PeerMessage::kRaftPong && state_ == State::kUp && read_message(frame.body, pong)) {
     handle_pong(pong);
@@ -197,6 +207,7 @@ void OutgoingLink::handle_welcome(std::string_view body) {
   reconnect_delay_ = limits::kReconnectDelayMin;
   down_reason_.clear();
   reported_refusal_.clear();
+  renew_busy_signal();
   ping();  // the answer says what its clock shows
   report_dropped();
 }

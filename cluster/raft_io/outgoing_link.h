@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ class OutgoingLinkHost {
   virtual ~OutgoingLinkHost() = default;
   // This replica's present identity.
   virtual RaftIdentity identity() const = 0;
+  // See TransportHandler.
+  virtual std::optional<raft::Message> sign_of_life(raft::ReplicaId peer) const = 0;
   // Messages given to send() may have been lost: the link has gone down, or can send again after dropping
   // some. Never called during a call of one of the link's functions. The host may retire the link during this
   // call.
@@ -67,8 +70,10 @@ class OutgoingLink final : private StreamHandler {
   void wake();
   // Sends the message at the end of the loop turn, or after those before it. False if it was dropped.
   bool send(const raft::Message& message);
-  // Does not wait for the end of the turn.
-  void flush_now();
+  // Sets what is sent while this replica is busy: the host's sign of life, or else Busy.
+  void renew_busy_signal();
+  // Whether the other replica has said within limits::kBusyRemembered that it is busy.
+  bool is_peer_busy() const { return up() && world_.clock.turn_time() < peer_busy_until_; }
 
   // After this, the host is not called any more. Do not destroy the link while busy(): one of its callbacks
   // is running.
@@ -112,7 +117,8 @@ class OutgoingLink final : private StreamHandler {
   bool said_wanted_ = false;  // on this connection
   ReleaseLevel level_ = kFirstLevel;
   FrameParser parser_{limits::kRaftSmallFrameBytesMax};
-  MonoTime heard_at_{};
+  MonoTime heard_at_{};  // Clock::listening_time
+  MonoTime peer_busy_until_{};
   MonoTime pinged_at_{};
   int pings_ = 0;                  // that are not answered yet
   std::size_t unsent_before_ = 0;  // at the last ping

@@ -136,10 +136,15 @@ void Transport::send(const raft::Message& message) {
   }
 }
 
-void Transport::send_now(const raft::Message& message) {
-  send(message);
-  const auto it = peers_.find(message.to);
-  if (it != peers_.end()) it->second.links[static_cast<std::size_t>(channel_of(message.body))]->flush_now();
+void Transport::renew_busy_signals() {
+  for (const auto& [id, peer] : peers_)
+    peer.links[static_cast<std::size_t>(Channel::kSmall)]->renew_busy_signal();
+}
+
+bool Transport::has_busy_peer() const {
+  return std::any_of(peers_.begin(), peers_.end(), [](const auto& entry) {
+    return entry.second.links[static_cast<std::size_t>(Channel::kSmall)]->is_peer_busy();
+  });
 }
 
 void Transport::on_messages_lost(OutgoingLink& link) {

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,8 +40,8 @@ struct TransportOptions {
   std::size_t frame_bytes_max = limits::kRaftFrameBytesMax;
 };
 
-// Both are called on the loop, from inside the transport's callbacks and never from inside send() or
-// set_peers(). They may call those, and destroy the transport.
+// The first three are called on the loop, from inside the transport's callbacks and never from inside send()
+// or set_peers(). They may call those, and destroy the transport.
 class TransportHandler {
  public:
   virtual ~TransportHandler() = default;
@@ -51,6 +52,8 @@ class TransportHandler {
   virtual void on_peer_lost(raft::ReplicaId peer) = 0;
   // Its wall clock showed `wall` at about the time `at`, within a few milliseconds.
   virtual void on_peer_clock(raft::ReplicaId /*peer*/, UnixMs /*wall*/, MonoTime /*at*/) {}
+  // What it is sent while this replica is busy: see raft::Core::sign_of_life. May be asked at any time.
+  virtual std::optional<raft::Message> sign_of_life(raft::ReplicaId /*peer*/) const { return std::nullopt; }
 };
 
 // For people and metrics.
@@ -78,8 +81,10 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   void set_peers(const std::vector<PeerAddress>& peers);
   // Sends the message at the end of this loop turn, or drops it.
   void send(const raft::Message& message);
-  // ... or at once.
-  void send_now(const raft::Message& message);
+  // Call it when TransportHandler::sign_of_life has changed.
+  void renew_busy_signals();
+  // Whether a replica has said within limits::kBusyRemembered that it is busy.
+  bool has_busy_peer() const;
   // Takes a connection of Protocol::kPeer whose first frame is a RaftHello, which may already be in its
   // input. May call the handler.
   void accept(std::unique_ptr<Stream> stream);
@@ -104,6 +109,9 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   };
 
   RaftIdentity identity() const override { return options_.identity; }
+  std::optional<raft::Message> sign_of_life(raft::ReplicaId peer) const override {
+    return handler_.sign_of_life(peer);
+  }
   void on_messages_lost(OutgoingLink& link) override;
   void on_clock(OutgoingLink& link, UnixMs wall, MonoTime at) override;
   Result<void> admit(IncomingLink& link, const RaftHello& hello) override;

@@ -205,7 +205,13 @@ void ClientChannel::start(UpstreamRequest& request) {
   route_all({&one, 1});
 }
 
+void ClientChannel::record_passed(const UpstreamRequest& request) {
+  std::uint64_t& highest = passed_[request.shard_index % passed_.size()];
+  highest = std::max(highest, request.order);
+}
+
 void ClientChannel::on_done(UpstreamRequest& request) {
+  if (request.state == UpstreamRequest::State::kInFlight) record_passed(request);
   unlink(request);
   --requests_;
   argument_bytes_ -= request.arguments.size();
@@ -231,11 +237,13 @@ void ClientChannel::on_waits(UpstreamRequest& request, std::string_view argument
     request.arguments.append(arguments);
     argument_bytes_ += request.arguments.size();
   }
+  record_passed(request);
   --outstanding_;
   request.state = UpstreamRequest::State::kWaiting;
 }
 
 void ClientChannel::on_retry(UpstreamRequest& request) {
+  if (request.may_have_run) record_passed(request);
   if (request.state != UpstreamRequest::State::kWaiting) --outstanding_;
   request.state = UpstreamRequest::State::kRetry;
   retry_.push_back(&request);

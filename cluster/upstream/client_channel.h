@@ -13,6 +13,7 @@
 // Owned by a client's session; destroying it cancels all its commands. Lives on the router's loop.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -82,6 +83,14 @@ class ClientChannel {
   // Lets commands be sent again although the topology by which they were refused has not changed.
   void allow_retry() { may_retry_ = true; }
 
+  // Whether a later command may have taken effect at the shard that `request` was sent to.
+  bool was_overtaken(const UpstreamRequest& request) const {
+    return passed_[request.shard_index % passed_.size()] > request.order;
+  }
+  // One of its commands has been given more time, and so have those that wait behind it.
+  void postpone(MonoTime until) { postponed_until_ = until; }
+  MonoTime postponed_until() const { return postponed_until_; }
+
   void on_parked() { ++parked_; }
   void on_unparked() { --parked_; }
 
@@ -102,6 +111,7 @@ class ClientChannel {
                              ReplySink& sink, std::uint64_t tag);
   void route_parts(std::span<UpstreamRequest* const> parts);
 
+  void record_passed(const UpstreamRequest& request);
   void link(UpstreamRequest& request);
   void unlink(UpstreamRequest& request);
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
@@ -129,6 +139,9 @@ class ClientChannel {
   Stamp wait_stamp_;                                           // of the last command that may wait
   bool routing_ = false;                                       // several requests are being routed in a row
   bool may_retry_ = false;
+  // By shard: the highest order of a command that may have taken effect there. Shards may share a place.
+  std::array<std::uint64_t, 8> passed_{};
+  MonoTime postponed_until_{};
   std::deque<UpstreamRequest*> held_;
   std::vector<UpstreamRequest*> retry_;
   std::vector<std::uint32_t> key_positions_;  // scratch

@@ -154,6 +154,9 @@ void PeerLink::handle(const Frame& frame) {
       if (pong.version < pinged_version_) show_topology();
       handler_.on_link_pong(*this, pong);
     }
+  } else if (type == PeerMessage::kBusy) {
+    understood = true;
+    busy_until_ = world_.clock.turn_time() + limits::kBusyRemembered;
   } else if (type == PeerMessage::kLeader) {
     LeaderMessage leader;
     if ((understood = read_message(frame.body, leader)) && leader != leadership_) {

@@ -75,6 +75,8 @@ class PeerLink final : private StreamHandler {
   MonoTime answered_at() const { return log_time_at_; }
   // Whether the server says that a script takes long there.
   bool is_busy() const { return is_busy_; }
+  // Whether it has sent Busy within limits::kBusyRemembered.
+  bool was_busy_lately() const { return up() && world_.clock.turn_time() < busy_until_; }
   // What it refuses: see PongMessage.
   bool refuses_keys() const { return refuses_keys_; }
   bool refuses_data() const { return refuses_data_; }
@@ -154,6 +156,7 @@ class PeerLink final : private StreamHandler {
   UnixMs log_time_ = 0;
   MonoTime log_time_at_{};
   bool is_busy_ = false;
+  MonoTime busy_until_{};
   bool refuses_keys_ = false;
   bool refuses_data_ = false;
   MonoTime heard_at_{};

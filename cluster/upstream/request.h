@@ -73,7 +73,8 @@ struct UpstreamRequest {
   std::string shard;
   bool is_part = false;     // of a scattered command
   TopologyVersion version;  // of a part that names a shard: the topology that says which slots it covers
-  bool many_slots = false;  // it has keys of several slots
+  std::uint16_t shard_index = 0;      // of the shard that it was routed to, in the topology of that time
+  bool many_slots = false;            // it has keys of several slots
   ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
   ByteBuffer arguments;               // encode_arguments
   MonoTime deadline{};
@@ -86,6 +87,7 @@ struct UpstreamRequest {
   // shard's log time. So it can be sent again and still takes effect only once.
   Stamp stamp;                // set by the client or by `stamps`
   Stamps* stamps = nullptr;   // where the stamp comes from; null: from the client, or there is none yet
+  bool was_late = false;      // its shard did not execute it for that reason, and it is to be sent again
   bool may_have_run = false;  // an earlier attempt may have been executed
   ClientChannel* channel = nullptr;  // null: the client is gone, the reply is dropped
   ReplySink* sink = nullptr;

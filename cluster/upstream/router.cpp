@@ -207,7 +207,7 @@ UpstreamRequest& Router::allocate() {
   request.version = {};
   request.many_slots = false;
   request.stamps = nullptr;
-  request.may_have_run = false;
+  request.was_late = request.may_have_run = false;
   request.retries = 0;
   request.script = {};
   request.is_ending = false;
@@ -262,6 +262,8 @@ void Router::free_request(UpstreamRequest& request) {
 }
 
 void Router::route(UpstreamRequest& request) {
+  if (std::exchange(request.was_late, false) && request.channel->was_overtaken(request))
+    return fail_as_late(request);
   if (topology() == nullptr) {
     request.state = UpstreamRequest::State::kParked;
     unrouted_.push_back(&request);
@@ -304,14 +306,19 @@ bool Router::has_several_owners(std::span<const std::string_view> args, const Co
 
 void Router::route_to_owner(UpstreamRequest& request) {
   if (request.shard.empty()) {
-    upstream_at(topology()->owner_index(request.slot)).send(request);
+    send_to(topology()->owner_index(request.slot), request);
     return;
   }
   const Shard* shard = topology()->find_shard(request.shard);
   if (!request.version.is_none() && request.version != topology()->version)
     return complete(request, Scatter::kSlotsHaveMoved);
   if (shard == nullptr) return fail_without_shard(request);
-  upstream_at(static_cast<std::size_t>(shard - topology()->shards.data())).send(request);
+  send_to(static_cast<std::size_t>(shard - topology()->shards.data()), request);
+}
+
+void Router::send_to(std::size_t shard_index, UpstreamRequest& request) {
+  request.shard_index = static_cast<std::uint16_t>(shard_index);
+  upstream_at(shard_index).send(request);
 }
 
 void Router::fail_without_shard(UpstreamRequest& request) {

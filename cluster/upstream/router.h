@@ -130,6 +130,7 @@ class Router final : private ShardUpstreamHandler {
   void on_request_unparked(UpstreamRequest& request) override;
 
   void route_to_owner(UpstreamRequest& request);
+  void send_to(std::size_t shard_index, UpstreamRequest& request);
   bool has_several_owners(std::span<const std::string_view> args, const CommandRow& row);
   void add_deadline(UpstreamRequest& request);
   // Gives a waiting request a new deadline, because it must be sent again or answered soon.
@@ -146,6 +147,10 @@ class Router final : private ShardUpstreamHandler {
   void drop_idle_retired();
   void arm_deadline_timer();
   void expire_requests();
+  void on_too_late(UpstreamRequest& request);
+  void fail_as_late(UpstreamRequest& request);
+  bool is_being_served(const UpstreamRequest& request) const;
+  bool postpone(UpstreamRequest& request);
   void expire(UpstreamRequest& request);
   std::string expiry_error(const UpstreamRequest& request) const;
   Stamps& stamps_for(const std::string& shard);

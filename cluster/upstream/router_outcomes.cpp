@@ -12,6 +12,15 @@
 
 namespace ringhold {
 
+namespace {
+
+// The reply of a waiting command whose time is over.
+std::string_view nothing(RespVersion resp) {
+  return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+}
+
+}  // namespace
+
 // --- what the pools report ---
 
 void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& message) {
@@ -28,14 +37,7 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
       }
       return;
     case ReplyStatus::kTooLate:
-      request.script = {};  // it has only waited
-      if (is_patient(request)) return retry(request, "its shard is slow");
-      // It has waited for a script there, and was given more time here. If its client has sent more by now,
-      // that may have been executed already, and must not be overtaken.
-      if (request.deadline > world_.clock.turn_time() && !request.may_have_run && request.is_alone() &&
-          forget_stamp(request))
-        return retry(request, "its shard is slow");
-      fail(request, not_executed(request, "the command reached its shard after its deadline"));
+      on_too_late(request);
       return;
     case ReplyStatus::kNotOwner:
       request.script = {};  // likewise, and the terms of another shard say nothing about this one's
@@ -49,6 +51,28 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
     case ReplyStatus::kWaits:
       return;  // see on_request_waits
   }
+}
+
+// The shard has not executed it this time. If it was given more time here, because the shard was busy, it is
+// sent again, unless a later command of its client takes effect meanwhile: see route().
+void Router::on_too_late(UpstreamRequest& request) {
+  request.script = {};  // it has only waited
+  if (is_patient(request)) return retry(request, "its shard is slow");
+  const MonoTime now = world_.clock.turn_time();
+  if (request.may_have_run) return fail_as_late(request);
+  if (request.is_ending) return complete(request, nothing(request.resp));
+  if (request.deadline <= now || (!request.may_wait() && !forget_stamp(request)))
+    return fail_as_late(request);
+  if (request.channel->postponed_until() > now) {
+    request.deadline = std::max(request.channel->postponed_until(), now + options_.deadline);
+    request.channel->postpone(request.deadline);
+  }
+  request.was_late = true;
+  retry(request, "its shard is slow");
+}
+
+void Router::fail_as_late(UpstreamRequest& request) {
+  fail(request, not_executed(request, "the command reached its shard after its deadline"));
 }
 
 // For a durable shard, everything is sent again (but see ScriptAttempts). For a cache, only reads are, and
@@ -201,20 +225,42 @@ void Router::expire_requests() {
   if (!deadlines_.empty() || !retired_.empty()) arm_deadline_timer();
 }
 
-void Router::expire(UpstreamRequest& request) {
-  // A large reply on its way is not cut off while it makes progress.
+// Whether its shard says that it is busy, or is sending a large reply that makes progress.
+bool Router::is_being_served(const UpstreamRequest& request) const {
+  const ShardUpstream* upstream = request.upstream;
   if (request.state == UpstreamRequest::State::kInFlight &&
-      (request.upstream->receiving(request) || request.upstream->may_be_running(request))) {
-    request.deadline = world_.clock.turn_time() + limits::kTransferPatience;
-    add_deadline(request);
-    return;
+      (upstream->receiving(request) || upstream->may_be_running(request)))
+    return true;
+  if (upstream == nullptr && topology() != nullptr && topology()->has_owner(request.slot))
+    upstream = by_index_[topology()->owner_index(request.slot)];
+  return upstream != nullptr && upstream->is_busy();
+}
+
+// Gives more time to a request that is being served, and to one that waits behind such a request.
+bool Router::postpone(UpstreamRequest& request) {
+  const MonoTime now = world_.clock.turn_time();
+  ClientChannel& channel = *request.channel;
+  if (is_being_served(request)) {
+    request.deadline = now + limits::kTransferPatience;
+    channel.postpone(request.deadline);
+  } else if (request.upstream == nullptr && channel.postponed_until() > now) {
+    // Just after the other one, whose fate decides its own.
+    request.deadline = channel.postponed_until() + std::chrono::microseconds(1);
+  } else {
+    return false;
   }
+  add_deadline(request);
+  return true;
+}
+
+void Router::expire(UpstreamRequest& request) {
+  const bool has_nothing = request.is_ending && !request.may_have_run;
+  if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;
   if (is_patient(request)) {
     request.deadline = world_.clock.turn_time() + options_.deadline;
     add_deadline(request);
     return;
   }
-  const bool has_nothing = request.is_ending && !request.may_have_run;
   if (!has_nothing) ++figures_.expired;
   const std::string error = expiry_error(request);
   if (request.upstream != nullptr) {
@@ -223,7 +269,7 @@ void Router::expire(UpstreamRequest& request) {
     std::erase(unrouted_, &request);
     on_request_unparked(request);
   }
-  if (has_nothing) return complete(request, request.resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n");
+  if (has_nothing) return complete(request, nothing(request.resp));
   if (error.starts_with("UNCERTAIN")) ++figures_.uncertain;
   fail(request, error);
 }

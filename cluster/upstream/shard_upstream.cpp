@@ -113,7 +113,21 @@ ShardUpstream::Lane* ShardUpstream::lane_of(const PeerLink& link) {
 
 bool ShardUpstream::congested(const Lane& lane) const {
   return lane.link->unsent() > limits::kUpstreamQueueBytesMax / lanes_.size() ||
-         lane.in_flight.size() >= limits::kUpstreamQueueRequestsMax;
+         lane.in_flight.size() >= limits::kUpstreamQueueRequestsMax ||
+         (lane.link->was_busy_lately() && is_held_up(lane));
+}
+
+// What was sent now would wait at the server, and overtake earlier requests that come back as too late.
+bool ShardUpstream::is_held_up(const Lane& lane) const {
+  if (lane.link->refuses_keys() || lane.in_flight.empty() || lane.in_flight.front() == nullptr) return false;
+  return world_.clock.turn_time() - lane.in_flight.front()->sent_at >= limits::kBusyHoldsBackAfter;
+}
+
+bool ShardUpstream::is_busy() const {
+  const auto says_so = [](const PeerLink& link) { return link.was_busy_lately() && link.leads(); };
+  const PeerLink* watcher = watcher_of(leader_);
+  return (watcher != nullptr && says_so(*watcher)) ||
+         std::any_of(lanes_.begin(), lanes_.end(), [&](const Lane& lane) { return says_so(*lane.link); });
 }
 
 Refusals ShardUpstream::refusals() const {
@@ -153,7 +167,9 @@ void ShardUpstream::send(UpstreamRequest& request) {
     return handler_.on_script_held_back(*this, request, why);
   ++pending_;
   request.upstream = this;
-  if (lane.parked.empty() && is_open(lane) && !congested(lane)) {
+  // SCRIPT KILL must not wait for the script.
+  const bool goes_first = request.row->passes_scripts() && request.is_alone();
+  if (is_open(lane) && (goes_first || (lane.parked.empty() && !congested(lane)))) {
     write(lane, request);
     return;
   }
@@ -193,7 +209,7 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
 // except blocking commands.
 void ShardUpstream::refuse_if_long_closed(Lane& lane) {
   if (lane.refusing || is_open(lane)) return;
-  if (world_.clock.turn_time() - lane.closed_since < options_.deadline) return;
+  if (world_.clock.turn_time() - lane.closed_since < options_.deadline || is_busy()) return;
   lane.refusing = true;
   while (lane.patient < lane.parked.size()) {
     if (lane.parked[lane.patient]->may_wait()) {
@@ -430,7 +446,8 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (runs_scripts(*request->row) && message.reply.starts_with("-NOSCRIPT")) lane.scripts.clear();
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->sent_at).count()));
   // It is sent again, and so is what its client has sent after it: in their order.
-  if (message.status == ReplyStatus::kNotLeader) return_parked(lane);
+  if (message.status == ReplyStatus::kNotLeader || message.status == ReplyStatus::kTooLate)
+    return_parked(lane);
   handler_.on_request_replied(*request, message);
 }
 

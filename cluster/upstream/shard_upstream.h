@@ -136,6 +136,8 @@ class ShardUpstream final : private PeerLinkHandler {
     return (runs_scripts(*request.row) || link.is_busy()) &&
            world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
   }
+  // Whether its leader has just said, on any link, that it is alive and busy.
+  bool is_busy() const;
   // As far as its leader has said so.
   Refusals refusals() const;
   // Requests in flight or parked.
@@ -177,6 +179,7 @@ class ShardUpstream final : private PeerLinkHandler {
   void note_open(Lane& lane);
   void note_silence(MonoTime since);
   bool congested(const Lane& lane) const;
+  bool is_held_up(const Lane& lane) const;
   static bool understands(const Lane& lane, const UpstreamRequest& request);
   // Null: it may be written, or that is not known before the lane is open.
   static const char* why_held_back(const Lane& lane, const UpstreamRequest& request);

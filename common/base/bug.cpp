@@ -39,6 +39,8 @@ constexpr std::array kBugs = {
            "a snapshot's chunk is taken from a leader of an older term"},
     BugRow{Bug::kQuorumByLease, "quorum-by-lease",
            "a leader that is to ask a majority before each read relies on its lease"},
+    BugRow{Bug::kBusyTakenForDead, "busy-taken-for-dead",
+           "a replica says nothing to the others while it computes"},
     BugRow{Bug::kLagNotNoticed, "lag-not-noticed",
            "a follower takes what it may commit for all that is committed"},
     BugRow{Bug::kOlderVotePreferred, "older-vote-preferred", "of two copies of the vote, the older counts"},

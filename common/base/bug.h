@@ -33,6 +33,7 @@ enum class Bug {
   kSnapshotWithoutMembership,  // a snapshot bears the members of the one before
   kChunkOfOldLeader,           // a snapshot's chunk is taken from a leader of an older term
   kQuorumByLease,              // a leader that is to ask a majority before each read relies on its lease
+  kBusyTakenForDead,           // a replica says nothing to the others while it computes
   kLagNotNoticed,              // a follower takes what it may commit for all that is committed
   kOlderVotePreferred,         // of two copies of the vote, the older counts
   // Replicas: dataserver/replica, cluster/upstream

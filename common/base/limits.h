@@ -235,14 +235,30 @@ inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);
 inline constexpr std::size_t kGatherBytesMax = 512 * kMiB;
 
 // --- Consensus ---
-// A command that may take so long is announced to the other replicas, which would elect another leader else.
-inline constexpr auto kLongCommand = std::chrono::milliseconds(50);
 // If a write of the log takes longer, the disk is considered broken, and the replica gives up the leadership.
 inline constexpr auto kLogSilenceMax = std::chrono::seconds(1);
-// If the timer for elections fires this late, because the process was busy or stopped, it waits for the same
-// time again, so that messages which have arrived meanwhile are read first.
-inline constexpr auto kLateTick = std::chrono::milliseconds(30);
-inline constexpr auto kLateTickGrace = std::chrono::milliseconds(5);
+// Before a replica acts on the silence of others, it reads its sockets once more, for this long.
+inline constexpr auto kListenAgainTime = std::chrono::milliseconds(2);
+// --election-timeout. A lease is always derived from the least value, so replicas may have different ones.
+inline constexpr auto kElectionTimeoutMin = std::chrono::milliseconds(300);
+inline constexpr auto kElectionTimeoutMax = std::chrono::seconds(10);
+// Needless elections lengthen the time-out by this at most. With that, a failover still ends within about the
+// default deadline.
+inline constexpr auto kElectionBackoffMax = std::chrono::milliseconds(1500);
+
+// --- A busy server ---
+// A loop whose turn has lasted this long is busy, and says so at this interval (Stream::set_busy_signal).
+// With the interval of heartbeats, that stays well below the shortest election time-out.
+inline constexpr auto kBusyAfter = std::chrono::milliseconds(50);
+// After this time in one turn it is taken to hang. The largest commands need some seconds.
+inline constexpr auto kBusyMax = std::chrono::seconds(30);
+// ... and so is one that has used no CPU time for this long: it is blocked, for instance by a disk.
+inline constexpr auto kBlockedAfter = std::chrono::seconds(1);
+// A server counts as busy for this long after it has said so: it needs a moment for what has piled up.
+inline constexpr auto kBusyRemembered = std::chrono::seconds(1);
+// When a busy server has left a request unanswered for this long, later ones wait at their sender, where
+// their time does not run out.
+inline constexpr auto kBusyHoldsBackAfter = std::chrono::milliseconds(100);
 
 // --- Topology ---
 inline constexpr std::size_t kShardsMax = 1024;
@@ -411,7 +427,9 @@ inline constexpr int kSlicesInOneStep = 64;
 inline constinit Knob kFreeBacklogBytes = 16 * kMiB;
 
 // --- Scripts ---
-// A script pauses for other work after this many steps, about 10 ms. See lua::StepBudget.
+// Scripts pause for other work after this time, however many they are and whatever they do ...
+inline constexpr auto kScriptSliceTime = std::chrono::milliseconds(10);
+// ... and one script after this many steps, which take about as long. See lua::StepBudget.
 inline constexpr std::uint64_t kScriptSliceSteps = 100'000;
 // Commands wait this long for a running script, and are then refused: Redis's busy-reply-threshold.
 inline constexpr auto kScriptPatience = std::chrono::seconds(5);
@@ -485,7 +503,7 @@ inline constexpr std::size_t kBackupSetAsideBytesMin = 64 * kMiB;
 // one.
 inline constinit Knob kEntryPayloadBytes = 512 * kKiB;
 // The size of one command, and so of one value, on a durable shard. Each replica copies it several times.
-// With 64 MB, that takes as long as an election time-out: the leader would lose its leadership.
+// With 64 MB, that would hold up other clients for a third of a second.
 inline constinit Knob kReplicaCommandBytesMax = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart
 // reads this much in about a second.

@@ -144,6 +144,8 @@ struct CommandRow {
   Audit audit = Audit::kDefault;
 
   bool is_write() const { return (flags & kReadOnly) == 0 && (flags & kWrite) != 0; }
+  // Whether a shard executes it while a script is running: SCRIPT KILL, for instance.
+  bool passes_scripts() const { return (flags & kAllowBusy) != 0 && (flags & kNotOnKeys) != 0; }
   bool is_read_only() const { return (flags & (kReadOnly | kNotOnKeys)) != 0; }
   bool is_short_form() const { return !rewrite.empty(); }
   bool is_subcommand() const { return name.find('|') != std::string_view::npos; }

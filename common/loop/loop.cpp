@@ -33,14 +33,8 @@ Loop::Loop() {
   INVARIANT(uv_async_init(&uv_, &async_, [](uv_async_t* async) { loop_of(async).run_posted(); }) == 0);
   // Timers and closings may have produced output: out with it before the loop waits. What happens after the
   // wait is a new turn with a new time.
-  uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) {
-    loop_of(prepare).flush();
-    loop_of(prepare).stale_ = true;
-  });
-  uv_check_start(&check_, [](uv_check_t* check) {
-    loop_of(check).flush();
-    loop_of(check).stale_ = true;
-  });
+  uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) { loop_of(prepare).end_turn(); });
+  uv_check_start(&check_, [](uv_check_t* check) { loop_of(check).end_turn(); });
 }
 
 Loop::~Loop() {
@@ -79,6 +73,21 @@ void Loop::refresh() const {
   turn_time_ = MonoTime(read_clock(CLOCK_BOOTTIME));
   wall_ms_ = std::chrono::duration_cast<std::chrono::milliseconds>(read_clock(CLOCK_REALTIME)).count();
   stale_ = false;
+  turn_began_.store(turn_time_.time_since_epoch().count(), std::memory_order_relaxed);
+}
+
+void Loop::end_turn() {
+  if (!at_turn_end_.empty()) enter();
+  flush();
+  if (std::exchange(stale_, true)) return;
+  turn_began_.store(0, std::memory_order_relaxed);
+  if (const auto took = now() - turn_time_; took >= limits::kBusyAfter) busy_time_ += took;
+}
+
+std::optional<MonoTime> Loop::turn_began() const {
+  const MonoTime::rep began = turn_began_.load(std::memory_order_relaxed);
+  if (began == 0) return std::nullopt;
+  return MonoTime(std::chrono::microseconds(began));
 }
 
 MonoTime Loop::turn_time() const {

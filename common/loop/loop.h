@@ -5,16 +5,18 @@
 // a wait were handled, the flush hook runs (common/net/uv_network.h sends what the turn has produced).
 //
 // Life: it must not be running when it is destroyed. Everything that uses it (timers, streams, listeners) is
-// destroyed before; pending deferred and posted tasks are dropped. Only post() may be called from other
-// threads.
+// destroyed before; pending deferred and posted tasks are dropped. Only now(), post() and
+// turn_began() may be called from other threads.
 #pragma once
 
 #include <uv.h>
 
 #include <array>
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <vector>
 
 #include "common/base/limits.h"
@@ -43,7 +45,10 @@ class Loop final : public Clock, public Scheduler {
   MonoTime turn_time() const override;
   MonoTime now() const override;
   MonoTime tick() const override;
+  std::chrono::microseconds busy_time() const override { return busy_time_; }
   UnixMs wall_ms() const override;
+  // When the present turn began; nullopt while the loop waits for the kernel.
+  std::optional<MonoTime> turn_began() const;
 
   // Scheduler
   std::unique_ptr<Timer> make_timer(std::function<void()> on_fire) override;
@@ -77,6 +82,7 @@ class Loop final : public Clock, public Scheduler {
   void drain();
   void run_posted();
   void flush();
+  void end_turn();
   void close_handles();
 
   uv_loop_t uv_{};
@@ -89,6 +95,8 @@ class Loop final : public Clock, public Scheduler {
   mutable bool stale_ = true;  // the cached times must be read again
   mutable MonoTime turn_time_{};
   mutable UnixMs wall_ms_ = 0;
+  mutable std::atomic<MonoTime::rep> turn_began_{0};  // turn_time_ for other threads; 0 between turns
+  std::chrono::microseconds busy_time_{0};
 
   std::vector<std::function<void()>> deferred_;
   std::vector<std::function<void()>> at_turn_end_;

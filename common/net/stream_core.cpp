@@ -48,6 +48,7 @@ void StreamCore::evict() {
 
 // Starts closing in order. `why` is the reason for the user.
 void StreamCore::end(Error why) {
+  end_busy_signal();
   why_ = std::move(why);
   state_ = State::kClosing;
   goodbye_due_ = true;
@@ -101,6 +102,7 @@ void StreamCore::finish(Error why) {
 // Lets go of everything that the loop or the process counts.
 void StreamCore::dispose() {
   state_ = State::kClosed;
+  end_busy_signal();
   hub_.remove(*this);
   if (attempt_ != nullptr) std::exchange(attempt_, nullptr)->cancel();
   if (write_ != nullptr) std::exchange(write_, nullptr)->core = nullptr;

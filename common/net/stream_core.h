@@ -76,6 +76,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // Precondition: established. Whether it resumed an earlier TLS session.
   bool resumed() const { return session_->resumed(); }
   void schedule_flush();
+  void set_busy_signal(std::string_view message);
   std::size_t unsent() const;
   void pause_reading();
   void resume_reading();
@@ -94,6 +95,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
  private:
   enum class State { kConnecting, kHandshaking, kOpen, kClosing, kLingering, kClosed };
   struct WriteRequest;
+  class SessionUse;
 
   StreamCore(StreamHub& hub, TlsContextPtr context);
 
@@ -118,11 +120,14 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void note_read(std::size_t bytes);
   void receive(std::string_view ciphertext);
   void read_plaintext();
+  TlsSession::Status decrypt(ByteBuffer& input);
   void keep_ticket();
   void end_of_input(int code);
   void peer_left(int code);
   void note_if_high();
   void pump();
+  bool send_slice(std::size_t bytes);
+  void end_busy_signal();
   void send_scratch();
   void start_write(ByteBuffer& rest);
   void on_written(int status);
@@ -153,7 +158,8 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::unique_ptr<Timer> timer_;  // for the handshake, later for closing
   // Bytes that the kernel has not accepted yet; owned by libuv until its callback.
   WriteRequest* write_ = nullptr;
-  ByteBuffer queued_;  // ciphertext that waits for write_
+  ByteBuffer queued_;                        // ciphertext that waits for write_
+  std::unique_ptr<BusySignals::Line> line_;  // null: no other thread uses the session
 
   Error why_;  // set from kClosing on, or after a failed write
   std::size_t buffered_ = 0;
@@ -167,6 +173,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::optional<int> end_pending_;  // the peer left while paused; see peer_left()
   bool peer_ended_ = false;         // its FIN or reset has arrived
   bool intact_ = false;             // the TLS session is established and can carry output
+  bool is_between_flushes_ = true;  // all output of the last flush is encrypted
   bool goodbye_due_ = false;
   bool write_broken_ = false;
 };

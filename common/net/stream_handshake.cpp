@@ -138,6 +138,7 @@ void StreamCore::refuse(Error why) {
 
 // The TLS session is of no more use, but an alert that says why is on its way: close in good order.
 void StreamCore::give_up_session(Error why) {
+  end_busy_signal();
   why_ = std::move(why);
   state_ = State::kClosing;
   intact_ = false;

@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/loop/loop.h"
 #include "common/loop/process_resources.h"
+#include "common/net/busy_signals.h"
 #include "common/net/handshake_queue.h"
 #include "common/net/resolver.h"
 #include "common/reactor/network.h"
@@ -39,6 +40,7 @@ class StreamHub {
   Loop& loop() { return loop_; }
   Resolver& resolver() { return resolver_; }
   HandshakeQueue& handshakes() { return handshakes_; }
+  BusySignals& busy_signals() { return busy_signals_; }
   ProcessResources& resources() const { return *resources_; }
   NetworkFigures& figures() { return figures_; }
   const NetworkFigures& figures() const { return figures_; }
@@ -63,6 +65,7 @@ class StreamHub {
   Loop& loop_;
   Resolver resolver_;
   HandshakeQueue handshakes_;
+  BusySignals busy_signals_{loop_};
   std::shared_ptr<ProcessResources> resources_;
   NetTimeouts timeouts_;
   ByteBuffer scratch_;

@@ -22,6 +22,56 @@ constexpr int kGoodbye = 0;
 
 }  // namespace
 
+// --- the busy signal ---
+
+// Keeps the thread of BusySignals away from the session and the socket. Its scope must not call the stream's
+// user, and ends with send_scratch().
+class StreamCore::SessionUse {
+ public:
+  explicit SessionUse(StreamCore& core) : core_(core), line_(core.line_.get()) {
+    if (line_ == nullptr) return;
+    core_.hub_.busy_signals().mutex().lock();
+    if (line_->rest.empty()) return;
+    core_.hub_.scratch().append(line_->rest.view());
+    line_->rest.clear();
+  }
+  ~SessionUse() {
+    if (line_ == nullptr) return;
+    line_->is_clear = core_.intact_ && core_.is_between_flushes_ && core_.write_ == nullptr &&
+                      core_.queued_.empty() && !core_.write_broken_;
+    core_.hub_.busy_signals().mutex().unlock();
+  }
+  SessionUse(const SessionUse&) = delete;
+  SessionUse& operator=(const SessionUse&) = delete;
+
+ private:
+  StreamCore& core_;
+  BusySignals::Line* line_;
+};
+
+void StreamCore::set_busy_signal(std::string_view message) {
+  if (state_ != State::kOpen || (line_ == nullptr && message.empty())) return;
+  if (line_ == nullptr) {
+    line_ = std::make_unique<BusySignals::Line>();
+    line_->session = session_.get();
+    uv_fileno(reinterpret_cast<uv_handle_t*>(socket_), &line_->socket);
+    is_between_flushes_ = is_between_flushes_ && stream_->output().empty();
+    hub_.busy_signals().add(*line_);
+  }
+  const SessionUse use(*this);
+  line_->message = message;
+  send_scratch();
+}
+
+void StreamCore::end_busy_signal() {
+  if (line_ == nullptr) return;
+  hub_.busy_signals().remove(*line_);
+  const auto line = std::move(line_);
+  if (state_ == State::kClosed) return;
+  hub_.scratch().append(line->rest.view());
+  send_scratch();
+}
+
 // --- reading ---
 
 void StreamCore::pause_reading() {
@@ -123,17 +173,28 @@ void StreamCore::receive(std::string_view ciphertext) {
     session_ = TlsSession::accept(*context_);
     context_.reset();
   }
-  session_->feed(ciphertext);
+  {
+    const SessionUse use(*this);
+    session_->feed(ciphertext);
+    send_scratch();
+  }
   if (state_ == State::kHandshaking) advance_handshake();
   if (state_ == State::kOpen) read_plaintext();
+}
+
+TlsSession::Status StreamCore::decrypt(ByteBuffer& input) {
+  const SessionUse use(*this);
+  const TlsSession::Status status = session_->read(input, hub_.scratch());
+  if (status == TlsSession::Status::kFailed) intact_ = false;
+  send_scratch();
+  keep_ticket();
+  return status;
 }
 
 void StreamCore::read_plaintext() {
   ByteBuffer& input = stream_->input();
   const std::size_t before = input.size();
-  const TlsSession::Status status = session_->read(input, hub_.scratch());
-  send_scratch();
-  keep_ticket();
+  const TlsSession::Status status = decrypt(input);
   if (paused_) {
     update_reading();
   } else if (input.size() > before && handler_ != nullptr) {
@@ -216,16 +277,8 @@ void StreamCore::pump() {
   for (std::size_t share = limits::kTurnBytesMax; !output.empty() && write_ == nullptr && !write_broken_;) {
     if (share == 0) return schedule_flush();
     const std::size_t slice = std::min({output.size(), limits::kWriteSliceBytes, share});
-    if (session_->write(output.view().substr(0, slice), hub_.scratch()) == TlsSession::Status::kFailed) {
-      hub_.scratch().clear();
-      return finish(session_->failure());
-    }
-    output.consume(slice);
+    if (!send_slice(slice)) return finish(session_->failure());
     share -= slice;
-    // One side has finished sending, but the peer is still reading. (Not for links: lost requests are
-    // repeated, and a stopping server does not wait for them.)
-    if (end_pending_ || (state_ == State::kClosing && !is_link())) start_timer(hub_.timeouts().close);
-    send_scratch();
   }
   if (state_ != State::kOpen) return;
   output.release_if_empty();
@@ -233,6 +286,24 @@ void StreamCore::pump() {
     was_high_ = false;
     if (handler_ != nullptr) handler_->on_drained();
   }
+}
+
+// False if the session has failed.
+bool StreamCore::send_slice(std::size_t bytes) {
+  const SessionUse use(*this);
+  ByteBuffer& output = stream_->output();
+  if (session_->write(output.view().substr(0, bytes), hub_.scratch()) == TlsSession::Status::kFailed) {
+    hub_.scratch().clear();
+    intact_ = false;
+    return false;
+  }
+  output.consume(bytes);
+  is_between_flushes_ = output.empty();
+  // One side has finished sending, but the peer is still reading. (Not for links: lost requests are repeated,
+  // and a stopping server does not wait for them.)
+  if (end_pending_ || (state_ == State::kClosing && !is_link())) start_timer(hub_.timeouts().close);
+  send_scratch();
+  return true;
 }
 
 // Sends what the hub's scratch buffer holds, and leaves it empty.
@@ -281,6 +352,8 @@ void StreamCore::start_write(ByteBuffer& rest) {
 }
 
 void StreamCore::on_written(int status) {
+  // The thread has written nothing while write_ was under way, so the scratch buffer is still empty.
+  const SessionUse use(*this);
   write_ = nullptr;
   if (status < 0) write_failed(status);
   if (!queued_.empty()) {

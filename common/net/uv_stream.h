@@ -22,7 +22,7 @@ class UvStream final : public Stream {
   void set_handler(StreamHandler* handler) override { core_->set_handler(handler); }
   const PeerInfo& peer() const override { return core_->peer(); }
   void flush() override { core_->schedule_flush(); }
-  void flush_now() override { core_->flush_now(); }
+  void set_busy_signal(std::string_view message) override { core_->set_busy_signal(message); }
   std::size_t unsent() const override { return core_->unsent(); }
   void pause_reading() override { core_->pause_reading(); }
   void resume_reading() override { core_->resume_reading(); }

@@ -28,6 +28,11 @@ class Clock {
   // Stays the same for some milliseconds (limits::kClockTickMax), and is much cheaper to ask than now(): who
   // only wants to know whether something took long looks whether it has changed.
   virtual MonoTime tick() const { return now(); }
+  // The sum of this loop's past turns that took limits::kBusyAfter or longer.
+  virtual std::chrono::microseconds busy_time() const { return {}; }
+  // turn_time() by a clock that stands still during those turns. For time-outs that judge others: while this
+  // loop computes, it neither asks them anything nor hears them.
+  MonoTime listening_time() const { return turn_time() - busy_time(); }
   // Milliseconds since the Unix epoch at which this loop turn began. May jump, either way.
   virtual UnixMs wall_ms() const = 0;
 };

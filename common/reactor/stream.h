@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
@@ -73,8 +74,11 @@ class Stream {
 
   // output() has content: send it at the end of this turn. Calling it often costs nothing.
   virtual void flush() = 0;
-  // The same at once, if the kernel takes it: something follows in this turn that takes long.
-  virtual void flush_now() { flush(); }
+  // While a turn of this loop takes long, another thread sends `message` every limits::kBusyAfter, for at
+  // most limits::kBusyMax. It goes between two flushes, never into one, and may overtake any output but that
+  // which was written before the first call. None is sent while earlier bytes wait for the peer to read.
+  // Empty: nothing is sent.
+  virtual void set_busy_signal(std::string_view /*message*/) {}
   // Bytes that were flushed and have not reached the kernel.
   virtual std::size_t unsent() const = 0;
   // While paused, on_input is not called, and input() may still grow to input_room(); then the kernel's

@@ -26,9 +26,10 @@ constexpr const char* kScriptSource = "@user_script";
 constexpr const char* kLibrarySource = "@user_function";
 // Lua's own words for it.
 constexpr std::string_view kNoMemory = "not enough memory";
-// Lua counts instructions, of 5 to 10 ns each.
-constexpr int kInstructionsPerCount = 1000;
-constexpr std::uint64_t kStepsPerCount = 75;
+// Lua counts instructions, of 5 to 10 ns each as a rule. One that joins or compares large strings takes
+// milliseconds, so only a few may pass between two looks at the clock.
+constexpr int kInstructionsPerCount = 120;
+constexpr std::uint64_t kStepsPerCount = 9;
 
 struct Output {
   ReplyWriter& reply;
@@ -99,7 +100,8 @@ void Interpreter::collect_if_due() {
   heap_.on_collected();
 }
 
-Interpreter::Interpreter(std::function<void()> on_slice_end) : on_slice_end_(std::move(on_slice_end)) {
+Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool()> is_slice_over)
+    : on_slice_end_(std::move(on_slice_end)), is_slice_over_(std::move(is_slice_over)) {
   const Heap::Unlimited unlimited(heap_);
   lua_.reset(lua_newstate(allocate, this));
   if (lua_ == nullptr) allocation_failed();
@@ -246,9 +248,13 @@ void Interpreter::on_count(lua_State* lua, lua_Debug* /*where*/) {
   self.collect_if_due();
   try {
     self.spend(kStepsPerCount);
+    self.look_at_clock();
   } catch (const ScriptEnded&) {
   }
-  if (!self.is_killed_) return;
+  if (!self.is_killed_) {
+    if (lua_gethookcount(lua) == 1) lua_sethook(lua, on_count, LUA_MASKCOUNT, kInstructionsPerCount);
+    return;
+  }
   // It may catch the error: then the next instruction is its last chance, and so on.
   lua_sethook(lua, on_count, LUA_MASKCOUNT, 1);
   luaL_error(lua, "%s", kScriptKilled);
@@ -304,7 +310,8 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
   is_killed_ = false;
   refill(limits::kScriptSliceSteps);
   redis_.begin(host);
-  lua_sethook(lua, on_count, LUA_MASKCOUNT, kInstructionsPerCount);
+  // The scripts before it may have used up the time, each too short to look at the clock.
+  lua_sethook(lua, on_count, LUA_MASKCOUNT, is_time_up() ? 1 : kInstructionsPerCount);
   collect_if_due();
   const std::size_t memory_before = heap_.bytes();
   const std::size_t start = reply.out().size();

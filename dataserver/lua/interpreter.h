@@ -27,8 +27,9 @@ namespace ringhold::lua {
 class Interpreter final : private StepBudget {
  public:
   // `on_slice_end` is called in the middle of a script after each limits::kScriptSliceSteps, and may take
-  // long to return.
-  explicit Interpreter(std::function<void()> on_slice_end);
+  // long to return. It is also called when `is_slice_over` says so, which is asked before each script, after
+  // each of its commands, and every few instructions.
+  explicit Interpreter(std::function<void()> on_slice_end, std::function<bool()> is_slice_over = {});
   ~Interpreter() override;
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
@@ -61,6 +62,7 @@ class Interpreter final : private StepBudget {
   static int add_place(lua_State* lua);
   static int write_result(lua_State* lua);
   void run_out() override;
+  bool is_time_up() const override { return is_slice_over_ && is_slice_over_(); }
 
   // Calls body(), and restores the stack. False: Lua has raised an error, as a rule for lack of memory.
   template <typename Body>
@@ -85,6 +87,7 @@ class Interpreter final : private StepBudget {
   };
 
   std::function<void()> on_slice_end_;
+  std::function<bool()> is_slice_over_;
   Heap heap_;
   bool is_killed_ = false;
   RandomNumbers random_;

@@ -229,6 +229,7 @@ bool RedisLibrary::execute(lua_State* lua) {
     reply_.release_if_empty();
   }
   spend_all(*budget_, kStepsPerCommand + bytes / kBytesPerStep);
+  budget_->look_at_clock();
   return !is_error;
 }
 

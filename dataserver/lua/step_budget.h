@@ -25,6 +25,10 @@ class StepBudget {
       run_out();
     }
   }
+  // After work whose steps nobody has counted. Otherwise like spend().
+  void look_at_clock() {
+    if (is_time_up()) run_out();
+  }
 
  protected:
   void refill(std::uint64_t steps) { left_ = steps; }
@@ -32,6 +36,7 @@ class StepBudget {
  private:
   // Refills it, or throws.
   virtual void run_out() = 0;
+  virtual bool is_time_up() const { return false; }
 
   std::uint64_t left_ = 0;
 };

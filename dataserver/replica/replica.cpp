@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "dataserver/scripts/long_work.h"
 
 namespace ringhold {
 
@@ -440,11 +441,21 @@ void Replica::tick() {
     propose_parts();
     close_batch();
   }
-  for (Batch& batch : batches_) {
-    if (!batch.is_running) end_old(batch);
+  if (was_held_up()) held_up_at_ = world_.clock.turn_time();
+  if (world_.clock.turn_time() - held_up_at_ >= options_.deadline) {
+    for (Batch& batch : batches_) end_old(batch);
+    give_up_old();
   }
-  give_up_old();
   note_room();
+}
+
+// Whether commands have had to wait for work since the last tick, and not for a missing majority.
+bool Replica::was_held_up() {
+  const auto busy_time = world_.clock.busy_time();
+  const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
+  return is_running_ahead() ||
+         (leads() && (was_busy || driver_.has_busy_peer() ||
+                      (options_.scripts.work != nullptr && options_.scripts.work->is_busy())));
 }
 
 // After a whole deadline, clients are told that the outcome is unknown.

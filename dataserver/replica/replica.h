@@ -100,8 +100,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
 
   // Call it when the LongWork has ended.
   void on_idle() { driver_.resume(); }
-  // The next command may take so long, and this server says nothing meanwhile.
-  void announce_silence(std::chrono::milliseconds time) { driver_.announce_silence(time); }
+  // Whether it leads, and commands may have to wait for another replica that is busy.
+  bool awaits_busy_replica() const { return leads() && driver_.has_busy_peer(); }
   // Call it every limits::kHousekeepingInterval: advances log time, and ends commands that have waited too
   // long.
   void tick();
@@ -254,7 +254,6 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void take_messages(const std::vector<SentMessage>& messages) override;
   std::size_t held_bytes() const override { return texts_.size(); }
   void on_slots() override { owner_.on_slots(); }
-  void on_long_command(std::chrono::milliseconds time) override { announce_silence(time); }
   Id128 own_shard() const override { return driver_.identity().shard; }
   void on_topology(std::string_view encoded) override;
   void on_log_level(ReleaseLevel level) override { driver_.set_log_level(level); }
@@ -285,6 +284,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void give_back(Batch batch, CommandEnd end);
   void give_back_unproposed();
   void end_one(Waiting& waiting, CommandEnd end, std::string_view text, const Stamp& stamp = {});
+  bool was_held_up();
   void end_old(Batch& batch);
   void give_up_old();
   void tell_clients();
@@ -323,6 +323,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   std::vector<End> telling_;
   ByteBuffer texts_;
   std::deque<Stamp> moved_;  // stamps of the commands in ends_ and telling_ that have moved, in their order
+  std::chrono::microseconds busy_time_{0};  // the clock's, at the last tick
+  MonoTime held_up_at_{};                   // deadlines count from here at the earliest
   bool tells_soon_ = false;
   bool somebody_waits_ = false;
   Guard guard_;

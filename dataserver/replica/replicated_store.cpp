@@ -13,7 +13,6 @@
 #include "dataserver/backup/restore.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/expected_time.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/entry_digest.h"
@@ -248,8 +247,6 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   if (!is_read) changed_keys_.begin_command(now);
   const bool is_old_write = log_level_ < kLevelOfBounds && !is_read;
   if (is_old_write) lagging_watches_.before(*found.row, command, args_, changed_keys_.moment(), parts_term_);
-  const auto time = expected_time(*found.row, args_, store_, command.database);
-  if (time >= limits::kLongCommand) taker_.on_long_command(time);
   store_.select(command.database);
   reply_.clear();
   ReplyWriter reply(reply_, command.resp);

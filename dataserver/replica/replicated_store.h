@@ -66,8 +66,6 @@ class ReplyTaker : public OutcomeTaker {
   virtual void on_slots() {}
   // The id of the shard whose log this is.
   virtual Id128 own_shard() const { return {}; }
-  // Applying the next command may take so long.
-  virtual void on_long_command(std::chrono::milliseconds /*time*/) {}
   // The log's level has been raised.
   virtual void on_log_level(ReleaseLevel level) = 0;
   // The log contains something that this release does not support: no further entries are applied.

@@ -14,6 +14,7 @@ LongWork::~LongWork() = default;
 bool LongWork::run(std::function<void()> work, std::function<void()> done) {
   INVARIANT(!is_busy());
   if (fiber_ == nullptr) fiber_ = std::make_unique<lua::Fiber>(limits::kScriptStackBytes);
+  begin_slice();
   if (fiber_->run(std::move(work))) return true;
   begun_ = world_.clock.turn_time();
   done_ = std::move(done);
@@ -36,6 +37,7 @@ bool LongWork::is_long() const {
 void LongWork::go_on_later() {
   world_.scheduler.post([this, life = guard_.watch()] {
     if (life.expired()) return;
+    begin_slice();
     if (!fiber_->resume()) return go_on_later();
     begun_.reset();
     std::exchange(done_, nullptr)();

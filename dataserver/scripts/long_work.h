@@ -25,6 +25,8 @@ class LongWork {
   bool run(std::function<void()> work, std::function<void()> done);
   // Within `work`: others have their turn. Else it does nothing.
   void pause();
+  // Within `work`: whether it has run for limits::kScriptSliceTime since others had their turn. Cheap.
+  bool is_slice_over() const { return world_.clock.tick() >= slice_ends_; }
   std::function<void()> on_idle;  // it is not busy any more
   // At once, or as soon as it is not busy any more.
   void when_idle(std::function<void()> task);
@@ -36,6 +38,7 @@ class LongWork {
   void set_patience(std::chrono::milliseconds patience) { patience_ = patience; }
 
  private:
+  void begin_slice() { slice_ends_ = world_.clock.tick() + limits::kScriptSliceTime; }
   void go_on_later();
 
   World world_;
@@ -44,6 +47,7 @@ class LongWork {
   std::function<void()> done_;
   std::vector<std::function<void()>> when_idle_;
   std::optional<MonoTime> begun_;
+  MonoTime slice_ends_;  // by Clock::tick
   Guard guard_;
 };
 

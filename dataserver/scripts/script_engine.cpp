@@ -21,7 +21,8 @@ ScriptEngine::ScriptEngine(Options options) : options_(std::move(options)) {}
 ScriptEngine::~ScriptEngine() = default;
 
 lua::Interpreter& ScriptEngine::interpreter() {
-  if (lua_ == nullptr) lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end);
+  if (lua_ == nullptr)
+    lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end, options_.is_slice_over);
   return *lua_;
 }
 

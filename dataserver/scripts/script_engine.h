@@ -34,6 +34,8 @@ class ScriptEngine final : public ScriptRunner {
     std::function<void()> on_slice_end;
     // The time, which goes on while a script runs.
     std::function<UnixMs()> now;
+    // Whether on_slice_end is due by the clock. See lua::Interpreter.
+    std::function<bool()> is_slice_over;
   };
   explicit ScriptEngine(Options options);
   ~ScriptEngine() override;

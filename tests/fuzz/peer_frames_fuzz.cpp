@@ -81,6 +81,7 @@ void handle(const Frame& frame) {
       round_trip<EditResultMessage>(frame.body);
       break;
     case PeerMessage::kGoodbye:
+    case PeerMessage::kBusy:
       break;
     case PeerMessage::kVia:
       round_trip<ViaMessage>(frame.body);

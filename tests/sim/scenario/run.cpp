@@ -21,6 +21,7 @@
 #include "tests/sim/scenario/cluster.h"
 #include "tests/sim/scenario/file_editor.h"
 #include "tests/sim/scenario/founding.h"
+#include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/run_checks.h"
 #include "tests/sim/scenario/store_life.h"
 
@@ -117,6 +118,11 @@ class Run {
     for (const auto& [name, process] : client_processes_) processes.push_back(process);
     Chaos chaos(world_, cluster_, editor_, processes, plan_.faults, faults_);
     chaos.start();
+    LongCommands long_commands(world_, cluster_, faults_);
+    if (LongCommands::suits(plan_)) {
+      if (LongCommands::is_calm(plan_)) long_commands.forbid_elections();
+      if (LongCommands::is_calm(plan_) || plan_.seed % 4 == 0) long_commands.start();
+    }
     editor_.start();
     if (plan_.moves_slots) watch_scans();
     if (plan_.proxies > 0) open_bank();
@@ -124,6 +130,7 @@ class Run {
     world_.run_for(milliseconds(plan_.duration_ms));
     editor_.end();  // first: a proxy starts only with a good file
     chaos.end();
+    long_commands.end();
     editor_.end();  // again: what a proxy reads at its start is no edit
     world_.fabric().reset_half_dead();
     // A reply of a megabyte takes its time in bad weather; whether it comes at all is the question.

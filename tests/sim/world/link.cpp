@@ -55,6 +55,13 @@ void Link::send_output(int side) {
   fill_window(side);
 }
 
+void Link::send_busy_signal(int side, std::string_view message) {
+  End& e = end(side);
+  if (e.state != State::kOpen || !e.pending.empty()) return;
+  e.pending.append(message);
+  fill_window(side);
+}
+
 void Link::fill_window(int side) {
   End& e = end(side);
   End& other = end(1 - side);

@@ -41,6 +41,7 @@ class Link : public std::enable_shared_from_this<Link> {
   void set_handler(int side, StreamHandler* handler) { end(side).handler = handler; }
   std::size_t pending(int side) const { return ends_[static_cast<std::size_t>(side)].pending.size(); }
   void send_output(int side);
+  void send_busy_signal(int side, std::string_view message);
   void pause_reading(int side);
   void resume_reading(int side);
   void close(int side);

@@ -83,6 +83,11 @@ void SimProcess::resume() {
   }
 }
 
+void SimProcess::end_computing() {
+  computing_ = false;
+  for (auto& task : std::exchange(held_, {})) release(std::move(task));
+}
+
 void SimProcess::hold(std::function<void()> task) {
   if (released_ > 0 && !running_released_) {
     release(std::move(task));  // behind the others
@@ -116,7 +121,7 @@ void SimProcess::crash(CrashMode mode, const std::function<void()>& destroy) {
   files_.crash();
   loops_.clear();
   crashing_ = false;
-  paused_ = pause_in_turn_ = stopped_in_turn_ = false;
+  paused_ = computing_ = pause_in_turn_ = stopped_in_turn_ = false;
   thaw();
   down_ = true;
   ++life_;

@@ -62,8 +62,15 @@ class SimProcess {
   bool begins_pause() const { return pause_in_turn_; }
   void stop_in_turn(SimLoop& loop);
   // Also while what was held still runs: what comes in the instant of resume() must not overtake it.
-  bool holds() const { return paused_ || (released_ > 0 && !running_released_); }
+  bool holds() const { return paused_ || computing_ || (released_ > 0 && !running_released_); }
   void hold(std::function<void()> task);
+
+  // Asked at the end of each turn of a program with one loop: for how long has it computed in that turn?
+  std::function<std::chrono::microseconds()> cost_of_turn;
+  // For its loop. What is due meanwhile is held, as in a pause.
+  void begin_computing() { computing_ = true; }
+  void end_computing();
+  bool is_computing() const { return computing_; }
 
   // Ends this life. `destroy` destroys the program's objects; then everything that was due on its loops is
   // forgotten.
@@ -101,6 +108,7 @@ class SimProcess {
   std::size_t released_ = 0;  // of those that were held, have yet to run
   bool running_released_ = false;
   bool paused_ = false;
+  bool computing_ = false;
   bool pause_in_turn_ = false;
   bool stopped_in_turn_ = false;
   std::optional<MonoTime> frozen_at_;

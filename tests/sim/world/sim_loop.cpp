@@ -94,6 +94,32 @@ void SimLoop::end_turn() {
       deferred_.clear();
     }
   }
+  if (process_.is_computing()) return;
+  const auto cost = process_.cost_of_turn ? process_.cost_of_turn() : std::chrono::microseconds(0);
+  if (cost.count() == 0) return send_output();
+  process_.begin_computing();
+  compute(sim_.now(), cost);
+}
+
+// A stopped process neither gets on with its work nor says anything.
+void SimLoop::compute(MonoTime began, std::chrono::microseconds left) {
+  const auto step = std::min<std::chrono::microseconds>(left, limits::kBusyAfter);
+  sim_.push(sim_.now() + step, this, [this, began, left, step] {
+    if (process_.paused()) return compute(began, left);
+    const auto took = process_.local_time(sim_.now()) - process_.local_time(began);
+    if (left == step) {
+      if (took >= limits::kBusyAfter) busy_time_ += took;
+      send_output();
+      return process_.end_computing();
+    }
+    if (took <= limits::kBusyMax) {
+      for (SimStream* stream : signalling_) stream->send_busy_signal();
+    }
+    compute(began, left - step);
+  });
+}
+
+void SimLoop::send_output() {
   // Sending calls nobody back, but be safe against a list that changes.
   const auto streams = std::exchange(to_flush_, {});
   for (SimStream* stream : streams) stream->send_output();
@@ -108,6 +134,7 @@ void SimLoop::flush_later(SimStream& stream) {
 
 void SimLoop::forget(SimStream& stream) {
   std::erase(to_flush_, &stream);
+  std::erase(signalling_, &stream);
 }
 
 void SimLoop::check_on_loop(const char* what) {

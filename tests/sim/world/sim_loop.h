@@ -3,7 +3,8 @@
 //
 // Its clock runs at its process's rate. One event is one turn: the callback, then what it deferred, then the
 // streams that it flushed. turn_time() is constant in a turn; now() goes on by a microsecond per reading, so
-// that work that is sliced by the clock ends.
+// that work that is sliced by the clock ends. A turn takes no other time, unless SimProcess::cost_of_turn
+// says so: then its output leaves that much later, and only busy signals meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +49,7 @@ class SimLoop final : public Clock, public Scheduler {
   void end_early_turn() { turn_began_ = false; }
   // The stream has something to send at the end of this turn.
   void flush_later(SimStream& stream);
+  void signal_when_busy(SimStream& stream) { signalling_.push_back(&stream); }
   void forget(SimStream& stream);
   // A violation if code of another loop is running: only post() may be called from there.
   void check_on_loop(const char* what);
@@ -55,6 +57,7 @@ class SimLoop final : public Clock, public Scheduler {
   MonoTime turn_time() const override { return turn_time_; }
   MonoTime now() const override;
   MonoTime tick() const override;
+  std::chrono::microseconds busy_time() const override { return busy_time_; }
   UnixMs wall_ms() const override;
 
   std::unique_ptr<Timer> make_timer(std::function<void()> on_fire) override;
@@ -68,6 +71,8 @@ class SimLoop final : public Clock, public Scheduler {
 
  private:
   void end_turn();
+  void send_output();
+  void compute(MonoTime began, std::chrono::microseconds left);
 
   SimWorld& sim_;
   SimProcess& process_;
@@ -86,6 +91,8 @@ class SimLoop final : public Clock, public Scheduler {
   MonoTime last_post_{};
   std::vector<std::function<void()>> deferred_;
   std::vector<SimStream*> to_flush_;
+  std::vector<SimStream*> signalling_;
+  std::chrono::microseconds busy_time_{0};
 };
 
 }  // namespace ringhold::sim

@@ -31,8 +31,21 @@ void SimStream::flush() {
 }
 
 void SimStream::send_output() {
-  flush_asked_ = false;
+  flush_asked_ = signal_awaits_flush_ = false;
   link_->send_output(side_);
+}
+
+void SimStream::set_busy_signal(std::string_view message) {
+  loop_.check_on_loop("Stream::set_busy_signal");
+  if (!busy_signal_) {
+    signal_awaits_flush_ = !output_.empty();
+    loop_.signal_when_busy(*this);
+  }
+  busy_signal_ = message;
+}
+
+void SimStream::send_busy_signal() {
+  if (busy_signal_ && !signal_awaits_flush_) link_->send_busy_signal(side_, *busy_signal_);
 }
 
 std::size_t SimStream::unsent() const {

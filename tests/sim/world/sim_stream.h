@@ -2,6 +2,8 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "common/reactor/stream.h"
 
@@ -20,6 +22,7 @@ class SimStream final : public Stream {
   void set_handler(StreamHandler* handler) override;
   const PeerInfo& peer() const override { return peer_; }
   void flush() override;
+  void set_busy_signal(std::string_view message) override;
   std::size_t unsent() const override;
   void pause_reading() override;
   void resume_reading() override;
@@ -28,6 +31,8 @@ class SimStream final : public Stream {
 
   // The end of a loop turn has come.
   void send_output();
+  // Its loop has been computing for a while.
+  void send_busy_signal();
 
  private:
   std::shared_ptr<Link> link_;
@@ -35,6 +40,8 @@ class SimStream final : public Stream {
   SimLoop& loop_;
   PeerInfo peer_;
   bool flush_asked_ = false;
+  std::optional<std::string> busy_signal_;
+  bool signal_awaits_flush_ = false;
 };
 
 }  // namespace ringhold::sim

@@ -48,6 +48,48 @@ TEST_CASE("stream: what one turn has appended leaves together") {
   CHECK(c.far().input_calls == 1);
 }
 
+namespace {
+
+// Keeps the loop in one turn.
+void compute_for(Connection& c, milliseconds time, const std::function<void()>& first = {}) {
+  bool is_done = false;
+  c.world.world.scheduler.post([&] {
+    if (first) first();
+    const MonoTime end = c.world.world.clock.now() + time;
+    while (c.world.world.clock.now() < end) {
+    }
+    is_done = true;
+  });
+  REQUIRE(c.run_until([&] { return is_done; }));
+}
+
+}  // namespace
+
+TEST_CASE("stream: the busy signal is sent during a long turn, and overtakes that turn's output") {
+  Connection c;
+  c.client.stream->set_busy_signal("!");
+  compute_for(c, milliseconds(500), [&c] { c.client.send("reply"); });
+  REQUIRE(c.run_until([&] { return c.far().received.find("reply") != std::string::npos; }));
+  CHECK(c.far().received.starts_with("!"));
+  CHECK(c.world.world.clock.busy_time() >= milliseconds(500));
+}
+
+TEST_CASE("stream: the busy signal neither overtakes the greeting nor cuts a message") {
+  Connection c;
+  compute_for(c, milliseconds(250), [&c] {
+    c.client.send("hello");
+    c.client.stream->set_busy_signal("!");
+  });
+  const std::string large(8 * limits::kTurnBytesMax, 'x');
+  c.client.send(large);
+  REQUIRE(c.run_until([&] { return c.far().received.find('x') != std::string::npos; }));
+  compute_for(c, milliseconds(250));
+  c.client.send(".");
+  REQUIRE(c.run_until([&] { return c.far().received.find('.') != std::string::npos; }));
+  CHECK(c.far().received.starts_with("hello"));
+  CHECK(c.far().received.compare(c.far().received.find('x'), large.size(), large) == 0);
+}
+
 TEST_CASE("stream: idle streams hold no buffers") {
   Connection c;
   c.client.send(std::string(100000, 'x'));

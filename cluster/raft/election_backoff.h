@@ -1,0 +1,41 @@
+// ElectionBackoff: by how much a shard lengthens its election time-out after elections that proved needless,
+// as on a machine that is short of CPU.
+//
+// One such election changes little, since a leader that was stopped for a moment looks the same. Each further
+// one triples the time, and each quiet period takes one of these steps back. The leader keeps the value and
+// sends it with its heartbeats, so the next leader goes on from there. Pure.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "common/reactor/clock.h"
+
+namespace ringhold::raft {
+
+class ElectionBackoff {
+ public:
+  static constexpr std::chrono::milliseconds kFirstStep{75};
+  static constexpr int kFactor = 3;
+  static constexpr std::chrono::seconds kQuietPeriod{30};
+
+  explicit ElectionBackoff(std::chrono::microseconds most) : most_(most) {}
+
+  std::chrono::microseconds extra() const { return extra_; }
+  void lengthen(MonoTime now) { set(std::max<std::chrono::microseconds>(extra_ * kFactor, kFirstStep), now); }
+  void shorten_if_quiet(MonoTime now) {
+    if (now - changed_at_ >= kQuietPeriod)
+      set(extra_ > kFirstStep ? extra_ / kFactor : std::chrono::microseconds(0), now);
+  }
+  void set(std::chrono::microseconds extra, MonoTime now) {
+    extra_ = std::min(extra, most_);
+    changed_at_ = now;
+  }
+
+ private:
+  std::chrono::microseconds most_;
+  std::chrono::microseconds extra_{0};
+  MonoTime changed_at_;
+};
+
+}  // namespace ringhold::raft

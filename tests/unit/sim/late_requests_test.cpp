@@ -1,0 +1,49 @@
+// Requests that a busy shard returns as too late.
+#include "tests/unit/sim/upstream_fixture.h"
+
+namespace ringhold::sim {
+
+TEST_CASE("late requests: a pipeline is sent again in its order, unless a later command has taken effect") {
+  RouterWorld w(seconds(2));
+  const auto client = w.new_client();
+  w.submit(*client, {"SET", "k", "first"}, 1);
+  w.submit(*client, {"SET", "k", "second"}, 2);
+  w.pass(milliseconds(10));
+  REQUIRE(w.shard().commands.size() == 2);
+  const auto answer = [&w](std::size_t which, ReplyStatus status) {
+    w.on_shard([&](ScriptedPeer& shard) { shard.answer(shard.commands[which].request, "+OK\r\n", status); });
+    w.pass(milliseconds(50));
+  };
+  answer(0, ReplyStatus::kTooLate);
+  SUBCASE("both were late") {
+    answer(1, ReplyStatus::kTooLate);
+    REQUIRE(w.shard().commands.size() == 4);
+    CHECK(w.shard().commands[2].last_argument == "first");
+    CHECK(w.shard().commands[3].last_argument == "second");
+    CHECK(w.replies.text.empty());
+  }
+  SUBCASE("the second was executed") {
+    answer(1, ReplyStatus::kDone);
+    CHECK(w.shard().commands.size() == 2);
+    CHECK(w.replies.text[1].starts_with("-CLUSTERDOWN"));
+    CHECK(w.replies.text[2] == "+OK\r\n");
+  }
+}
+
+TEST_CASE("late requests: a deadline is postponed while the shard says that it is busy, and no longer") {
+  RouterWorld w(seconds(2));
+  const auto client = w.new_client();
+  w.submit(*client, {"SET", "k", "v"}, 1);
+  for (int i = 0; i < 100; ++i) {
+    w.on_shard([](ScriptedPeer& shard) {
+      write_message(shard.stream->output(), BusyMessage{});
+      shard.stream->flush();
+    });
+    w.pass(milliseconds(100));
+  }
+  CHECK(w.replies.text.empty());
+  w.pass(limits::kBusyRemembered + limits::kTransferPatience);
+  CHECK(w.replies.text[1].starts_with("-UNCERTAIN"));
+}
+
+}  // namespace ringhold::sim
