@@ -30,8 +30,11 @@ SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(s
   store_.watch(this);
 }
 
-// Before that level a set may have a member twice, which the receiver has once.
 void SlotCopy::set_target_level(ReleaseLevel level) {
+  // The receiver would let a later deadline overflow when it adds the difference between the clocks.
+  if (level < kLevelOfMovedTimes)
+    packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
+  // Before kLevelOfOneOrder a set may have a member twice, which the receiver has once.
   sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder &&
                  !broken(Bug::kChangedValueSentWhole);
 }

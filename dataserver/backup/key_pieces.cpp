@@ -1,5 +1,6 @@
 #include "dataserver/backup/key_pieces.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -17,7 +18,8 @@ constexpr std::uint64_t kOnlyValue = 1;
 
 void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   INVARIANT(!is_full());
-  const BackupKey about{entry.type(), entry.deadline(), entry.idle_ms(log_time) / 1000, database};
+  const BackupKey about{entry.type(), std::min(entry.deadline(), deadline_max_),
+                        entry.idle_ms(log_time) / 1000, database};
   if (entry.bytes() <= limits::kBackupPartBytes) {
     encoder_.begin_record(about, entry.key());
     visit_items(entry, [this](std::string_view item) { encoder_.item(item); });

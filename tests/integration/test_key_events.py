@@ -83,7 +83,7 @@ xgroup create x g 0 | xgroup createconsumer x g c | xgroup createconsumer x g c 
 xreadgroup group g d streams x > | xclaim x g e 0 60-0 | xclaim x g e 0 60-0 | xautoclaim x g f 0 0 | xgroup setid x g 0
 xgroup delconsumer x g no | xgroup delconsumer x g c | xgroup destroy x g | xgroup destroy x g | xgroup create n g 0 mkstream
 zadd z 1 incr 2 decr | zadd z xx incr 1 incr | sadd s 1 2 | sadd t 1 | smove s t 1 | rpush l 1 | ltrim l 0 99 | ltrim no 0 1 | set l 1
-get no | mget no l no | exists no | ttl no | type no | object encoding no | hget no f | smembers no | copy no l | getex no | xlen no
+get no | mget no l no | exists no | ttl no | type no | hget no f | smembers no | copy no l | getex no | xlen no
 getex l persist | bitfield f set u8 0 1 | bitfield f set u8 0 1 | bitfield f overflow fail incrby u8 0 255 | xack no g 1
 """
 

@@ -73,6 +73,14 @@ TEST_CASE("moved values: the latest deadline stays the latest on a clock that is
     hand.move_all(/*later=*/300);
     CHECK(run(hand.target, "PEXPIRETIME key") == fmt::format(":{}\r\n", kLatest));
   }
+  SUBCASE("a target of an earlier level gets one that leaves room") {
+    hand.target.set_level(kLevelOfMovedTimes - 1);
+    REQUIRE(hand.open(kNow, kNow + limits::kClockSkewMax.count()));
+    SlotCopy copy(hand.source, hand.slots);
+    copy.set_target_level(hand.target.level());
+    hand.finish(copy);
+    CHECK(run(hand.target, "PEXPIRETIME key") == fmt::format(":{}\r\n", kLatest));
+  }
   SUBCASE("an earlier log is applied as it was") {
     hand.target.set_level(kLevelOfMovedTimes - 1);
     hand.move_all(/*later=*/300);
