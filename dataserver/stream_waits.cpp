@@ -13,7 +13,7 @@ namespace ringhold {
 namespace {
 
 const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
-  const Place place = store.find(key, now, Use::kLook);
+  const Place place = store.find(key, now, Use::kInspect);
   return place && place.entry->type() == ValueType::kStream
              ? static_cast<const StreamValue*>(place.entry->collection())
              : nullptr;

@@ -35,7 +35,7 @@ bool Waiters::is_of_another_type(const Waiter& waiter) {
   const UnixMs now = node_.log_time();
   return std::any_of(waiter.lines.begin(), waiter.lines.end(), [&](const LineName& name) {
     const HashedKey key = node_.store.hash(name.key.name, name.key.database);
-    const Place place = node_.store.find(key, now, Use::kLook);
+    const Place place = node_.store.find(key, now, Use::kInspect);
     return place && !is_of_type(place, name);
   });
 }
@@ -83,7 +83,7 @@ std::size_t Waiters::elements_of(const LineName& line) {
   const HashedKey key = node_.store.hash(line.key.name, line.key.database);
   const UnixMs now = node_.log_time();
   if (line.what == For::kEntriesOfGroup) return group_news(node_.store, key, line.group, now).entries;
-  const Place place = node_.store.find(key, now, Use::kLook);
+  const Place place = node_.store.find(key, now, Use::kInspect);
   if (!place || !is_of_type(place, line)) return 0;
   return line.what == For::kItems ? lists::size_of(*place.entry) : ZsetView(*place.entry).size();
 }

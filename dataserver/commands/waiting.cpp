@@ -15,7 +15,7 @@ namespace {
 // to wait.
 bool has_something(CommandContext& context, const CommandRow& row, std::string_view key) {
   const ValueType wanted = row.group == "list" ? ValueType::kList : ValueType::kZset;
-  const Place place = find(context, key, Use::kLook);
+  const Place place = find(context, key, Use::kInspect);
   return place && (place.entry->type() == wanted || broken(Bug::kReadyForTheWrongType));
 }
 

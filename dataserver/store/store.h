@@ -71,7 +71,7 @@ struct StoreOptions {
 enum class Use : std::uint8_t {
   kRead,     // for its value: counts as hit or miss, and as use
   kLook,     // for something else (TTL, TYPE): counts as hit or miss
-  kInspect,  // for how it is stored (OBJECT): likewise, but a miss is no key event
+  kInspect,  // by OBJECT, or for clients that wait: likewise, but a miss is no key event
   kWrite,    // to change it: counts as use
 };
 
