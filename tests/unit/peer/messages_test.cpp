@@ -288,6 +288,26 @@ TEST_CASE("messages: a pong tells what is refused, and is no longer than before 
   CHECK(body_of(out, PeerMessage::kPong).back() == 1);
 }
 
+TEST_CASE("messages: a pong names the ping that it answers, and tells of differences") {
+  ByteBuffer asked;
+  write_message(asked, PingMessage{{}, 300});
+  PingMessage ping;
+  REQUIRE(read_message(body_of(asked, PeerMessage::kPing), ping));
+  PongMessage pong;
+  pong.differs = true;
+  pong.differences = 2;
+  pong.ping = ping.number;
+  pong.resident_bytes = 5000;
+  ByteBuffer out;
+  write_message(out, pong);
+  PongMessage read;
+  REQUIRE(read_message(body_of(out, PeerMessage::kPong), read));
+  CHECK((read.differs && !read.is_busy && !read.refuses_keys));
+  CHECK(read.differences == 2);
+  CHECK(read.ping == 300);
+  CHECK(read.resident_bytes == 5000);
+}
+
 TEST_CASE("messages: both sides of a link, pongs and those who join say a level, if it is not the first") {
   const auto encoded = [](const auto& message, PeerMessage type) {
     ByteBuffer out;

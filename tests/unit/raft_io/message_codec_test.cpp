@@ -57,6 +57,7 @@ std::vector<raft::Message> all_kinds() {
           message(raft::Heartbeat{1ULL << 40U, {299}, raft::CommitNews{{70001}, milliseconds(120), kLater}}),
           message(raft::HeartbeatReply{~0ULL, kLater}),
           message(raft::TimeoutNow{}),
+          message(raft::CheckMessage{raft::make_payload(std::string(1000, 'c'))}),
           message(raft::SnapshotChunk{snapshot, 4000, raft::make_payload(std::string(1000, 's'))}),
           message(raft::SnapshotChunk{snapshot, 5000, nullptr}),
           message(raft::SnapshotReply{snapshot.id, raft::SnapshotReply::Status::kInstalled, 5000, {1000}})};
@@ -324,6 +325,7 @@ TEST_CASE("raft messages: each kind has one channel") {
     const bool large = std::holds_alternative<raft::AppendRequest>(message.body) ||
                        std::holds_alternative<raft::AppendReply>(message.body) ||
                        std::holds_alternative<raft::SnapshotChunk>(message.body) ||
+                       std::holds_alternative<raft::CheckMessage>(message.body) ||
                        std::holds_alternative<raft::SnapshotReply>(message.body);
     CHECK(channel_of(message.body) == (large ? Channel::kBulk : Channel::kSmall));
     CHECK(belongs_on(type, Channel::kBulk) == large);

@@ -176,6 +176,35 @@ TEST_CASE("safety nets: writes go on during a refill, and none is lost if the re
   }
 }
 
+TEST_CASE("safety nets: a refill whose file is damaged replaces nothing, and begins again") {
+  Compared w;
+  SimServer& wrong = w.follower();
+  SimFiles& files = wrong.process->files();
+  Compared::spoil(wrong);
+  REQUIRE(w.ask(w.client, {"INCR", "n"}) == ":11\r\n");
+  REQUIRE(w.sim.run_until([&] { return files.flip_bit("data/raft/taking.rh.refill"); }, seconds(5)));
+  w.sim.run_for(milliseconds(700));
+  CHECK(Compared::value_at(wrong) == "501");
+  CHECK(Compared::snapshots_of(wrong).empty());
+  CHECK(w.all_have("11"));
+}
+
+TEST_CASE("safety nets: of five replicas, the leader and a follower are refilled while scripts run") {
+  Compared w(5);
+  Compared::spoil(w.leader());
+  Compared::spoil(w.follower());
+  REQUIRE(w.ask(w.client, {"INCR", "n"}) == ":501\r\n");
+  for (int count = 1; count <= 100; ++count) {
+    REQUIRE(w.ask(w.client, {"EVAL", "return redis.call('incr', KEYS[1])", "1", "count"}) ==
+            fmt::format(":{}\r\n", count));
+    w.sim.run_for(milliseconds(30));
+  }
+  REQUIRE(w.all_have("11"));
+  w.sim.run_for(seconds(1));
+  for (SimServer& each : w.cluster.servers()) CHECK(Compared::value_at(each, "count") == "100");
+  CHECK(w.differences() == 2);
+}
+
 TEST_CASE("safety nets: differences are found in members, and in what scripts and transactions write") {
   Compared w;
   REQUIRE(w.ask(w.client, {"SADD", "s", "a", "b"}) == ":2\r\n");
