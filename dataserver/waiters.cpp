@@ -45,14 +45,16 @@ void Waiters::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
     // The client asks again before its old connection was found to be broken.
     if (const auto had = by_session_.find(session); had != by_session_.end()) {
       const auto old = waiters_.find(had->second);
-      if (!old->second.is_called) finish(old, ReplyStatus::kNotLeader, {});
+      old->second.is_called ? record_lost_turn(old->second.wait.stamp)
+                            : finish(old, ReplyStatus::kNotLeader, {});
     }
   }
   const std::uint64_t id = next_id_++;
   Waiter waiter{std::move(wait), &client, tag, {}};
+  std::set<std::string_view> named;
   for (const std::uint32_t at : keys) {
+    if (!named.insert(args[at]).second) continue;
     LineName line = line_for(row, args, {waiter.wait.database, std::string(args[at])});
-    if (std::find(waiter.lines.begin(), waiter.lines.end(), line) != waiter.lines.end()) continue;
     if (row.group == "stream") waiter.behind.push_back(waits_behind(args, at));
     waiter.lines.push_back(std::move(line));
   }
@@ -63,9 +65,7 @@ void Waiters::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
   listen();
   Waiter& own = added->second;
   own.is_plain = keys.empty() || row.is_read_only() || is_of_another_type(own) || is_refused(own, row, args);
-  // It asks again for what an earlier leader has taken for it.
-  const bool has_got = node_.replica != nullptr && node_.replica->has_executed(own.wait.stamp);
-  if (own.is_plain || has_got) {
+  if (own.is_plain || may_have_got(own.wait)) {
     call(added);
   } else {
     // What is there may be for those who came before.
@@ -73,6 +73,24 @@ void Waiters::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
     for (const LineName& line : lines) serve(line);
   }
   run_calls();
+}
+
+// A turn is on its way through the log, and its client will not hear of the result here.
+void Waiters::record_lost_turn(const Stamp& stamp) {
+  if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
+  const MonoTime now = node_.world.clock.turn_time();
+  for (; !lost_turns_by_age_.empty() && now - lost_turns_by_age_.front().first > limits::kTurnKnownFor;
+       lost_turns_by_age_.pop_front())
+    lost_turns_.erase(lost_turns_.find(lost_turns_by_age_.front().second));
+  lost_turns_by_age_.emplace_back(now, *lost_turns_.emplace(stamp.session, stamp.sequence));
+}
+
+// Whether the client may be asking again for an element that was taken for it, or is about to be. Then it
+// begins with a turn: that follows the earlier one in the log, and has the same stamp and so the same reply.
+bool Waiters::may_have_got(const Wait& wait) {
+  if (node_.replica == nullptr || wait.stamp.session == 0) return false;
+  return lost_turns_.contains({wait.stamp.session, wait.stamp.sequence}) ||
+         node_.replica->has_executed(wait.stamp);
 }
 
 void Waiters::end(const WaitingClient& client, std::uint64_t tag) {
@@ -107,7 +125,9 @@ std::size_t Waiters::release(const WaitingClient& client) {
 void Waiters::forget(const WaitingClient& client) {
   release(client);
   for (auto tag = by_tag_.lower_bound({&client, 0}); tag != by_tag_.end() && tag->first.first == &client;) {
-    waiters_.find(tag->second)->second.client = nullptr;
+    Waiter& called = waiters_.find(tag->second)->second;
+    called.client = nullptr;
+    record_lost_turn(called.wait.stamp);
     tag = by_tag_.erase(tag);
   }
   std::erase_if(outcomes_, [&client](const Outcome& outcome) { return outcome.client == &client; });
@@ -223,6 +243,7 @@ void Waiters::on_end(std::uint64_t id, CommandEnd end, std::string_view text, co
   for (const LineName& name : lines) --lines_.find(name)->second.called;
   waiter.is_called = false;
   stand_in_line(id, waiter);
+  if (end == CommandEnd::kUnknown) record_lost_turn(waiter.wait.stamp);
   if (end == CommandEnd::kTooLate) {
     finish(found, ReplyStatus::kDone, kReplyNotKept);
   } else if (end != CommandEnd::kDone) {

@@ -91,7 +91,8 @@ class Waiters final : private KeyNews, private ReplicaClient {
 
  private:
   struct Line {
-    std::set<std::pair<UnixMs, std::uint64_t>> waiting;  // the start of the wait, and the waiter's number
+    // By the start of the wait and the waiter's number: the index of this line in Waiter::lines.
+    std::map<std::pair<UnixMs, std::uint64_t>, std::size_t> waiting;
     std::size_t called = 0;
   };
   // What a client waits for at a key. Each element goes to one client in a line, except for XREAD: an entry
@@ -126,6 +127,8 @@ class Waiters final : private KeyNews, private ReplicaClient {
   void on_flush() override;
   void on_end(std::uint64_t id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
+  void record_lost_turn(const Stamp& stamp);
+  bool may_have_got(const Wait& wait);
   bool is_of_another_type(const Waiter& waiter);
   bool is_refused(const Waiter& waiter, const CommandRow& row, std::span<const std::string_view> args);
   static LineName line_for(const CommandRow& row, std::span<const std::string_view> args, NamedKey key);
@@ -158,6 +161,11 @@ class Waiters final : private KeyNews, private ReplicaClient {
   std::vector<NamedKey> news_;        // keys with waiting clients and new elements
   std::deque<std::uint64_t> called_;  // waiters whose turns are executed next
   std::deque<Outcome> outcomes_;      // outcomes to be reported
+  // Turns that the log may still apply although nobody awaits their replies, by session and sequence of their
+  // stamps; and the same by age. They are kept for limits::kTurnKnownFor.
+  using TurnName = std::pair<std::uint64_t, std::uint64_t>;
+  std::multiset<TurnName> lost_turns_;
+  std::deque<std::pair<MonoTime, TurnName>> lost_turns_by_age_;
   bool is_running_ = false;
   bool is_serving_ = false;
   bool serves_soon_ = false;

@@ -15,7 +15,8 @@
 namespace ringhold {
 
 void Waiters::stand_in_line(std::uint64_t id, const Waiter& waiter) {
-  for (const LineName& name : waiter.lines) lines_[name].waiting.insert({waiter.wait.since, id});
+  for (std::size_t at = 0; at < waiter.lines.size(); ++at)
+    lines_[waiter.lines[at]].waiting.emplace(std::pair(waiter.wait.since, id), at);
 }
 
 void Waiters::leave_lines(std::uint64_t id, const Waiter& waiter) {
@@ -95,11 +96,11 @@ void Waiters::on_news(const HashedKey& key) {
   const auto line = lines_.lower_bound({name, For::kItems, {}});
   if (line == lines_.end() || line->first.key != name) return;
   news_.push_back(std::move(name));
-  // Of a cache, the command that has made it says when it is over.
-  if (!node_.is_durable() || std::exchange(serves_soon_, true)) return;
+  // A cache calls serve() after each command, but keys also expire and are evicted without one.
+  if (std::exchange(serves_soon_, true)) return;
   node_.world.scheduler.defer(guard_.wrap([this] {
     serves_soon_ = false;
-    serve_news();
+    if (node_.is_durable() || !node_.work.is_busy()) serve_news();
   }));
 }
 
@@ -144,10 +145,9 @@ std::vector<Waiters::LineName> Waiters::lines_of(const NamedKey& key) const {
 void Waiters::serve_readers(const LineName& name) {
   const HashedKey key = node_.store.hash(name.key.name, name.key.database);
   std::vector<std::uint64_t> called;
-  for (const auto& [since, id] : lines_.find(name)->second.waiting) {
-    const Waiter& waiter = waiters_.find(id)->second;
-    const auto at = std::find(waiter.lines.begin(), waiter.lines.end(), name) - waiter.lines.begin();
-    const StreamId& behind = waiter.behind[static_cast<std::size_t>(at)];
+  for (const auto& [place, at] : lines_.find(name)->second.waiting) {
+    const std::uint64_t id = place.second;
+    const StreamId& behind = waiters_.find(id)->second.behind[at];
     if (entries_behind(node_.store, key, behind, node_.log_time()) > 0) called.push_back(id);
   }
   for (const std::uint64_t id : called) {
@@ -164,7 +164,7 @@ void Waiters::serve_group(const LineName& name) {
   if (end.empty()) return serve(name);
   for (auto line = lines_.find(name); line != lines_.end() && !line->second.waiting.empty();
        line = lines_.find(name))
-    finish(waiters_.find(line->second.waiting.begin()->second), ReplyStatus::kDone, end);
+    finish(waiters_.find(line->second.waiting.begin()->first.second), ReplyStatus::kDone, end);
 }
 
 void Waiters::call_behind(const CommandRow& row, std::span<const std::string_view> args, Database database) {
@@ -182,8 +182,9 @@ void Waiters::call_behind(const CommandRow& row, std::span<const std::string_vie
 
 // The line remains, because one of its waiters was called.
 void Waiters::call_first(std::map<LineName, Line>::iterator line) {
-  if (broken(Bug::kNewestServedFirst)) return call(waiters_.find(line->second.waiting.rbegin()->second));
-  call(waiters_.find(line->second.waiting.begin()->second));
+  if (broken(Bug::kNewestServedFirst))
+    return call(waiters_.find(line->second.waiting.rbegin()->first.second));
+  call(waiters_.find(line->second.waiting.begin()->first.second));
 }
 
 }  // namespace ringhold

@@ -59,6 +59,14 @@ enum class Bug {
   kWaiterLeftBehind,           // ... or that another server is to be asked
   kPoppedForTheGone,           // an element is taken for a client that has gone
   kTurnForgotten,              // what was taken for a client is not known when it asks again
+  kPendingTurnOverlooked,      // ... if it asks while the element is being committed
+  kNilWhileInFlight,           // a wait whose shard has never answered ends with nil
+  kPartsShareRecord,           // one part of a stamped command counts as a repetition of another
+  kScatterOvertaken,           // a command for all shards does not keep its place among its client's
+  kFlushedTwice,               // a FLUSHALL that is sent again clears slots that it has cleared
+  kFunctionsChangedTwice,      // FUNCTION DELETE is sent to all shards again when slots move
+  kScriptsLeftBehind,          // scripts do not go along with slots
+  kHeldMessageOvertaken,       // a message that has to wait for subscribers is overtaken by the next
   kMessageOvertakesWrite,      // a message is heard before what its sender has written
   kMessageTwice,               // a message whose connection broke is sent again
   kEndAskedAnew,               // after a failover, XREAD … $ waits after another entry than before
