@@ -9,6 +9,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/command/scatter_traits.h"
 #include "common/command/wait_time.h"
 #include "dataserver/about.h"
 #include "dataserver/script_job.h"
@@ -87,7 +88,11 @@ void DataSession::prepare(std::span<const Args> requests) {
 
 bool DataSession::must_wait(const CommandRow& row) {
   if (node_.must_wait(row, client().database_of(row))) return true;
-  if (row.routing == Routing::kScatter && !row.is_read_only() && node_.awaits_hand_over()) return true;
+  if (row.routing == Routing::kScatter) {
+    if (changes_what_moves(row) && node_.awaits_hand_over()) return true;
+    // These are answered, or checked, without the log.
+    if (submitted_ > 0 && row.group == "scripting") return true;
+  }
   // Commands that the replica returns are sent to another leader with the client's present settings, so these
   // must not change before.
   if (submitted_ > 0 && changes_client(row)) return true;
@@ -241,7 +246,7 @@ void DataSession::run_here(const Call& call) {
   if (node_.is_too_busy_for(row)) return error(is_transaction(row) ? kTransactionBusy : kBusy);
   if (client().stamp.session != 0 && !node_.is_durable() && !row.is_read_only()) return error(kNoStamps);
   if (node_.replica_leads() && executor_.goes_by_log(call, client().id)) {
-    const Stamp stamp = row.is_read_only() ? Stamp() : client().stamp;
+    const Stamp stamp = row.is_read_only() ? Stamp() : executor_.logged_stamp(call, client().stamp);
     const ReplicaCommand command{{client().version, stamp, executor_.encode(call.args), call.database},
                                  client().id,
                                  call.slot,

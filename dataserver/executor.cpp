@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
@@ -14,6 +15,7 @@
 #include "dataserver/commands/functions.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/commands/sent_message.h"
+#include "dataserver/replica/shared_stamps.h"
 #include "dataserver/store/scan_position.h"
 
 namespace ringhold {
@@ -117,6 +119,14 @@ std::string Executor::refused(const Call& call, std::size_t bytes, const Stamp& 
   return added ? check_new_libraries(*added, node_.functions(), node_.scripts) : added.error().message;
 }
 
+Stamp Executor::logged_stamp(const Call& call, Stamp stamp) const {
+  if (stamp.sharing == StampSharing::kNone) return stamp;
+  const bool is_off = stamp.sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
+  if (is_off || node_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(*call.row, call.database))
+    stamp.sharing = StampSharing::kNone;
+  return stamp;
+}
+
 std::string_view Executor::encode(std::span<const std::string_view> args) {
   constexpr std::size_t kKeptBytes = 64 * limits::kKiB;
   // One for all connections: so it is at hand.
@@ -151,7 +161,12 @@ std::unique_ptr<ReplySource> Executor::run(const Call& call, ReplyWriter& reply,
                          .bounds = {.memory_ceiling = MemoryBound{node_.options.max_memory, {}}.ceiling()},
                          .owner = caller.owner,
                          .may_reply_slowly = caller.takes_slow_replies};
-  run_handler(*call.row, context);
+  if (caller.shared_stamp != nullptr) [[unlikely]] {
+    node_.cache_records.advance(now);
+    run_part(*call.row, context, *caller.shared_stamp, node_.cache_moves->served(), node_.cache_records);
+  } else {
+    run_handler(*call.row, context);
+  }
   if (!messages.empty()) node_.messenger.send(messages);
   // On a replica only reads come this way.
   if (!node_.is_durable()) node_.waiters.serve();

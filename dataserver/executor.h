@@ -51,6 +51,8 @@ class Executor {
   // to its slot in flight, or if one of its keys has expired and the log does not record that yet. Leader
   // only.
   bool goes_by_log(const Call& call, std::uint64_t sender);
+  // The stamp as it stands in the log: shared only where that matters, and all replicas support it.
+  Stamp logged_stamp(const Call& call, Stamp stamp) const;
   // As ReplicaCommand wants them; valid until the next call.
   std::string_view encode(std::span<const std::string_view> args);
   // Why a command that has to go by the log cannot be taken; empty: it can. `bytes` are its arguments'.
@@ -70,7 +72,8 @@ class Executor {
   struct Caller {
     BytesOwner* owner = nullptr;  // of the arguments; see CommandContext
     bool takes_slow_replies = false;
-    MonoTime now{};  // read after the command came; none: when this turn began
+    MonoTime now{};                       // read after the command came; none: when this turn began
+    const Stamp* shared_stamp = nullptr;  // of a flush on a cache
   };
   std::unique_ptr<ReplySource> run(const Call& call, ReplyWriter& reply, const Caller& caller);
   // SCAN as the proxy needs it to merge: [next cursor, [key, position, ...]], where a key's position is the

@@ -79,6 +79,10 @@ void LeaderLine::ask_at(PeerLink& link) {
   const std::string payload = question_.payload();
   message.payload = payload;
   link.show_topology();  // by which the question is judged
+  if (link.peer_level() >= kLevelOfScripts) {
+    for (const ScriptText& script : scripts_)
+      write_message(link.output(), ScriptMessage{script.text, script.is_loaded});
+  }
   write_message(link.output(), message);
   link.flush();
 }
@@ -97,6 +101,7 @@ void LeaderLine::on_link_edit_result(PeerLink& link, const EditResultMessage& re
     return;
   }
   timer_->stop();
+  scripts_.clear();
   world_.scheduler.defer(guard_.wrap([result, done = std::exchange(done_, nullptr)] { done(result); }));
 }
 

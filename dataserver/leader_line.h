@@ -11,10 +11,12 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/upstream/peer_link.h"
 #include "common/base/guard.h"
+#include "common/base/script_cache.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -35,6 +37,9 @@ class LeaderLine final : private PeerLinkHandler {
   using Done = std::function<void(const EditResultMessage&)>;
   // One at a time.
   void ask(Question question, Done done);
+
+  // The leader gets these scripts before each attempt of the next question.
+  void send_scripts(std::vector<ScriptText> texts) { scripts_ = std::move(texts); }
 
   // Whether the shard has a known leader.
   bool has_leader() const;
@@ -65,6 +70,7 @@ class LeaderLine final : private PeerLinkHandler {
   std::vector<Address> replicas_;
   Question question_;
   Done done_;
+  std::vector<ScriptText> scripts_;
   std::string why_silent_;
   std::uint64_t next_request_ = 1;
   std::uint64_t first_request_ = 1;  // the first request number of the current question

@@ -17,7 +17,10 @@ Node::Node(World world_, DataServerOptions options_)
       store(StoreOptions{.seed = world.rng.next(), .value_bytes_max = options.value_bytes_max}),
       ownership(!options.name.empty()),
       router(world,
-             RouterOptions{.conns = 1, .deadline = options.deadline, .caller = "data server", .lazy = true},
+             RouterOptions{.conns = 1,
+                           .deadline = options.deadline,
+                           .caller = std::string(kDataServerCaller),
+                           .lazy = true},
              topology),
       turns(world) {
   facts.kind = "dataserver";
@@ -79,11 +82,10 @@ void Node::log_move(std::string payload, bool is_behind, const Replica::Proposal
       log_move(std::move(payload), is_behind, done);
     });
   if (const auto fence = decode_fence(payload); fence) cache_moves->apply_fence(*fence);
-  ReplyRecords replies;  // writes to a cache are never sent again
   if (const auto arrival = decode_arrival(payload); arrival) {
-    cache_moves->apply_arrival(*arrival, replies);
-    if (arrival->step == Arrival::Step::kEnd)
-      cache_functions.on_arrival(arrival->functions, cache_moves->served().any());
+    cache_moves->apply_arrival(*arrival, cache_records);
+    if (arrival->step == Arrival::Step::kEnd && cache_moves->served().none())
+      cache_functions.on_arrival(arrival->functions, /*had_slots=*/false);
   }
   update_ownership();
   world.scheduler.defer([done] { done(true); });

@@ -158,6 +158,7 @@ struct Node {
   std::unique_ptr<SlotMoves> cache_moves;  // null unless this is a cache
   ChangedKeys cache_changes{store};        // of a cache
   FunctionLibraries cache_functions;
+  ReplyRecords cache_records;  // only of flushes: see replica/shared_stamps.h
   // The topology lists it for a shard that it cannot serve: see control::trouble_of.
   bool is_misplaced = false;
   // Clients keep it or its leader so busy that they would notice bursts of other work: see Housekeeping.

@@ -11,6 +11,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/command/scatter_traits.h"
 #include "dataserver/member_commands.h"
 #include "dataserver/script_job.h"
 #include "dataserver/store/keys_ahead.h"
@@ -215,6 +216,10 @@ bool PeerSession::handle_command(std::string_view body) {
   if (verdict.call && submit(*verdict.call, message)) return true;
   if (verdict.call && runs_scripts(*verdict.call->row)) {
     run_script(*verdict.call, message);
+  } else if (message.sharing == StampSharing::kNumbered && node_.cache_moves != nullptr) {
+    const Stamp stamp = stamp_of(message);
+    verdict.shared_stamp = &stamp;
+    answer(message.request, message.resp, verdict);
   } else {
     answer(message.request, message.resp, verdict);
   }
@@ -243,7 +248,7 @@ void PeerSession::answer(std::uint64_t request, RespVersion resp, const Verdict&
     ReplyWriter reply(out, resp);
     set_reply_status(out, status_at, verdict.status);
     if (verdict.call) {
-      run(*verdict.call, reply);
+      run(*verdict.call, reply, verdict.shared_stamp);
     } else if (!verdict.error.empty()) {
       reply.error(verdict.error);
     }
@@ -267,7 +272,7 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
   if (message.term != (node_.is_durable() ? node_.leadership().term : 0) || !node_.leads())
     return {std::nullopt, ReplyStatus::kNotLeader, {}};
   // What became of one with a stamp stands in the log.
-  if (message.session == 0 && message.deadline < node_.log_time())
+  if ((message.session == 0 || message.term == 0) && message.deadline < node_.log_time())
     return {std::nullopt, ReplyStatus::kTooLate, {}};
   // One client's invalid command must not close the link of all others: it gets an error reply.
   if (!decode_peer_arguments(message.arguments, args_))
@@ -275,7 +280,8 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
   const CommandLookup found = find_command(args_);
   if (found.row == nullptr) return Verdict::refuse(found.error);
   const CommandRow& row = *found.row;
-  if (message.session != 0 && !node_.is_durable()) return Verdict::refuse(std::string(kNoStamps));
+  if (message.session != 0 && !node_.is_durable() && message.sharing != StampSharing::kNumbered)
+    return Verdict::refuse(std::string(kNoStamps));
   if (node_.topology.remembered() != nullptr) return {std::nullopt, ReplyStatus::kNotOwner, {}};
   if (message.role < row.role) {
     return Verdict::refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
@@ -297,7 +303,8 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
       // If a slot is being handed over, a newer topology will say what has come of that.
       const bool is_news_to_come =
           message.version < node_.topology.version() || node_.mover.is_handing_over();
-      if (is_news_to_come) bounced_.insert(message.client);
+      // A held message may be judged when its sender has that topology already.
+      if (is_news_to_come && message.version >= sent_version_) bounced_.insert(message.client);
       return {std::nullopt, ReplyStatus::kNotOwner, {}};
     }
   }
@@ -307,7 +314,7 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
     const bool is_covered =
         is_here && (message.version.is_none() || node_.ownership.covers(message.version) ||
                     broken(Bug::kScanOverTwoTopologies));
-    if (!is_covered || (!row.is_read_only() && node_.awaits_hand_over()))
+    if (!is_covered || (changes_what_moves(row) && node_.awaits_hand_over()))
       return {std::nullopt, ReplyStatus::kNotOwner, {}};
   }
   return {*call, ReplyStatus::kDone, {}};
@@ -342,7 +349,7 @@ bool PeerSession::submit(const Call& call, const CommandMessage& message) {
   ReplicaCommand command{{message.resp, {}, message.arguments, call.database}, sender, call.slot};
   command.runs_scripts = runs_scripts(row);
   command.growth = executor_.growth(call);
-  if (!row.is_read_only()) command.command.stamp = stamp_of(message);
+  if (!row.is_read_only()) command.command.stamp = executor_.logged_stamp(call, stamp_of(message));
   note_submitted(call, message);
   if (is_merged_by_keys(row)) submitted_.back().arguments = message.arguments;
   node_.replica->submit(command, *this, message.request);
@@ -392,7 +399,7 @@ void PeerSession::reply(const Submitted& command, CommandEnd end, std::string_vi
   }
 }
 
-void PeerSession::run(const Call& call, ReplyWriter& reply) {
+void PeerSession::run(const Call& call, ReplyWriter& reply, const Stamp* shared_stamp) {
   const CommandRow& row = *call.row;
   const std::size_t start = reply.out().size();
   if (row.id == CommandId::kClusterCountkeysinslot || row.id == CommandId::kClusterGetkeysinslot) {
@@ -412,7 +419,7 @@ void PeerSession::run(const Call& call, ReplyWriter& reply) {
   } else if (row.gather == Gather::kRandom) {
     executor_.run_randomkey_with_size(call, reply);
   } else {
-    executor_.run(call, reply, {this, false, timer_.read_at()});
+    executor_.run(call, reply, {this, false, timer_.read_at(), shared_stamp});
   }
   const std::int64_t usec = timer_.end(row.id);
   node_.stats.record_reply(row.id, reply.out().view().substr(start));

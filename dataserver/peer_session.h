@@ -72,7 +72,7 @@ class PeerSession final : private StreamHandler,
 
  private:
   static Stamp stamp_of(const CommandMessage& message) {
-    return {message.session, message.sequence, message.acknowledged_below, message.deadline};
+    return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
   }
   void on_input() override {
     heard_at_ = node_.world.clock.listening_time();
@@ -104,6 +104,7 @@ class PeerSession final : private StreamHandler,
     std::optional<Call> call;  // nullopt: it is not executed, but answered with the status or the error
     ReplyStatus status = ReplyStatus::kDone;
     std::string error;
+    const Stamp* shared_stamp = nullptr;  // see Executor::Caller
     static Verdict refuse(std::string error) { return {std::nullopt, ReplyStatus::kDone, std::move(error)}; }
   };
   Verdict judge(const CommandMessage& message);
@@ -133,7 +134,7 @@ class PeerSession final : private StreamHandler,
   void reply(const Submitted& command, CommandEnd end, std::string_view text);
   void forget_submitted();
   void say_goodbye();
-  void run(const Call& call, ReplyWriter& reply);
+  void run(const Call& call, ReplyWriter& reply, const Stamp* shared_stamp);
   LargeBytes take(std::string_view bytes) override;
   void refuse(const std::string& reason);
 

@@ -230,12 +230,14 @@ void SlotMover::carry_out(MoveStep step) {
 }
 
 void SlotMover::send_keys(SlotCopy::Piece piece, bool is_last) {
+  if (is_last && !broken(Bug::kScriptsLeftBehind))
+    lines_.at(core_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
   send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
     ByteBuffer replies;
     ByteBuffer functions;
     if (is_last) {
       WireWriter writer(replies);
-      node_.replica != nullptr ? node_.replica->write_replies(writer) : ReplyRecords().write(writer);
+      node_.replica != nullptr ? node_.replica->write_replies(writer) : node_.cache_records.write(writer);
       WireWriter functions_writer(functions);
       if (!node_.functions().all().empty()) node_.functions().write(functions_writer);
     }

@@ -364,6 +364,8 @@ bool read_message(std::string_view body, RememberedMessage& message) {
 constexpr std::uint8_t kInDatabase = 128;
 // Likewise: for how long the client has waited follows.
 constexpr std::uint8_t kHasWaited = 64;
+// Likewise: how the stamp is shared follows.
+constexpr std::uint8_t kSharesStamp = 32;
 
 void write_message(ByteBuffer& out, const CommandMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kCommand));
@@ -371,10 +373,13 @@ void write_message(ByteBuffer& out, const CommandMessage& message) {
   writer.varint(message.request);
   const bool in_database = message.database.is_whole();
   const bool has_waited = message.waited > 0;
+  const bool shares_stamp = message.sharing != StampSharing::kNone;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(message.resp) |
-                                      (in_database ? kInDatabase : 0U) | (has_waited ? kHasWaited : 0U)));
+                                      (in_database ? kInDatabase : 0U) | (has_waited ? kHasWaited : 0U) |
+                                      (shares_stamp ? kSharesStamp : 0U)));
   if (in_database) writer.u8(message.database.number);
   if (has_waited) writer.varint(message.waited);
+  if (shares_stamp) writer.u8(static_cast<std::uint8_t>(message.sharing));
   writer.u8(static_cast<std::uint8_t>(message.role));
   writer.varint(message.client);
   writer.varint(message.session);
@@ -390,12 +395,13 @@ bool read_message(std::string_view body, CommandMessage& message) {
   WireReader in(body);
   message.request = in.varint();
   const std::uint8_t flags = in.u8();
-  const auto resp = static_cast<std::uint8_t>(flags & ~(kInDatabase | kHasWaited));
+  const auto resp = static_cast<std::uint8_t>(flags & ~(kInDatabase | kHasWaited | kSharesStamp));
   if ((flags & kInDatabase) != 0) {
     message.database.number = in.u8();
     if (!message.database.is_whole() || message.database.number > kWholeDatabases) return false;
   }
   if ((flags & kHasWaited) != 0) message.waited = in.varint();
+  if ((flags & kSharesStamp) != 0 && !read_enum(in, StampSharing::kNumbered, message.sharing)) return false;
   if (resp != 2 && resp != 3) return false;
   message.resp = static_cast<RespVersion>(resp);
   if (!read_enum(in, Role::kAdmin, message.role)) return false;

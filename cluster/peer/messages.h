@@ -26,6 +26,7 @@
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/base/release_level.h"
+#include "common/base/stamp.h"
 #include "common/resp/reply_writer.h"
 #include "common/wire/codec.h"
 
@@ -81,6 +82,9 @@ struct HelloMessage {
   TopologyVersion version;
   ReleaseLevel level = kOwnLevel;  // what the caller supports
 };
+
+// HelloMessage::name of a data server that forwards commands.
+inline constexpr std::string_view kDataServerCaller = "data server";
 
 // The leader of a shard, as far as one of its replicas knows.
 struct LeaderMessage {
@@ -234,6 +238,7 @@ struct CommandMessage {
   Database database = {};      // from kLevelOfDatabases on
   // For how long the client has waited already, in ms; from kLevelOfWaiting on.
   std::uint64_t waited = 0;
+  StampSharing sharing = StampSharing::kNone;  // from kLevelOfSharedStamps on
 };
 
 enum class ReplyStatus : std::uint8_t {

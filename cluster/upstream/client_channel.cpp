@@ -93,6 +93,7 @@ void ClientChannel::link(UpstreamRequest& request) {
   if (first_ != nullptr) first_->previous = &request;
   first_ = &request;
   if (request.row->is_read_only()) ++reads_;
+  if (request.row->routing == Routing::kScatter) ++scattered_;
   if (request.may_wait()) waits_[request.tag] = &request;
 }
 
@@ -100,6 +101,7 @@ void ClientChannel::unlink(UpstreamRequest& request) {
   (request.previous == nullptr ? first_ : request.previous->next) = request.next;
   if (request.next != nullptr) request.next->previous = request.previous;
   if (request.row->is_read_only()) --reads_;
+  if (request.row->routing == Routing::kScatter) --scattered_;
   if (request.may_wait()) waits_.erase(request.tag);
 }
 
@@ -134,6 +136,12 @@ Stamp ClientChannel::next_wait_stamp() {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   return wait_stamp_;
+}
+
+// The one before is finished: see must_keep_place.
+Stamp ClientChannel::next_flush_stamp() {
+  if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
+  return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
 }
 
 void ClientChannel::end_wait(std::uint64_t tag) {
@@ -193,8 +201,26 @@ bool ClientChannel::must_follow_read(const UpstreamRequest& request) const {
   return false;
 }
 
+bool ClientChannel::must_keep_place(const UpstreamRequest& request) const {
+  if (scattered_ == 0 || broken(Bug::kScatterOvertaken)) return false;
+  for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
+    if (other->order >= request.order || other->state == UpstreamRequest::State::kWaiting) continue;
+    const bool is_for_all =
+        request.row->routing == Routing::kScatter || other->row->routing == Routing::kScatter;
+    // Not is_read_only(): SCRIPT LOAD and the like may be repeated, but they change something.
+    if (is_for_all && !(request.row->has(kReadOnly) && other->row->has(kReadOnly))) return true;
+  }
+  return false;
+}
+
+bool ClientChannel::must_wait(UpstreamRequest& request) const {
+  if (!must_keep_place(request)) return must_follow_read(request) || must_follow_write(request);
+  request.is_in_line = true;
+  return true;
+}
+
 void ClientChannel::start(UpstreamRequest& request) {
-  if (!settled() || must_follow_read(request) || must_follow_write(request)) {
+  if (must_wait(request) || !settled()) {
     request.state = UpstreamRequest::State::kHeld;
     held_.push_back(&request);
     return;
@@ -267,7 +293,8 @@ void ClientChannel::release_if_clear() {
     for (UpstreamRequest* request : ready) request->state = UpstreamRequest::State::kRouting;
     routing_ = true;
     auto next = ready.begin();
-    while (next != ready.end() && !must_follow_read(**next) && !must_follow_write(**next)) {
+    while (next != ready.end() && !must_wait(**next)) {
+      router_.leave_line(**next);
       router_.route(**next++);
       if (!doubts_.empty()) break;
     }
@@ -297,6 +324,7 @@ UpstreamRequest& ClientChannel::make_part(const UpstreamRequest& whole,
   part.is_part = true;
   part.order = whole.order;
   part.retries = whole.retries;
+  part.may_have_run = whole.may_have_run;
   return part;
 }
 

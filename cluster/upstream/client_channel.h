@@ -4,7 +4,8 @@
 // topology is unchanged that needs no work, because a client's commands for one shard share one link. But a
 // command that is refused and sent elsewhere could be overtaken by a later one. So as soon as a command must
 // be sent again, or the topology changes while commands are in flight, the channel holds back later commands
-// until the earlier ones are settled, and then sends all of them in order.
+// until the earlier ones are settled, and then sends all of them in order. A command for all shards may be
+// sent again after other shards have executed it, so it travels alone, unless it and the others only read.
 //
 //   submit ─▶ route ─▶ (in flight) ─▶ reply ─▶ sink
 //     │ behind a barrier          └▶ bounced, lost ─▶ retry ─┐
@@ -102,6 +103,9 @@ class ClientChannel {
   // --- for Scatter ---
   Scatter& add_scatter(std::unique_ptr<Scatter> scatter);
   void remove_scatter(Scatter& scatter);
+  // The stamp of a new flush, without a sequence number; and the number of its next part.
+  Stamp next_flush_stamp();
+  std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }
   // --- for Doubt ---
   Doubt& add_doubt(std::unique_ptr<Doubt> doubt);
   void remove_doubt(Doubt& doubt);
@@ -123,6 +127,10 @@ class ClientChannel {
   bool must_follow_read(const UpstreamRequest& request) const;
   // Whether the request is a message that must wait for an earlier write of its client.
   bool must_follow_write(const UpstreamRequest& request) const;
+  // Whether the request must wait for an earlier one, because one of the two is for all shards.
+  bool must_keep_place(const UpstreamRequest& request) const;
+  // Whether any of the three holds. Sets UpstreamRequest::is_in_line.
+  bool must_wait(UpstreamRequest& request) const;
 
   Router& router_;
   std::uint64_t client_;
@@ -131,12 +139,14 @@ class ClientChannel {
   UpstreamRequest* first_ = nullptr;  // all requests that are not done, unordered
   std::size_t requests_ = 0;          // not done, in any state
   std::size_t reads_ = 0;             // those that only read
+  std::size_t scattered_ = 0;         // those of Routing::kScatter
   std::size_t outstanding_ = 0;       // those that are parked or in flight, but not waiting
   std::size_t parked_ = 0;            // those that are parked
   std::size_t argument_bytes_ = 0;    // of all requests
   std::uint64_t route_changes_ = 0;   // Router::route_changes() when the outstanding ones were sent
   std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // by tag: those that may wait
   Stamp wait_stamp_;                                           // of the last command that may wait
+  Stamp flush_stamp_;                                          // of the last part of a flush
   bool routing_ = false;                                       // several requests are being routed in a row
   bool may_retry_ = false;
   // By shard: the highest order of a command that may have taken effect there. Shards may share a place.

@@ -13,6 +13,7 @@
 #include "common/base/stamp.h"
 #include "common/command/command_table.h"
 #include "common/command/lookup_error.h"
+#include "common/command/scatter_traits.h"
 #include "common/reactor/clock.h"
 #include "common/resp/reply_writer.h"
 
@@ -24,10 +25,7 @@ class Stamps;
 
 // Whether a command on all keys concerns one shard only: the keys of a whole database are on one shard.
 inline bool is_of_one_shard(const CommandRow& row, Database database) {
-  // Every shard has all libraries of functions.
-  const bool changes_functions =
-      row.routing == Routing::kScatter && row.group == "scripting" && row.is_write();
-  return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions;
+  return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions(row);
 }
 
 // Receives a reply, exactly once for each command that was submitted, unless it was cancelled, then never.
@@ -73,8 +71,9 @@ struct UpstreamRequest {
   std::string shard;
   bool is_part = false;     // of a scattered command
   TopologyVersion version;  // of a part that names a shard: the topology that says which slots it covers
-  std::uint16_t shard_index = 0;      // of the shard that it was routed to, in the topology of that time
-  bool many_slots = false;            // it has keys of several slots
+  std::uint16_t shard_index = 0;  // of the shard that it was routed to, in the topology of that time
+  bool many_slots = false;        // it has keys of several slots
+  bool is_in_line = false;        // it is held by ClientChannel::must_keep_place, and its time does not run
   ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
   ByteBuffer arguments;               // encode_arguments
   MonoTime deadline{};
@@ -85,8 +84,8 @@ struct UpstreamRequest {
   MonoTime sent_at{};      // when it was last written to a link
   // A write to a durable shard gets a stamp when it is first written to a link, and one deadline in that
   // shard's log time. So it can be sent again and still takes effect only once.
-  Stamp stamp;                // set by the client or by `stamps`
-  Stamps* stamps = nullptr;   // where the stamp comes from; null: from the client, or there is none yet
+  Stamp stamp;                // set by the client, its channel or `stamps`
+  Stamps* stamps = nullptr;   // where the stamp comes from; null: from elsewhere, or there is none yet
   bool was_late = false;      // its shard did not execute it for that reason, and it is to be sent again
   bool may_have_run = false;  // an earlier attempt may have been executed
   ClientChannel* channel = nullptr;  // null: the client is gone, the reply is dropped

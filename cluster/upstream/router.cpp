@@ -206,6 +206,7 @@ UpstreamRequest& Router::allocate() {
   request.is_part = false;
   request.version = {};
   request.many_slots = false;
+  request.is_in_line = false;
   request.stamps = nullptr;
   request.was_late = request.may_have_run = false;
   request.retries = 0;
@@ -226,6 +227,13 @@ void Router::advance_deadline(UpstreamRequest& request, MonoTime deadline) {
   request.deadline = deadline;
   add_deadline(request);
   arm_deadline_timer();
+}
+
+void Router::leave_line(UpstreamRequest& request) {
+  if (!std::exchange(request.is_in_line, false)) return;
+  request.deadline = world_.clock.turn_time() + options_.deadline;
+  add_deadline(request);
+  allow_for_transfer(request);
 }
 
 void Router::allow_for_transfer(UpstreamRequest& request) {
@@ -311,7 +319,7 @@ void Router::route_to_owner(UpstreamRequest& request) {
   }
   const Shard* shard = topology()->find_shard(request.shard);
   if (!request.version.is_none() && request.version != topology()->version)
-    return complete(request, Scatter::kSlotsHaveMoved);
+    return complete(request, Scatter::outdated(request));
   if (shard == nullptr) return fail_without_shard(request);
   send_to(static_cast<std::size_t>(shard - topology()->shards.data()), request);
 }
@@ -322,6 +330,8 @@ void Router::send_to(std::size_t shard_index, UpstreamRequest& request) {
 }
 
 void Router::fail_without_shard(UpstreamRequest& request) {
+  if (request.is_part && changes_functions(*request.row))
+    return complete(request, Scatter::outdated(request));
   const std::string why = fmt::format("shard '{}' has just left the cluster", request.shard);
   fail(request, request.may_have_run ? not_executed(request, why) : "CLUSTERDOWN " + why + "; try again");
 }

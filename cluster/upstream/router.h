@@ -87,6 +87,8 @@ class Router final : private ShardUpstreamHandler {
   UpstreamRequest& allocate();
   // Extends the deadline of a large command by the time that the slowest supported network needs for it.
   void allow_for_transfer(UpstreamRequest& request);
+  // Starts the time of a request that has been in line (UpstreamRequest::is_in_line).
+  void leave_line(UpstreamRequest& request);
   // Gives a part of a command the deadline of the whole command.
   void advance_deadline(UpstreamRequest& request, MonoTime deadline);
   void give_way_to_parts(UpstreamRequest& request);  // which are counted in its place

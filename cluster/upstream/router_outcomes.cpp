@@ -42,7 +42,7 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
     case ReplyStatus::kNotOwner:
       request.script = {};  // likewise, and the terms of another shard say nothing about this one's
       request.version.is_none() ? retry(request, "the slot keeps moving to other shards")
-                                : complete(request, Scatter::kSlotsHaveMoved);
+                                : complete(request, Scatter::outdated(request));
       return;
     case ReplyStatus::kNotLeader:
       request.may_have_run = request.may_have_run || request.is_stamped();
@@ -172,6 +172,8 @@ void Router::end_wait(UpstreamRequest& request) {
   if (std::exchange(request.is_ending, true)) return;
   resume_deadline(request);
   if (request.state == UpstreamRequest::State::kWaiting) return request.upstream->end_wait(request);
+  // A subscription that is with no server has nothing to end.
+  if (request.row->has(kPubSub)) request.may_have_run = false;
   // Nothing can have been taken for it.
   if (request.state != UpstreamRequest::State::kInFlight && !request.may_have_run) expire(request);
 }
@@ -179,6 +181,10 @@ void Router::end_wait(UpstreamRequest& request) {
 // It was not executed, and gets another number with a later deadline. Not if its client has numbered it.
 bool Router::forget_stamp(UpstreamRequest& request) {
   if (!request.is_stamped()) return true;
+  if (request.stamp.sharing == StampSharing::kNumbered) {
+    request.stamp.deadline = 0;
+    return true;
+  }
   if (request.stamps == nullptr) return false;
   std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence);
   request.stamp = {};
@@ -258,7 +264,7 @@ void Router::expire(UpstreamRequest& request) {
                               !broken(Bug::kNilWhileInFlight);
   const bool has_nothing = request.is_ending && !request.may_have_run && !may_have_taken;
   if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;
-  if (is_patient(request)) {
+  if (is_patient(request) || (request.is_in_line && !request.is_ending)) {
     request.deadline = world_.clock.turn_time() + options_.deadline;
     add_deadline(request);
     return;

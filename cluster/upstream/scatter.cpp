@@ -1,10 +1,13 @@
 #include "cluster/upstream/scatter.h"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
 
 #include "cluster/upstream/router.h"
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
@@ -16,6 +19,16 @@ namespace {
 
 constexpr std::string_view kTooLarge =
     "-ERR the gathered reply is larger than 512 MB; ask for less at a time\r\n";
+
+// What a part gets instead of a reply, if it was not executed, and if that is unknown.
+constexpr std::string_view kOutdated = "-CLUSTERDOWN the shard has just left the cluster; try again\r\n";
+constexpr std::string_view kOutdatedInDoubt =
+    "-UNCERTAIN the shard has just left the cluster; whether the command took effect is unknown\r\n";
+constexpr std::string_view kNoSuchLibrary = "-ERR Library not found\r\n";
+
+bool is_outdated(std::string_view reply) {
+  return reply == kOutdated || reply == kOutdatedInDoubt;
+}
 
 // A larger command's arguments are not kept a second time, beside its parts'.
 constexpr std::size_t kKeptArgumentBytes = 64 * limits::kKiB;
@@ -61,7 +74,12 @@ Scatter::Scatter(Router& router, const UpstreamRequest& request)
       shard_(request.shard),
       order_(request.order),
       retries_(request.retries),
-      deadline_(request.deadline) {}
+      deadline_(request.deadline),
+      may_have_run_(request.may_have_run) {}
+
+std::string_view Scatter::outdated(const UpstreamRequest& part) {
+  return part.may_have_run ? kOutdatedInDoubt : kOutdated;
+}
 
 void Scatter::split(Router& router, UpstreamRequest& request, std::span<const std::string_view> args) {
   const Topology& topology = *router.topology();
@@ -106,19 +124,45 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
     if (only != nullptr ? only == &shard : is_asked) shards.push_back(shard.name);
   }
   if (shards.empty()) return router.fail_without_shard(request);
+  const bool is_numbered = is_flush(*request.row) && !request.is_stamped();
+  if (is_numbered && !broken(Bug::kFlushedTwice) && !broken(Bug::kScatterOvertaken))
+    request.stamp = request.channel->next_flush_stamp();
   Scatter& scatter = request.channel->add_scatter(std::make_unique<Scatter>(router, request));
   std::vector<std::string_view> part_args(args.begin(), args.end());
   std::string count;
   if (request.row->gather == Gather::kScan) part_args = scan_arguments(args, shards.size(), count);
+  scatter.send_to(request, part_args, std::move(shards));
+}
+
+bool Scatter::is_by_shard() const {
+  return changes_functions(row_) && !broken(Bug::kFunctionsChangedTwice);
+}
+
+Stamp Scatter::stamp_of_part(const std::string& shard) {
+  Stamp stamp = stamp_;
+  if (stamp.sharing == StampSharing::kNumbered) stamp.sequence = channel_.next_flush_part();
+  // Each shard has to execute it, although another one's records may have come along with slots.
+  if (stamp.session != 0 && is_by_shard() && shard_.empty())
+    stamp.session = XXH3_64bits_withSeed(shard.data(), shard.size(), stamp.session) | 1U;
+  return stamp;
+}
+
+void Scatter::send_to(UpstreamRequest& request, std::span<const std::string_view> args,
+                      std::vector<std::string> shards) {
   std::vector<UpstreamRequest*> requests;
   for (std::string& shard : shards) {
-    UpstreamRequest& made = request.channel->make_part(request, part_args, scatter, scatter.parts_.size());
+    UpstreamRequest& made = channel_.make_part(request, args, *this, parts_.size());
+    made.stamp = stamp_of_part(shard);
+    if (is_by_shard()) {
+      asked_.push_back(shard);
+    } else {
+      made.version = router_.topology()->version;
+    }
     made.shard = std::move(shard);
-    made.version = topology->version;
-    scatter.parts_.emplace_back();
+    parts_.emplace_back();
     requests.push_back(&made);
   }
-  scatter.start_parts(request, requests);
+  start_parts(request, requests);
 }
 
 // The parts stand in the request's place, then it goes.
@@ -135,9 +179,7 @@ void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* c
 
 // Some shards may have the libraries by now.
 void Scatter::replace_libraries(std::vector<std::string_view>& args) const {
-  const bool is_begun = std::any_of(parts_.begin(), parts_.end(),
-                                    [](const auto& part) { return !part.reply.starts_with('-'); });
-  if (!is_begun) return;
+  if (!may_have_run_) return;
   constexpr std::size_t kPayloadAt = 2;
   if (row_.id == CommandId::kFunctionLoad) args.insert(args.begin() + kPayloadAt, "replace");
   if (row_.id != CommandId::kFunctionRestore) return;
@@ -145,27 +187,67 @@ void Scatter::replace_libraries(std::vector<std::string_view>& args) const {
   if (!equals_ignore_case(args.back(), "flush")) args.back() = "replace";
 }
 
-void Scatter::send_again() {
-  std::vector<std::string_view> args = sink_arguments(arguments_.view());
-  replace_libraries(args);
+// The whole command once more, outstanding in its old place.
+UpstreamRequest& Scatter::make_whole(std::span<const std::string_view> args) {
   UpstreamRequest& whole = channel_.make_request({row_, args, resp_, role_, stamp_, database_}, sink_, tag_);
   whole.shard = shard_;
   whole.order = order_;
   whole.retries = retries_;
-  Router& router = router_;
-  router.advance_deadline(whole, deadline_);
+  whole.may_have_run = may_have_run_;
+  router_.advance_deadline(whole, deadline_);
   ++channel_.outstanding_;
+  return whole;
+}
+
+void Scatter::send_again() {
+  std::vector<std::string_view> args = sink_arguments(arguments_.view());
+  replace_libraries(args);
+  UpstreamRequest& whole = make_whole(args);
+  Router& router = router_;
   channel_.remove_scatter(*this);  // this object is gone from here on
   router.retry(whole, "slots keep moving");
 }
 
+// A shard gets its first functions with its first slots: those from before this command, or from after it.
+bool Scatter::ask_new_shards() {
+  if (!shard_.empty()) return false;
+  std::vector<std::string> shards;
+  for (const Shard& shard : router_.topology()->shards) {
+    const bool is_asked = std::find(asked_.begin(), asked_.end(), shard.name) != asked_.end();
+    if (!is_asked && router_.topology()->serves(shard)) shards.push_back(shard.name);
+  }
+  if (shards.empty()) return false;
+  const ByteBuffer arguments = std::move(arguments_);
+  std::vector<std::string_view> args = sink_arguments(arguments.view());
+  UpstreamRequest& whole = make_whole(args);
+  replace_libraries(args);
+  send_to(whole, args, std::move(shards));
+  return true;
+}
+
+// Leaves out the shards that have gone, and those that a deleted library had not reached.
+void Scatter::settle_functions() {
+  const auto is_void = [](const GatherPart& part) { return is_outdated(part.reply); };
+  if (!std::all_of(parts_.begin(), parts_.end(), is_void)) std::erase_if(parts_, is_void);
+  const auto is_done = [](const GatherPart& part) { return !part.reply.starts_with('-'); };
+  if (std::any_of(parts_.begin(), parts_.end(), is_done))
+    std::erase_if(parts_, [](const GatherPart& part) { return part.reply == kNoSuchLibrary; });
+}
+
 void Scatter::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+  is_outdated_ = is_outdated_ || (row_.routing == Routing::kScatter && is_outdated(reply));
+  may_have_run_ =
+      may_have_run_ || (row_.is_write() && (!reply.starts_with('-') || reply == kOutdatedInDoubt));
   // Replies beyond the limit are not kept: the merge returns an error for them.
-  is_outdated_ = is_outdated_ || (row_.routing == Routing::kScatter && reply == kSlotsHaveMoved);
   bytes_ += reply.size();
   parts_[tag].reply = bytes_ > limits::kGatherBytesMax ? kTooLarge : reply;
   if (--missing_ > 0) return;
-  if (is_outdated_) return send_again();
+  if (is_by_shard()) {
+    if (ask_new_shards()) return;
+    settle_functions();
+  } else if (is_outdated_) {
+    return send_again();
+  }
   ByteBuffer whole;
   if (const std::string why = row_.is_read_only() ? std::string() : why_half_done(parts_); !why.empty()) {
     ReplyWriter(whole, resp_).error(why);

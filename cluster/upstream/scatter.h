@@ -30,11 +30,22 @@ class Scatter final : public ReplySink {
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
   // The reply to a part whose shard has other slots by now. The whole command is then sent again by the new
-  // topology, so that it covers each slot once.
-  static constexpr std::string_view kSlotsHaveMoved = "-slots have moved\r\n";
+  // topology, so that it covers each slot; a flush keeps its stamp, and clears no slot twice.
+  //
+  // A change of functions is about shards, not slots. Its parts are outdated only when their shard has left,
+  // and it goes on to shards that have come meanwhile.
+  static std::string_view outdated(const UpstreamRequest& part);
 
  private:
+  UpstreamRequest& make_whole(std::span<const std::string_view> args);
+  void send_to(UpstreamRequest& request, std::span<const std::string_view> args,
+               std::vector<std::string> shards);
+  Stamp stamp_of_part(const std::string& shard);
+  bool is_by_shard() const;
   void send_again();
+  // False: all shards have been asked.
+  bool ask_new_shards();
+  void settle_functions();
   void replace_libraries(std::vector<std::string_view>& args) const;
   void start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests);
 
@@ -53,7 +64,9 @@ class Scatter final : public ReplySink {
   int retries_;
   MonoTime deadline_;
   bool is_outdated_ = false;
-  ByteBuffer arguments_;  // the whole command's, for its sink
+  bool may_have_run_;               // on some shard
+  std::vector<std::string> asked_;  // shards
+  ByteBuffer arguments_;            // the whole command's, for its sink
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;
   std::size_t bytes_ = 0;  // of the replies so far

@@ -18,6 +18,17 @@ namespace {
 
 constexpr const char* kTooOld = "its release supports only database 0: upgrade it";
 
+// To an older release, a shared stamp is a plain one. Caches take only those of flushes, to clear a slot
+// once.
+void share_stamp(const UpstreamRequest& request, ReleaseLevel level, CommandMessage& message) {
+  const Stamp& stamp = request.stamp;
+  if (level >= kLevelOfSharedStamps) message.sharing = stamp.sharing;
+  if (message.term > 0 || stamp.sharing != StampSharing::kNumbered) return;
+  message.session = level >= kLevelOfSharedStamps ? stamp.session : 0;
+  message.sequence = stamp.sequence;
+  message.acknowledged_below = stamp.acknowledged_below;
+}
+
 }  // namespace
 
 ShardUpstream::ShardUpstream(World world, ShardUpstreamOptions options, TopologyHolder& topology,
@@ -256,6 +267,8 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
       request.stamps = &stamps_;
       request.stamp = {stamps_.session(), stamps_.next(), 0, message.deadline};
     }
+    if (request.stamp.sharing == StampSharing::kNumbered && request.stamp.deadline == 0)
+      request.stamp.deadline = message.deadline;
     if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
     message.session = broken(Bug::kForwardedWithoutStamp) ? 0 : request.stamp.session;
     message.sequence = request.stamp.sequence;
@@ -265,6 +278,8 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   // A cache must refuse stamps that were set by a client, because it cannot recognise repeated writes.
   if (message.term == 0 && request.stamps == nullptr && !request.row->is_read_only() && !request.may_wait())
     message.session = request.stamp.session;
+  if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
+    share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
   message.database = broken(Bug::kDatabaseLostOnRetry) && request.retries > 0 ? Database() : request.database;
   if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {

@@ -231,6 +231,12 @@ inline constexpr std::size_t kKeyEventsBytesMax = 2 * kMessagesWaitingMax;
 // A server that has just become responsible for a channel delays messages for this long, until the
 // subscribers have registered with it.
 inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);
+// Messages that are held back meanwhile, of one link or for one subscriber. Beyond this they are delivered at
+// once. It is what 200 ms bring at 40 MB a second.
+inline constinit Knob kHeldMessageBytesMax = 8 * kMiB;
+// The texts of scripts that go along with slots. They are sent while the slots are not served, and this much
+// takes a few milliseconds; BullMQ's scripts have 250 KB.
+inline constexpr std::size_t kMoveScriptBytesMax = 8 * kMiB;
 // A reply of a scattered command, gathered from all shards.
 inline constexpr std::size_t kGatherBytesMax = 512 * kMiB;
 

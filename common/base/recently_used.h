@@ -47,6 +47,11 @@ class RecentlyUsed {
     bytes_ -= item->bytes;
     items_.erase(item);
   }
+  // Calls `visit(value)` for each, the most recently used first.
+  template <typename Visit>
+  void for_each(Visit&& visit) const {
+    for (const Item& item : items_) visit(item.value);
+  }
   void clear() {
     by_name_.clear();
     items_.clear();

@@ -13,6 +13,7 @@
 //   7  bounds on what applying an entry may cost; the counts of WATCH begin anew
 //      one order for all sets of a slot; edits of values that move, and their times
 //      digests that replicas compare; pongs that name their ping; the message Busy
+//      stamps that the parts of a command share
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -41,6 +42,7 @@ inline constexpr ReleaseLevel kLevelOfValueEdits = 7;
 inline constexpr ReleaseLevel kLevelOfMovedTimes = 7;
 inline constexpr ReleaseLevel kLevelOfDigests = 7;
 inline constexpr ReleaseLevel kLevelOfNumberedPings = 7;
+inline constexpr ReleaseLevel kLevelOfSharedStamps = 7;
 inline constexpr ReleaseLevel kLevelOfBounds = 7;
 inline constexpr ReleaseLevel kLevelOfBusy = 7;
 

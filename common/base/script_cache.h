@@ -16,6 +16,12 @@
 
 namespace ringhold {
 
+// A script on its way to another cache.
+struct ScriptText {
+  std::string text;
+  bool is_loaded = false;
+};
+
 template <typename Value>
 class ScriptCache {
  public:
@@ -41,6 +47,13 @@ class ScriptCache {
   void load(const std::string& name, Value value, std::size_t bytes) {
     if (loaded_.insert_or_assign(name, std::move(value)).second) loaded_bytes_ += bytes;
     recent_.erase(name);
+  }
+
+  // Calls `visit(value, is_loaded)` for each: the loaded ones first, then the most recently used.
+  template <typename Visit>
+  void for_each(Visit&& visit) const {
+    for (const auto& [name, value] : loaded_) visit(value, true);
+    recent_.for_each([&visit](const Value& value) { visit(value, false); });
   }
 
   void clear() {

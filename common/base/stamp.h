@@ -7,11 +7,21 @@
 
 namespace ringhold {
 
+// A command over several shards has a part for each. A shard that knows which stamps belong to one command
+// executes it once for each slot, however the slots are divided among the parts
+// (dataserver/replica/shared_stamps.h). From kLevelOfSharedStamps on; the values stand in logs and messages.
+enum class StampSharing : std::uint8_t {
+  kNone = 0,
+  kSame = 1,      // all parts bear this stamp, which the client has given
+  kNumbered = 2,  // the parts have the sequence numbers from acknowledged_below on
+};
+
 struct Stamp {
   std::uint64_t session = 0;             // the sender that numbers its writes; 0: there is no stamp
   std::uint64_t sequence = 0;            // ascending by one
   std::uint64_t acknowledged_below = 0;  // replies of earlier ones are no longer needed
   UnixMs deadline = 0;                   // in the shard's log time; the write must not be executed later
+  StampSharing sharing = StampSharing::kNone;
 };
 
 }  // namespace ringhold

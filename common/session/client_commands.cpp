@@ -45,7 +45,8 @@ void handle_client_stamp(ConnectionContext& context) {
     return context.reply.error(
         fmt::format("ERR the deadline of a stamp is in milliseconds since 1970, and at most {} s from now",
                     kStampTimeMax.count()));
-  context.client.stamp = {session, sequence, acknowledged_below, static_cast<UnixMs>(deadline)};
+  context.client.stamp = {session, sequence, acknowledged_below, static_cast<UnixMs>(deadline),
+                          StampSharing::kSame};
   context.reply.ok();
 }
 

@@ -58,6 +58,7 @@ Result<Script> Script::read(std::string_view text) {
       return Error{std::move(why)};
   }
   // The line feed stays: errors count lines from the first.
+  script.shebang = text.substr(0, end);
   script.text.erase(0, end);
   return script;
 }

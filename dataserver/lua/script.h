@@ -19,6 +19,7 @@ struct Script {
   bool has_flags = false;
   bool may_write = true;
   bool may_run_without_memory = true;
+  std::string shebang = {};  // what `text` lacks
 
   // An error (Redis's text) where the first line makes no sense.
   static Result<Script> read(std::string_view text);

@@ -15,6 +15,7 @@ namespace {
 constexpr std::uint8_t kClustered = 1;
 constexpr std::uint8_t kStamped = 4;
 constexpr std::uint8_t kInDatabase = 8;
+constexpr std::uint8_t kSharesStamp = 128;
 constexpr std::size_t kLargeBytes = 64 * limits::kKiB;
 
 std::uint8_t byte_of(PayloadKind kind) {
@@ -40,14 +41,16 @@ void BatchWriter::add(const BatchCommand& command) {
   head_.clear();
   WireWriter writer(head_);
   const bool stamped = command.stamp.session != 0;
+  const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
   const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
-                                      (in_database ? kInDatabase : 0U)));
+                                      (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U)));
   if (stamped) {
     writer.u64(command.stamp.session);
     writer.varint(command.stamp.sequence);
     writer.varint(command.stamp.acknowledged_below);
     writer.varint(static_cast<std::uint64_t>(command.stamp.deadline));
+    if (shares_stamp) writer.u8(static_cast<std::uint8_t>(command.stamp.sharing));
   }
   if (in_database) writer.u8(command.database.number);
   writer.varint(command.arguments.size());
@@ -100,6 +103,7 @@ bool BatchReader::next(BatchCommand& command) {
     command.stamp.sequence = in_.varint();
     command.stamp.acknowledged_below = in_.varint();
     command.stamp.deadline = static_cast<UnixMs>(in_.varint());
+    if ((head & kSharesStamp) != 0) command.stamp.sharing = static_cast<StampSharing>(in_.u8());
   }
   command.database.number = (head & kInDatabase) != 0 ? in_.u8() : 0;
   command.arguments = in_.bytes();

@@ -25,6 +25,7 @@
 //   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database | stamp | u8 database
 //              | varint length | arguments (encode_arguments)
 //   stamp      u64 session | varint sequence | varint acknowledged below | varint deadline, ms of log time
+//              | u8 StampSharing, if 128 is added to the command's first byte
 //
 // Commands of one entry take effect together, in order, at one log time.
 #pragma once

@@ -16,6 +16,7 @@
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/entry_digest.h"
+#include "dataserver/replica/shared_stamps.h"
 #include "dataserver/store/keys_ahead.h"
 #include "dataserver/store/repeated_members.h"
 
@@ -219,8 +220,11 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
                           OutcomeTaker* taker, const Lead& lead) {
   if (is_stopped_) return false;
   const Stamp& stamp = command.stamp;
+  const bool is_part = stamp.sharing != StampSharing::kNone;
   if (stamp.session != 0) {
-    const ReplyRecords::Answer known = records_.look_up(stamp, std::max(log_time_, moves_.stamps_from()));
+    const UnixMs at = std::max(log_time_, moves_.stamps_from());
+    const ReplyRecords::Answer known =
+        is_part ? look_up_part(records_, stamp, at) : records_.look_up(stamp, at);
     if (known.verdict != ReplyRecords::Verdict::kNew) {
       const bool is_repeated = known.verdict == ReplyRecords::Verdict::kRepeated;
       if (taker != nullptr)
@@ -267,7 +271,11 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   if (is_old_write && lead.writes == nullptr)
     context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
   const std::uint64_t live_before = store_.live_bytes();
-  lead.is_refused ? reply.error(no_room_error(*found.row)) : run_handler(*found.row, context);
+  if (is_part && !lead.is_refused) {
+    run_part(*found.row, context, stamp, moves_.served(), records_);
+  } else {
+    lead.is_refused ? reply.error(no_room_error(*found.row)) : run_handler(*found.row, context);
+  }
   if (is_old_write && found.row->id == CommandId::kWatch)
     lagging_watches_.after_watch(std::span(args_).subspan(1), command.database, changed_keys_.moment(),
                                  parts_term_);
@@ -323,7 +331,9 @@ void ReplicatedStore::apply_move(std::string_view payload) {
     taker_.on_slots();
   } else if (const std::optional<Arrival> arrival = decode_arrival(payload); arrival) {
     moves_.apply_arrival(*arrival, records_);
-    if (log_level_ >= kLevelOfFunctions && arrival->step == Arrival::Step::kEnd)
+    // A shard with slots is sent each change of functions itself, and may be ahead of the other one.
+    const bool keeps_own = log_level_ >= kLevelOfSharedStamps && moves_.served().any();
+    if (log_level_ >= kLevelOfFunctions && arrival->step == Arrival::Step::kEnd && !keeps_own)
       functions_.on_arrival(arrival->functions, moves_.served().any());
   }
 }

@@ -60,15 +60,30 @@ bool ReplyRecords::has(const Stamp& stamp) const {
                      [&stamp](const Record& record) { return record.sequence == stamp.sequence; });
 }
 
+std::vector<std::string_view> ReplyRecords::kept_from(const Stamp& stamp, std::uint64_t count) const {
+  std::vector<std::string_view> kept;
+  const auto session = sessions_.find(stamp.session);
+  if (session == sessions_.end()) return kept;
+  const auto& records = session->second.records;
+  auto next = std::partition_point(records.begin(), records.end(),
+                                   [&stamp](const Record& one) { return one.sequence < stamp.sequence; });
+  for (; next != records.end() && next->sequence - stamp.sequence < count; ++next)
+    kept.emplace_back(next->reply);
+  return kept;
+}
+
 void ReplyRecords::record(const Stamp& stamp, std::string_view reply) {
-  Session& session = session_of(stamp.session);
-  const auto place = place_of(session, stamp.sequence);
-  if (place != session.records.end() && place->sequence == stamp.sequence) return;
   // The leader holds back writes at kReplyRecordsBytesMax, but cannot know the replies of those under way.
   const bool is_full = bytes_ > limits::kReplyRecordsBytesMax + reply_kept_max();
   const std::size_t kept_max = is_full ? limits::kSmallReplyBytes : reply_kept_max();
-  const std::string_view kept = reply.size() > kept_max ? std::string_view() : reply;
-  const auto record = session.records.insert(place, {stamp.sequence, stamp.deadline, std::string(kept)});
+  keep(stamp, reply.size() > kept_max ? std::string_view() : reply);
+}
+
+void ReplyRecords::keep(const Stamp& stamp, std::string_view bytes) {
+  Session& session = session_of(stamp.session);
+  const auto place = place_of(session, stamp.sequence);
+  if (place != session.records.end() && place->sequence == stamp.sequence) return;
+  const auto record = session.records.insert(place, {stamp.sequence, stamp.deadline, std::string(bytes)});
   bytes_ += cost(*record);
   ++records_;
 }

@@ -12,6 +12,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
@@ -41,6 +42,10 @@ class ReplyRecords {
   void record(const Stamp& stamp, std::string_view reply);
   // Of a larger reply, it keeps only that there was one; when it is full, of all but small ones.
   static std::size_t reply_kept_max();
+  // As record(), whatever the size.
+  void keep(const Stamp& stamp, std::string_view bytes);
+  // What is kept for `count` sequence numbers from the stamp's on. Valid until the next change.
+  std::vector<std::string_view> kept_from(const Stamp& stamp, std::uint64_t count) const;
 
   std::size_t bytes() const { return bytes_; }
   std::size_t size() const { return records_; }

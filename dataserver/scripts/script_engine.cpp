@@ -62,6 +62,16 @@ void ScriptEngine::learn(std::string_view text, bool is_loaded) {
   if (Result<lua::Script> script = lua::Script::read(text); script.ok()) add(std::move(*script), is_loaded);
 }
 
+std::vector<ScriptText> ScriptEngine::texts(std::size_t bytes_max) const {
+  std::vector<ScriptText> found;
+  known_.for_each([&](const Known& script, bool is_loaded) {
+    if (script->shebang.size() + script->text.size() > bytes_max) return;
+    found.push_back({script->shebang + script->text, is_loaded});
+    bytes_max -= found.back().text.size();
+  });
+  return found;
+}
+
 ScriptEngine::Known ScriptEngine::find(CommandContext& context) {
   const std::string_view script = context.args[1];
   const CommandId id = find_command(context.args).row->id;

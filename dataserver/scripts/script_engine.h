@@ -46,6 +46,8 @@ class ScriptEngine final : public ScriptRunner {
   // Makes it known, if it makes sense. At any time. `is_loaded`: by SCRIPT LOAD, so it stays if there is
   // room.
   void learn(std::string_view text, bool is_loaded = false);
+  // The scripts that fit into `bytes_max`: those of SCRIPT LOAD first, then the most recently used.
+  std::vector<ScriptText> texts(std::size_t bytes_max) const;
   void forget_all() override;
   std::string kill() override;
   void end_now() override;
