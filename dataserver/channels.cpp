@@ -68,10 +68,6 @@ void Channels::forget(ListeningLink& link) {
     remove(next++);
 }
 
-bool Channels::is_settling() const {
-  return node_.world.clock.turn_time() < settled_at_;
-}
-
 std::size_t Channels::tell(const Listeners& listeners, std::string_view channel,
                            std::string_view text) const {
   std::size_t count = 0;
@@ -139,6 +135,39 @@ void Channels::answer(const CommandRow& row, std::span<const std::string_view> a
   for (const std::string_view name : own) {
     reply.bulk(name);
     reply.integer(static_cast<std::int64_t>(count(kind, name)));
+  }
+}
+
+void Channels::remove_own(const ChannelName& name) {
+  if (const auto found = own_.find(name); --found->second == 0) own_.erase(found);
+}
+
+std::size_t Channels::count_at_proxies(const ChannelName& name) const {
+  const auto found = names_.find(name);
+  if (found == names_.end() || !is_told_here(name, found->second)) return 0;
+  std::size_t count = 0;
+  for (const Group& group : found->second.groups)
+    count += group.link->is_of_data_server() ? 0 : group.requests.size();
+  return count;
+}
+
+void Channels::answer_share(const CommandRow& row, std::span<const std::string_view> args,
+                            ReplyWriter& reply) const {
+  if (row.id == CommandId::kPubsubNumpat) {
+    const auto is_pattern = [](const auto& entry) { return entry.first.kind == ChannelKind::kPattern; };
+    const auto at_proxies = std::count_if(names_.begin(), names_.end(), [&](const auto& entry) {
+      return is_pattern(entry) && !own_.contains(entry.first) && count_at_proxies(entry.first) > 0;
+    });
+    return reply.integer(at_proxies + std::count_if(own_.begin(), own_.end(), is_pattern));
+  }
+  const ChannelKind kind =
+      row.id == CommandId::kPubsubShardnumsub ? ChannelKind::kShard : ChannelKind::kChannel;
+  reply.array(2 * (args.size() - 2));
+  for (const std::string_view text : args.subspan(2)) {
+    const ChannelName name{kind, std::string(text)};
+    const auto own = own_.find(name);
+    reply.bulk(text);
+    reply.integer(static_cast<std::int64_t>(count_at_proxies(name) + (own == own_.end() ? 0 : own->second)));
   }
 }
 

@@ -38,6 +38,8 @@ class ListeningLink {
   // The subscription has ended here: at the client's request (kDone), or because it must be registered
   // elsewhere.
   virtual void on_listening_end(std::uint64_t request, ReplyStatus status) = 0;
+  // False: of a proxy.
+  virtual bool is_of_data_server() const = 0;
 };
 
 class Channels {
@@ -50,13 +52,20 @@ class Channels {
   // The connection is closed.
   void forget(ListeningLink& link);
 
-  // Whether subscriptions may still be arriving after a change of leader, so that messages should wait.
-  bool is_settling() const;
+  // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
+  MonoTime settled_at() const { return settled_at_; }
   // Returns the number of clients that receive it.
   std::size_t send(ChannelKind kind, std::string_view channel, std::string_view text);
 
   // PUBSUB ...
   void answer(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
+
+  // This server's share of PUBSUB NUMSUB, SHARDNUMSUB or NUMPAT, which clients of Redis Cluster add up over
+  // all nodes: its own clients, and the clients of proxies for the channels that it serves.
+  void answer_share(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
+  // A client of this server has subscribed, or unsubscribed.
+  void add_own(const ChannelName& name) { ++own_[name]; }
+  void remove_own(const ChannelName& name);
 
   // Call it when the shard's leader or slots may have changed.
   void check_soon();
@@ -79,6 +88,7 @@ class Channels {
   void remove(std::map<Request, ChannelName>::iterator request);
   bool is_told_here(const ChannelName& name, const Listeners& listeners) const;
   std::size_t count(ChannelKind kind, std::string_view name) const;
+  std::size_t count_at_proxies(const ChannelName& name) const;
   void list(ChannelKind kind, std::span<const std::string_view> pattern, ReplyWriter& reply) const;
   void check();
 
@@ -86,6 +96,7 @@ class Channels {
   std::map<ChannelName, Listeners> names_;
   std::size_t of_keys_ = 0;  // number of groups that may match channels of key events
   std::map<Request, ChannelName> requests_;
+  std::map<ChannelName, std::size_t> own_;  // see add_own
   MonoTime settled_at_{};
   bool has_led_ = false;
   TopologyVersion served_since_;

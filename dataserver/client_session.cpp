@@ -26,6 +26,7 @@ DataSession::DataSession(std::uint64_t id, const Address& local, std::unique_ptr
       reads_(node.world.scheduler, [this] { proceed(); }) {}
 
 DataSession::~DataSession() {
+  drop_subscriptions();
   if (submitted_ > 0 && node_.replica != nullptr) node_.replica->forget(*this);
 }
 
@@ -34,11 +35,17 @@ void DataSession::listen(std::uint64_t id, ChannelKind kind, std::string_view na
   if (!node_.can_forward()) return on_listening(id, "-CLUSTERDOWN no topology is known yet\r\n");
   ListeningHandler& handler = *this;
   if (listening_ == nullptr) listening_ = std::make_unique<Listening>(node_.router, client().id, handler);
+  node_.channels.add_own(subscribed_[id] = {kind, std::string(name)});
   listening_->begin(id, kind, name);
 }
 
 void DataSession::stop_listening(std::uint64_t id) {
-  if (listening_ != nullptr) listening_->end(id);
+  if (const auto ended = subscribed_.extract(id)) node_.channels.remove_own(ended.mapped());
+  listening_ != nullptr ? listening_->end(id) : on_listening(id, {});
+}
+
+void DataSession::drop_subscriptions() {
+  for (const auto& [id, name] : std::exchange(subscribed_, {})) node_.channels.remove_own(name);
 }
 
 void DataSession::wait_for_copies(Args args) {
@@ -63,6 +70,7 @@ void DataSession::leave_wait(const std::function<void()>& done) {
 void DataSession::on_gone() {
   copies_.reset();
   listening_.reset();
+  drop_subscriptions();
   node_.abandoned_waits.take(std::move(channel_), client().database);
   moved_.clear();
   if (std::exchange(submitted_, 0) > 0) node_.replica->forget(*this);
@@ -122,6 +130,10 @@ void DataSession::execute(const CommandRow& row, Args args) {
   if (row.id == CommandId::kPing) return error(kBusy);
   if (row.id == CommandId::kWait) return wait_for_copies(args);
   if (row.has(kPubSub)) {
+    if (row.gather == Gather::kMost && node_.topology.current() != nullptr) {
+      ReplyWriter writer = reply();
+      return node_.channels.answer_share(row, args, writer);
+    }
     node_.reach_itself();
     return node_.can_forward() ? forward(row, args) : answer_no_leader();
   }

@@ -8,6 +8,8 @@
 // Commands on the whole keyspace (SCAN, DBSIZE, …) apply to this shard's keys, as at a node of Redis Cluster.
 #pragma once
 
+#include <map>
+
 #include "cluster/upstream/client_channel.h"
 #include "cluster/upstream/copy_count.h"
 #include "cluster/upstream/listening.h"
@@ -60,6 +62,7 @@ class DataSession final : public RespSession,
   void wait_for_copies(Args args);
   void listen(std::uint64_t id, ChannelKind kind, std::string_view name) override;
   void stop_listening(std::uint64_t id) override;
+  void drop_subscriptions();
   void on_heard(std::uint64_t id, std::string_view error) override { on_listening(id, error); }
   void on_message_heard(std::uint64_t id, std::string_view channel, std::string_view text) override {
     on_message(id, channel, text);
@@ -113,10 +116,11 @@ class DataSession final : public RespSession,
   Node& node_;
   DataSessionHost& host_;
   Executor executor_;
-  std::unique_ptr<ClientChannel> channel_;  // created when the first command is forwarded
-  std::unique_ptr<CopyCount> copies_;       // the current WAIT
-  std::unique_ptr<Listening> listening_;    // null until the first subscription
-  bool own_in_channel_ = false;             // a command in the channel may concern this server's slots
+  std::unique_ptr<ClientChannel> channel_;           // created when the first command is forwarded
+  std::unique_ptr<CopyCount> copies_;                // the current WAIT
+  std::unique_ptr<Listening> listening_;             // null until the first subscription
+  std::map<std::uint64_t, ChannelName> subscribed_;  // as Channels::add_own was told
+  bool own_in_channel_ = false;  // a command in the channel may concern this server's slots
   // The topology when the first of the commands in the channel was sent.
   TopologyVersion channel_version_;
   std::size_t submitted_ = 0;  // commands that the replica has not answered yet

@@ -19,6 +19,7 @@
 #include "common/session/command_timer.h"
 #include "common/wire/frame.h"
 #include "dataserver/executor.h"
+#include "dataserver/held_messages.h"
 #include "dataserver/node.h"
 #include "dataserver/replica/read_gate.h"
 
@@ -115,6 +116,9 @@ class PeerSession final : private StreamHandler,
   void on_turn(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
   bool is_heard() const override;
   void send_message(const CommandMessage& message);
+  void send_held(const CommandMessage& message);
+  void deliver(const CommandMessage& message);
+  bool is_of_data_server() const override { return client_.name == kDataServerCaller; }
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                   std::string_view text) override;
   void on_listening_end(std::uint64_t request, ReplyStatus status) override;
@@ -160,7 +164,8 @@ class PeerSession final : private StreamHandler,
   std::uint64_t last_position_ = 0;  // when finishing: frames from here on are not executed
   ReadGate reads_;
   CommandTimer timer_;
-  std::unique_ptr<Timer> busy_timer_;  // null: it has never waited for a script
+  std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script
+  std::unique_ptr<HeldMessages> held_messages_;  // null: there has never been one
   MonoTime heard_at_{};
   bool in_line_ = false;  // waiting for its share of a later turn (TurnShare)
   bool taken_ = false;    // the current frame's memory was handed on

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/peer_session.h"
@@ -42,10 +43,28 @@ void PeerSession::on_turn(std::uint64_t request, ReplyStatus status, std::string
   if (finishing_ && is_done()) say_goodbye();
 }
 
-// The other side may have subscribers, so the reply is sent after the message.
 void PeerSession::send_message(const CommandMessage& message) {
-  if (node_.channels.is_settling())
+  const MonoTime settled_at = node_.channels.settled_at();
+  const bool is_settled = settled_at <= node_.world.clock.turn_time();
+  if (is_settled && (held_messages_ == nullptr || held_messages_->empty())) return deliver(message);
+  if (broken(Bug::kHeldMessageOvertaken))
     return answer(message.request, message.resp, {std::nullopt, ReplyStatus::kNotLeader, {}});
+  if (held_messages_ == nullptr)
+    held_messages_ =
+        std::make_unique<HeldMessages>(node_.world, [this](const CommandMessage& held) { send_held(held); });
+  held_messages_->add(message, settled_at);
+}
+
+// Its slot or the leadership may have gone meanwhile.
+void PeerSession::send_held(const CommandMessage& message) {
+  if (closing_ || gone_) return;
+  const Verdict verdict = judge(message);
+  verdict.call ? deliver(message) : answer(message.request, message.resp, verdict);
+  stream_->flush();
+}
+
+// The other side may have subscribers, so the reply is sent after the message.
+void PeerSession::deliver(const CommandMessage& message) {
   const auto kind = static_cast<ChannelKind>(args_[2].empty() ? 'c' : args_[2].front());
   const std::size_t heard = node_.channels.send(kind, args_[1], args_[3]);
   const std::string reply = fmt::format(":{}\r\n", heard);
@@ -56,6 +75,8 @@ void PeerSession::send_message(const CommandMessage& message) {
 void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                              std::string_view text) {
   if (closing_ || gone_) return;
+  // By the topology, the other side knows that the channel has moved here (PatternOrder).
+  show_topology();
   const std::size_t before = stream_->output().size();
   write_message(stream_->output(), EventMessage{std::move(requests), channel, text});
   node_.stats.record_output(stream_->output().size() - before);

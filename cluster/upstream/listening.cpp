@@ -15,6 +15,10 @@ bool is_about_keys(std::string_view channel) {
   return channel.starts_with("__keyspace@") || channel.starts_with("__keyevent@");
 }
 
+auto find_tag(const std::map<std::string, std::uint64_t>& tags, std::uint64_t tag) {
+  return std::find_if(tags.begin(), tags.end(), [tag](const auto& entry) { return entry.second == tag; });
+}
+
 }  // namespace
 
 void Listening::begin(std::uint64_t id, ChannelKind kind, std::string_view name) {
@@ -22,6 +26,8 @@ void Listening::begin(std::uint64_t id, ChannelKind kind, std::string_view name)
   one.name = name;
   one.kind = kind;
   one.is_everywhere = kind == ChannelKind::kPattern || (kind == ChannelKind::kChannel && is_about_keys(name));
+  if (kind == ChannelKind::kPattern && pattern_order_ == nullptr && router_.topology() != nullptr)
+    pattern_order_ = std::make_unique<PatternOrder>(router_, channel_, handler_);
   if (one.is_everywhere && router_.topology() != nullptr) return ask_everywhere(id, one);
   one.is_everywhere ? handler_.on_heard(id, "-CLUSTERDOWN no topology is known yet\r\n")
                     : ask(id, one, "", /*is_patient=*/false);
@@ -57,13 +63,26 @@ void Listening::ask(std::uint64_t id, One& one, const std::string& shard, bool i
 
 void Listening::end(std::uint64_t id) {
   const auto found = all_.find(id);
-  if (found == all_.end()) return;
+  if (found == all_.end()) return handler_.on_heard(id, {});
   const One one = std::move(found->second);
   all_.erase(found);
+  std::vector<std::uint64_t> asked;
   for (const auto& [shard, tag] : one.tags) {
-    by_tag_.erase(tag);
+    if (by_tag_.erase(tag) > 0) asked.push_back(tag);
+  }
+  if (asked.empty()) return handler_.on_heard(id, {});
+  ends_missing_[id] = asked.size();
+  for (const std::uint64_t tag : asked) {
+    ending_[tag] = id;
     channel_.end_wait(tag);
   }
+}
+
+void Listening::record_end(std::uint64_t tag) {
+  const auto ended = ending_.extract(tag);
+  if (!ended || --ends_missing_[ended.mapped()] > 0) return;
+  ends_missing_.erase(ended.mapped());
+  handler_.on_heard(ended.mapped(), {});
 }
 
 void Listening::on_topology_changed() {
@@ -92,12 +111,11 @@ void Listening::on_waiting(std::uint64_t tag) {
 // The shard has gone, or is away.
 void Listening::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
   const auto found = by_tag_.find(tag);
-  if (found == by_tag_.end()) return;
+  if (found == by_tag_.end()) return record_end(tag);
   const std::uint64_t id = found->second;
   by_tag_.erase(found);
   One& one = all_[id];
-  const auto part = std::find_if(one.tags.begin(), one.tags.end(),
-                                 [tag](const auto& entry) { return entry.second == tag; });
+  const auto part = find_tag(one.tags, tag);
   const std::string shard = part->first;
   one.tags.erase(part);
   note_answer(id, one, tag, reply);
@@ -108,8 +126,15 @@ void Listening::on_reply(std::uint64_t tag, std::string_view reply, std::string_
 }
 
 void Listening::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
-  if (const auto id = by_tag_.find(tag); id != by_tag_.end())
-    handler_.on_message_heard(id->second, channel, text);
+  const auto id = by_tag_.find(tag);
+  if (id == by_tag_.end()) return;
+  // Key events come from the shard of their key, not of their channel.
+  if (pattern_order_ != nullptr && pattern_order_->is_needed() && !is_about_keys(channel)) {
+    const One& one = all_[id->second];
+    if (one.kind == ChannelKind::kPattern)
+      return pattern_order_->take(id->second, find_tag(one.tags, tag)->first, channel, text);
+  }
+  handler_.on_message_heard(id->second, channel, text);
 }
 
 }  // namespace ringhold

@@ -7,12 +7,14 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 
 #include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/pattern_order.h"
 #include "common/base/channel_kind.h"
 
 namespace ringhold {
@@ -20,7 +22,8 @@ namespace ringhold {
 class ListeningHandler {
  public:
   virtual ~ListeningHandler() = default;
-  // Called once for each subscription: it is active, or `error` is a complete error reply.
+  // Called once after begin(): the subscription is active, or `error` is a complete error reply. And once
+  // after end(), without an error: the shards that can be reached have dropped it.
   virtual void on_heard(std::uint64_t id, std::string_view error) = 0;
   virtual void on_message_heard(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
 };
@@ -49,6 +52,7 @@ class Listening final : private ReplySink {
   void ask(std::uint64_t id, One& one, const std::string& shard, bool is_patient);
   void ask_everywhere(std::uint64_t id, One& one);
   void note_answer(std::uint64_t id, One& one, std::uint64_t tag, std::string_view error);
+  void record_end(std::uint64_t tag);
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
   void on_waiting(std::uint64_t tag) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
@@ -57,8 +61,11 @@ class Listening final : private ReplySink {
   // A separate channel, so that the client's commands do not wait for a shard that is down.
   ClientChannel channel_;
   ListeningHandler& handler_;
+  std::unique_ptr<PatternOrder> pattern_order_;  // null until the first pattern
   std::map<std::uint64_t, One> all_;
   std::unordered_map<std::uint64_t, std::uint64_t> by_tag_;
+  std::unordered_map<std::uint64_t, std::uint64_t> ending_;      // likewise, after end()
+  std::unordered_map<std::uint64_t, std::size_t> ends_missing_;  // by subscription
   std::uint64_t next_tag_ = 0;
 };
 

@@ -448,6 +448,9 @@ void RespSession::answer_about_connection(const CommandRow& row, Args args) {
   if (client_.role != role_before) apply_limits();
   if (row.id == CommandId::kReset) {
     end_transaction();
+    if (subscriptions_ == nullptr || subscriptions_->empty()) return;
+    // The reply waits for the shards, like that of UNSUBSCRIBE.
+    std::exchange(reply_buffer_, nullptr)->truncate(reply_start_);
     end_subscriptions();
   }
 }

@@ -136,7 +136,8 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   virtual void listen(std::uint64_t id, ChannelKind /*kind*/, std::string_view /*name*/) {
     on_listening(id, "-ERR messages are not supported here\r\n");
   }
-  virtual void stop_listening(std::uint64_t /*id*/) {}
+  // on_listening is called once more, when the client no longer counts as a subscriber.
+  virtual void stop_listening(std::uint64_t id) { on_listening(id, {}); }
   // If `error` is empty, the client receives all messages that are sent from now on; else it is a complete
   // reply.
   void on_listening(std::uint64_t id, std::string_view error);
@@ -234,6 +235,10 @@ class RespSession : public StreamHandler, private TurnShare::Waiter, private Rea
   void publish(const CommandRow& row, Args args);
   void answer_about_messages(const CommandRow& row, Args args);
   void subscribe(ChannelKind kind, Args names);
+  void unsubscribe(ChannelKind kind, Args given);
+  // Defers the reply of the command, which goes to the returned writer, until end_subscribe().
+  ReplyWriter begin_subscribe();
+  void await_end(const std::vector<std::uint64_t>& ids);
   void end_subscribe();
   void end_subscriptions();
   bool is_too_slow_for(std::size_t waiting);

@@ -41,7 +41,8 @@ bool unsubscribes(const CommandRow& row) {
 
 // Its confirmations stand between replies, not in the middle of what is still to come.
 bool RespSession::must_come_last(const CommandRow& row) const {
-  return !replies_.empty() && (subscribes(row) || unsubscribes(row) || row.id == CommandId::kWait);
+  return !replies_.empty() && (subscribes(row) || unsubscribes(row) || row.id == CommandId::kWait ||
+                               (row.id == CommandId::kReset && subscriptions_ != nullptr));
 }
 
 // In RESP2 a client that listens cannot tell other replies from messages.
@@ -66,25 +67,41 @@ void RespSession::answer_about_messages(const CommandRow& row, Args args) {
   if (subscriptions_ == nullptr) subscriptions_ = std::make_unique<Subscriptions>();
   if (subscribes(row)) return subscribe(kind_of(row), args.subspan(1));
   INVARIANT(unsubscribes(row));
-  const ChannelKind kind = kind_of(row);
-  std::vector<std::string> names(args.begin() + 1, args.end());
+  unsubscribe(kind_of(row), args.subspan(1));
+}
+
+ReplyWriter RespSession::begin_subscribe() {
+  subscribing_ = std::make_unique<Subscribing>();
+  subscribing_->ticket = defer();
+  ++holds_;
+  return {subscribing_->reply, client_.version};
+}
+
+// It is confirmed when the shards know, so that no later PUBLISH counts this client.
+void RespSession::unsubscribe(ChannelKind kind, Args given) {
+  std::vector<std::string> names(given.begin(), given.end());
   if (names.empty()) names = subscriptions_->names(kind);
-  ReplyWriter writer = reply();
+  ReplyWriter writer = begin_subscribe();
   if (names.empty()) subscriptions_->write_none(kind, writer);
+  std::vector<std::uint64_t> removed;
   for (const std::string& name : names) {
-    if (const std::uint64_t id = subscriptions_->remove(kind, name, writer); id != 0) stop_listening(id);
+    if (const std::uint64_t id = subscriptions_->remove(kind, name, writer); id != 0) removed.push_back(id);
   }
+  await_end(removed);
+}
+
+void RespSession::await_end(const std::vector<std::uint64_t>& ids) {
   note_subscriptions();
+  if (ids.empty()) return end_subscribe();
+  subscribing_->missing.insert(ids.begin(), ids.end());
+  for (const std::uint64_t id : ids) stop_listening(id);
 }
 
 void RespSession::subscribe(ChannelKind kind, Args names) {
   if (subscriptions_->count(kind) + names.size() > limits::kSubscriptionsMax)
     return reply().error(
         fmt::format("ERR a client can subscribe to at most {} channels", limits::kSubscriptionsMax));
-  subscribing_ = std::make_unique<Subscribing>();
-  subscribing_->ticket = defer();
-  ++holds_;
-  ReplyWriter writer(subscribing_->reply, client_.version);
+  ReplyWriter writer = begin_subscribe();
   std::vector<std::pair<std::uint64_t, std::string_view>> added;
   for (const std::string_view name : names) {
     if (const std::uint64_t id = subscriptions_->add(kind, name, writer); id != 0)
@@ -166,11 +183,10 @@ void RespSession::note_subscriptions() {
   client_.shard_channels = subscriptions_->count(ChannelKind::kShard);
 }
 
-// RESET.
+// Answers RESET. Precondition: there are subscriptions.
 void RespSession::end_subscriptions() {
-  if (subscriptions_ == nullptr) return;
-  for (const std::uint64_t id : subscriptions_->clear()) stop_listening(id);
-  note_subscriptions();
+  begin_subscribe().simple("RESET");
+  await_end(subscriptions_->clear());
 }
 
 }  // namespace ringhold

@@ -229,10 +229,10 @@ def resp3_pushes(make):
 
 @case(timeout=60)
 def counts_of_listeners():
-    """They are those of the whole cluster, whoever is asked, and follow who comes and goes."""
+    """They are those of the whole cluster, whichever proxy is asked, and follow who comes and goes."""
     with Cluster(3) as cluster, second_proxy(cluster) as other:
         nodes = [cluster.proxy, other, cluster["a"]]
-        clients = [node.redis() for node in nodes]
+        clients = [node.redis() for node in nodes[:2]]
         listeners = [node.connect() for node in nodes]
         for number, listener in enumerate(listeners):
             assert listener.command("SUBSCRIBE", "all") == [b"subscribe", b"all", 1]
@@ -268,6 +268,12 @@ def counts_of_listeners():
         }
         for client in clients:
             assert counts(client) == everybody
+        shares = []
+        for name in "abc":
+            with cluster[name].redis() as client:
+                shares.append(counts(client))
+        assert all(share["channels"] == everybody["channels"] for share in shares)
+        assert sum(share["listeners"][0][1] for share in shares) == 3 and sum(share["shard_listeners"][1] for share in shares) == 3
         listeners.pop().close()
         for client in clients:
             eventually(lambda asked=client: asked.pubsub_numsub("all", "own:2") == [("all", 2), ("own:2", 0)], "one has gone")

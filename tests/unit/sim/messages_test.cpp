@@ -1,0 +1,111 @@
+// The order of messages while slots move, and how subscribers are counted.
+#include <doctest/doctest.h>
+
+#include <optional>
+
+#include "tests/unit/shrunk_limit.h"
+#include "tests/unit/sim/moving_fixture.h"
+
+namespace ringhold::sim {
+namespace {
+
+// A channel that goes from the first cache to the second with MovingWorld::move(1).
+std::string channel_that_moves() {
+  MovingWorld w(0);
+  const TopologyPtr before = w.topology();
+  w.move(1);
+  for (int i = 0; i < 1000; ++i) {
+    std::string name = fmt::format("news{}", i);
+    if (before->owner(slot_of(name)).name != w.topology()->owner(slot_of(name)).name) return name;
+  }
+  FAIL("no slot has moved");
+  return "";
+}
+
+void check_heard_in_order(const RespClient& listener, int count) {
+  REQUIRE(listener.replies.size() == static_cast<std::size_t>(count) + 1);
+  for (int i = 1; i <= count; ++i)
+    REQUIRE(listener.replies[static_cast<std::size_t>(i)].ends_with(bulk_of(std::to_string(i))));
+}
+
+TEST_CASE("messages: those that wait for subscribers at a new owner are not overtaken") {
+  const std::string channel = channel_that_moves();
+  std::optional<testing::ShrunkLimit> limit;
+  SUBCASE("with room") {}
+  SUBCASE("without") {
+    limit.emplace(limits::kHeldMessageBytesMax, 1);
+  }
+  MovingWorld w(0);
+  RespClient& listener = w.connect(w.second_proxy());
+  RespClient& speaker = w.connect();
+  w.ask(listener, {"PSUBSCRIBE", "news*"});
+  w.weigh(1);
+  REQUIRE(w.sim.run_until([&] { return w.has_moved(); }, seconds(5)));
+  // Many are on their way when the server begins to deliver.
+  w.sim.fabric().set_weather_of(w.proxy(0), Weather{.delay_min_us = 30'000, .delay_max_us = 30'000});
+  w.sim.run_for(limits::kListenersReturn - milliseconds(60));
+  constexpr int kMessages = 200;
+  for (int i = 1; i <= kMessages; ++i) {
+    w.send(speaker, {"PUBLISH", channel, std::to_string(i)});
+    w.sim.run_for(milliseconds(1));
+  }
+  w.sim.run_for(seconds(2));
+  check_heard_in_order(listener, kMessages);
+}
+
+TEST_CASE("messages: a pattern hears a channel's new owner after the old one") {
+  const std::string channel = channel_that_moves();
+  MovingWorld w(0);
+  RespClient& listener = w.connect(w.second_proxy());
+  RespClient& speaker = w.connect();
+  w.ask(listener, {"PSUBSCRIBE", "news*"});
+  w.sim.fabric().stall(*w.server(0).process, w.proxy(1));
+  REQUIRE(w.ask(speaker, {"PUBLISH", channel, "1"}) == ":1\r\n");
+  w.move(1);
+  REQUIRE(w.ask(speaker, {"PUBLISH", channel, "2"}) == ":1\r\n");
+  w.sim.run_for(milliseconds(20));
+  w.sim.fabric().unstall_all();
+  w.sim.run_for(milliseconds(100));
+  check_heard_in_order(listener, 2);
+}
+
+TEST_CASE("messages: a client that has unsubscribed is not counted") {
+  MovingWorld w(0);
+  RespClient& listener = w.connect(w.second_proxy());
+  RespClient& speaker = w.connect();
+  const std::vector<std::pair<Words, Words>> ways = {{{"SUBSCRIBE", "news"}, {"UNSUBSCRIBE"}},
+                                                     {{"PSUBSCRIBE", "n*"}, {"PUNSUBSCRIBE", "n*"}},
+                                                     {{"SUBSCRIBE", "news"}, {"RESET"}}};
+  for (const auto& [begin, end] : ways) {
+    w.ask(listener, begin);
+    REQUIRE(w.ask(speaker, {"PUBLISH", "news", "x"}) == ":1\r\n");
+    w.sim.run_for(milliseconds(10));
+    for (const SimServer& server : w.cluster.servers()) w.sim.fabric().stall(w.proxy(1), *server.process);
+    w.sim.after(milliseconds(50), [&w] { w.sim.fabric().unstall_all(); });
+    CHECK(w.ask(listener, end).ends_with(end.front() == "RESET" ? "+RESET\r\n" : ":0\r\n"));
+    CHECK(w.ask(speaker, {"PUBLISH", "news", "x"}) == ":0\r\n");
+    w.sim.run_for(milliseconds(100));
+  }
+}
+
+TEST_CASE("messages: the subscribers that data servers count add up to those of the cluster") {
+  MovingWorld w(3);
+  RespClient& direct = w.connect(w.server(1).address);
+  for (RespClient* listener : {&w.connect(), &direct, &w.connect(w.server(4).address)})
+    w.ask(*listener, {"SUBSCRIBE", "news"});
+  const Words numsub = {"PUBSUB", "NUMSUB", "news"};
+  const auto count_at = [&](const Address& address) {
+    const std::string reply = w.ask(w.connect(address), numsub);
+    return std::stoi(reply.substr(reply.rfind(':') + 1));
+  };
+  int sum = 0;
+  for (const SimServer& server : w.cluster.servers()) sum += count_at(server.address);
+  CHECK(sum == 3);
+  CHECK(count_at(w.second_proxy()) == 3);
+  const int before = count_at(w.server(1).address);
+  w.ask(direct, {"UNSUBSCRIBE"});
+  CHECK(count_at(w.server(1).address) == before - 1);
+}
+
+}  // namespace
+}  // namespace ringhold::sim
