@@ -99,7 +99,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (row.routing == Routing::kScatter) {
     if (changes_what_moves(row) && node_.awaits_hand_over()) return true;
     // These are answered, or checked, without the log.
-    if (submitted_ > 0 && row.group == "scripting") return true;
+    if (submitted_ > 0 && row.group == "scripting" && !row.passes_scripts()) return true;
   }
   // Commands that the replica returns are sent to another leader with the client's present settings, so these
   // must not change before.

@@ -205,6 +205,7 @@ bool ClientChannel::must_keep_place(const UpstreamRequest& request) const {
   if (scattered_ == 0 || broken(Bug::kScatterOvertaken)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
     if (other->order >= request.order || other->state == UpstreamRequest::State::kWaiting) continue;
+    if (request.row->passes_scripts() && runs_scripts(*other->row)) continue;
     const bool is_for_all =
         request.row->routing == Routing::kScatter || other->row->routing == Routing::kScatter;
     // Not is_read_only(): SCRIPT LOAD and the like may be repeated, but they change something.
