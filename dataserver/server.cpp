@@ -180,7 +180,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   void on_fault(std::function<void(const std::string&)> callback) { node_.on_fault = std::move(callback); }
   TopologyPtr topology() const { return node_.topology.current(); }
   ReplicaView replica() const {
-    if (node_.replica == nullptr || node_.replica->core() == nullptr) return {};
+    if (node_.replica == nullptr || node_.replica->core() == nullptr) return {.store = &node_.store};
     return {node_.replica->core(),
             &node_.store,
             node_.replica->log_time(),
@@ -189,7 +189,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
             &node_.replica->moves(),
             node_.mover.is_handing_over(),
             node_.replica->consistency().differences,
-            node_.replica->snapshot_figures().unreadable};
+            node_.replica->snapshot_figures().unreadable,
+            &node_.replica->state()};
   }
   void force_new_group(const std::string& confirmation, NewGroup::Done done) {
     new_group_ = std::make_unique<NewGroup>(node_, confirmation, std::move(done));

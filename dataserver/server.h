@@ -25,6 +25,7 @@ enum class Reads : std::uint8_t {
   kLocal,   // any replica answers from its own state
 };
 
+class ReplicatedStore;
 class SlotMoves;
 class Store;
 
@@ -89,7 +90,7 @@ class DataServer {
   void force_new_group(const std::string& confirmation, std::function<void(const Result<std::string>&)> done);
   // The replica's shard; none if it has no shard yet.
   Id128 shard_id() const;
-  // The replica's internal state, for the simulator's checks. Pointers are null if there is no replica.
+  // The replica's internal state, for the simulator's checks. Without a replica, only `store` is set.
   struct ReplicaView {
     const raft::Core* core = nullptr;
     const Store* store = nullptr;
@@ -100,6 +101,7 @@ class DataServer {
     bool is_handing_over = false;            // it is handing over slots, which no shard serves meanwhile
     std::uint64_t differences = 0;           // from other replicas, since its start: raft_io::Consistency
     std::uint64_t unreadable_snapshots = 0;  // that it wrote since its start, and could not read back
+    const ReplicatedStore* state = nullptr;
   };
   ReplicaView replica() const;
 

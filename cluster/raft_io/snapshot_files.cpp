@@ -33,6 +33,12 @@ std::string encode_meta(const SnapshotMeta& meta) {
   return std::string(out.view());
 }
 
+bool has_ends(const std::string& name, std::string_view prefix, std::string_view suffix) {
+  return name.size() > prefix.size() + suffix.size() && name.starts_with(prefix) && name.ends_with(suffix);
+}
+
+}  // namespace
+
 std::optional<SnapshotMeta> decode_meta(std::string_view bytes) {
   if (bytes.size() < sizeof(std::uint64_t)) return std::nullopt;
   const std::string_view body = bytes.substr(0, bytes.size() - sizeof(std::uint64_t));
@@ -43,12 +49,6 @@ std::optional<SnapshotMeta> decode_meta(std::string_view bytes) {
   if (reader.u8() != kMetaVersion || !read_snapshot_meta(reader, meta) || !reader.done()) return std::nullopt;
   return meta;
 }
-
-bool has_ends(const std::string& name, std::string_view prefix, std::string_view suffix) {
-  return name.size() > prefix.size() + suffix.size() && name.starts_with(prefix) && name.ends_with(suffix);
-}
-
-}  // namespace
 
 SnapshotFiles::SnapshotFiles(const World& world, std::string directory, StateMachine& machine,
                              std::size_t chunk_bytes)

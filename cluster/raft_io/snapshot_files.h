@@ -29,6 +29,9 @@
 
 namespace ringhold::raft_io {
 
+// Decodes what a snapshot says about the log (StateMachine::inspect); nullopt if it is malformed.
+std::optional<raft::SnapshotMeta> decode_meta(std::string_view bytes);
+
 class SnapshotFiles {
  public:
   SnapshotFiles(const World& world, std::string directory, StateMachine& machine, std::size_t chunk_bytes);

@@ -194,6 +194,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
 
   // --- slots that move ---
   // The state of moving slots by the applied part of the log.
+  const ReplicatedStore& state() const { return state_; }
   const SlotMoves& moves() const { return state_.moves(); }
   // Proposes `payload`, which is not a batch of commands. `done` is called in a later callback, with false if
   // it was not committed or that is unknown.

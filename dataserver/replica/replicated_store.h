@@ -140,7 +140,11 @@ class ReplicatedStore final : public raft_io::StateMachine {
   const ReplyRecords& records() const { return records_; }
   const SlotMoves& moves() const { return moves_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
+  const ChangedKeys& changed_keys() const { return changed_keys_; }
   FunctionLibraries& functions() { return functions_; }
+  const FunctionLibraries& functions() const { return functions_; }
+  // What a snapshot holds beside the keys.
+  std::string encode_state(std::string_view about) const;
   // Whether writes should wait, because too much old data is being kept for the current snapshot.
   bool is_behind() { return job_ != nullptr && job_->writes_must_wait(); }
   BackupState snapshot_figures() const;
@@ -177,7 +181,6 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void stop_at(const std::string& what);
   void end_save_later(const Result<void>& outcome);
   void end_save(const Result<void>& outcome);
-  std::string encode_state(std::string_view about) const;
   Result<std::string> decode_state(std::string_view state, bool take);
   Result<std::string> check_state(const BackupHeader& header) const;
 

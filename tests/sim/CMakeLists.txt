@@ -16,11 +16,18 @@ ringhold_library(rh_sim_load
   SOURCES load/bank.cpp load/client_connection.cpp load/command_mix.cpp load/http_dialect.cpp load/logbook.cpp load/newsroom.cpp load/radio.cpp load/reply_check.cpp load/scan_watch.cpp load/sim_client.cpp load/steady_client.cpp load/talker.cpp load/tenants.cpp load/ticket_line.cpp load/workshop.cpp
   LINKS rh_sim_world rh_sim_check rh_resp)
 
+ringhold_library(rh_sim_everything
+  SOURCES
+    everything/call.cpp everything/call_draw.cpp everything/caller.cpp everything/command_draw.cpp everything/key_lender.cpp everything/knobs.cpp
+    everything/memory_meter.cpp everything/mixed_client.cpp everything/oracle.cpp everything/plain_store.cpp everything/reply_match.cpp
+    everything/vocabulary.cpp
+  LINKS rh_sim_load rh_backup rh_commands)
+
 ringhold_library(rh_sim_scenario
   SOURCES
-    scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp scenario/long_commands.cpp
-    scenario/ownership_log.cpp scenario/plan.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp
-  LINKS rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
+    scenario/administrator.cpp scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp scenario/long_commands.cpp
+    scenario/everything.cpp scenario/ownership_log.cpp scenario/plan.cpp scenario/replica_audit.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp
+  LINKS rh_sim_everything rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
 
 ringhold_library(rh_sim_raft
   SOURCES
@@ -29,11 +36,16 @@ ringhold_library(rh_sim_raft
     raft/store_machine.cpp
   LINKS rh_sim_world rh_sim_check rh_raft_io rh_backup rh_commands rh_resp)
 
+# The simulator counts the memory of its processes.
+add_library(ringhold_counted_allocation OBJECT everything/counted_allocation.cpp)
+target_link_libraries(ringhold_counted_allocation PRIVATE ringhold_flags)
+target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
+
 add_executable(ringhold-sim main.cpp)
-target_link_libraries(ringhold-sim PRIVATE rh_sim_scenario rh_sim_raft rh_cli ringhold_malloc)
+target_link_libraries(ringhold-sim PRIVATE rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(ringhold-sim)
 
 # The same with the canaries of common/base/bug.h in it.
 add_executable(ringhold-sim-broken main.cpp)
-target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_malloc)
+target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(ringhold-sim-broken)

@@ -32,7 +32,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 11> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 12> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -42,6 +42,7 @@ constexpr std::array<Scenario, 11> kScenarios = {{{"store", run_store_seed},
                                                   {"founding", run_founding_seed},
                                                   {"upgrades", run_upgrades_seed},
                                                   {"applications", run_applications_seed},
+                                                  {"everything", run_everything_seed},
                                                   {"raft", run_raft_seed}}};
 
 bool is_scenario(std::string_view name) {
@@ -144,7 +145,8 @@ void declare(CommandLine& line, Options& options) {
       "replicas come and go at bad moments), resize (the same, while shards come and go, and their slots "
       "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
       "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
-      "at a time), applications (the same, with clients of several databases, which edits move), store "
+      "at a time), applications (the same, with clients of several databases, which edits move), everything "
+      "(all commands, faults and edits at once, with shrunk limits), store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "
       "all, or large (what edits cost a cluster of many shards)");
   line.number("shards", options.shards, {2, limits::kShardsMax - 11}, "Of --scenario large: how many");

@@ -68,7 +68,7 @@ void Chaos::strike_one() {
 
 void Chaos::slow_disk() {
   SimServer& server = cluster_.servers()[rng_.below(cluster_.servers().size())];
-  claim(*server.process);
+  if (!claim(*server.process)) return;
   server.process->files().faults().slow = milliseconds(rng_.between(20, 600));
   const std::size_t fault =
       log_.begin(world_.now(), "slow disk of " + server.name, {server.name}, kAftermath);
@@ -127,7 +127,7 @@ void Chaos::turn_clock() {
 
 void Chaos::fill_disk() {
   SimServer& server = cluster_.servers()[rng_.below(cluster_.servers().size())];
-  claim(*server.process);
+  if (!claim(*server.process)) return;
   server.process->files().set_room(rng_.below(3000));
   const std::size_t fault =
       log_.begin(world_.now(), "full disk of " + server.name, {server.name}, kAftermath);
@@ -166,6 +166,9 @@ void Chaos::strike() {
   if (falls_on(mix_.pause)) return pause();
   if (falls_on(mix_.crash)) return rng_.one_in(4) ? crash_proxy() : crash_server();
   if (falls_on(mix_.refuse)) return refuse();
+  if (falls_on(mix_.restart)) return restart_server();
+  if (falls_on(mix_.slow_disk)) return slow_disk();
+  if (falls_on(mix_.full_disk)) return fill_disk();
   worsen_weather();
 }
 
@@ -242,6 +245,20 @@ void Chaos::crash_server() {
       world_.now(), fmt::format("{}crash of {}", mode == CrashMode::kSilent ? "silent " : "", server.name),
       {server.name}, mode == CrashMode::kSilent ? kSilentAftermath : kAftermath);
   mend_later(1, 3000, [this, fault, &server] {
+    cluster_.start(server);
+    claimed_.erase(server.name);
+    log_.end(fault, world_.now());
+  });
+}
+
+// A server that has not stopped by the time of its next start is killed.
+void Chaos::restart_server() {
+  SimServer& server = cluster_.servers()[rng_.below(cluster_.servers().size())];
+  if (!server.program || !server.is_ready || !claim(*server.process)) return;
+  world_.run_on(*server.process->loops().front(), [&server] { server.program->stop([] {}); });
+  const std::size_t fault = log_.begin(world_.now(), "restart of " + server.name, {server.name}, kAftermath);
+  mend_later(10, 500, [this, fault, &server] {
+    cluster_.crash(server, CrashMode::kReset);
     cluster_.start(server);
     claimed_.erase(server.name);
     log_.end(fault, world_.now());

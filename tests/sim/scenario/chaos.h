@@ -48,6 +48,7 @@ class Chaos {
   void pause();
   void crash_server();
   void crash_proxy();
+  void restart_server();
   void refuse();
   void worsen_weather();
   // Two processes that talk to each other.

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "dataserver/replica/slot_moves.h"
+#include "dataserver/replica/replicated_store.h"
 #include "tests/sim/raft/state_hash.h"
 
 namespace ringhold::sim {
@@ -86,6 +86,7 @@ void SimCluster::start(SimServer& server) {
     if (!server.program) return;
     ownership_.observe_server(server.name, server.program->topology());
     compare_state(server);
+    if (check_turn) check_turn(server);
     if (after_turn) after_turn(server);
   };
   world_.start_or_end([&] {
@@ -93,12 +94,13 @@ void SimCluster::start(SimServer& server) {
       DataServerOptions options;
       options.addr = server.address;
       if (named) options.name = server.shard;
+      options.max_memory = plan_.max_memory;
+      options.eviction = plan_.eviction;
       if (plan_.backups) options.backup_file = kBackupFile;
       if (plan_.replicas > 0) {
         options.data_dir = "data";
         options.join = server.join;
         options.bootstrap = server.bootstrap;
-        options.eviction = Eviction::kNone;
         options.snapshot_log_bytes = plan_.snapshot_log_bytes;
         options.level = server.level;
       } else if (!plan_.moves_slots) {
@@ -151,7 +153,9 @@ void SimCluster::compare_state(SimServer& server) {
   const Store* hidden = view.moves->hidden_keys();
   const std::uint64_t moves = std::hash<SlotSet>()(view.moves->served()) ^
                               (hidden == nullptr || hidden->size() == 0 ? 0 : hash_of_state(*hidden, 0));
-  const std::array held = {hash_of_state(*view.store, view.log_time), std::uint64_t{view.reply_bytes}, moves};
+  const std::array held = {
+      hash_of_state(*view.store, view.log_time),
+      std::uint64_t{plan_.keeps_layout_replies ? view.state->records().size() : view.reply_bytes}, moves};
   const auto [known, is_first] = states_.try_emplace({server.shard, server.compared}, held);
   if (is_first || known->second == held) return;
   const char* what = known->second[0] != held[0] ? "keys" : known->second[1] != held[1] ? "replies" : "moves";

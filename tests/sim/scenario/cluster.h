@@ -67,6 +67,8 @@ class SimCluster {
   void crash(SimProxy& proxy, CrashMode mode);
   // Called after each turn of a server that runs.
   std::function<void(SimServer&)> after_turn;
+  // The same, for checks.
+  std::function<void(SimServer&)> check_turn;
 
   // Do all living processes go by the same topology, and does it say `wanted`? The answer names the first
   // that does not.

@@ -149,7 +149,9 @@ void FileEditor::place_databases() {
 }
 
 bool FileEditor::change_wanted() {
-  if (plan_.has_applications) {
+  const std::uint64_t kind = plan_.mixed_clients > 0 ? rng_.below(4) : 0;
+  if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
+  if (kind == 2 || plan_.has_applications) {
     place_databases();
     return true;
   }
@@ -159,7 +161,8 @@ bool FileEditor::change_wanted() {
   if (roll < 4) {
     std::vector<ShardSpec> absent;
     for (const SimServer& server : cluster_.servers()) {
-      const ShardSpec spec = spec_of(server);
+      ShardSpec spec = spec_of(server);
+      if (removed_.contains(spec.name)) spec.replicas = removed_[spec.name];
       if (std::none_of(list.begin(), list.end(), [&](const auto& s) { return s.name == spec.name; }))
         absent.push_back(spec);
     }
@@ -172,6 +175,7 @@ bool FileEditor::change_wanted() {
     // A file that lists only servers which know of no cluster is that of a new one.
     if (!is_known_without(list[at].name)) return false;
     note("remove " + list[at].name);
+    removed_[list[at].name] = list[at].replicas;
     list.erase(list.begin() + static_cast<std::ptrdiff_t>(at));
   } else {
     ShardSpec& spec = list[rng_.below(list.size())];

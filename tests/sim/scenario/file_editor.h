@@ -63,7 +63,8 @@ class FileEditor {
   SimRng rng_;
   ServersFile wanted_;
   std::set<Address> listed_;  // replicas that were ever wanted: one that has left does not come back
-  std::map<std::string, std::vector<Address>> former_;  // by shard: its replicas before the last hasty edit
+  std::map<std::string, std::vector<Address>> former_;   // by shard: its replicas before the last hasty edit
+  std::map<std::string, std::vector<Address>> removed_;  // by shard: its replicas when it was removed
   bool over_ = false;
   std::string last_words_;
   std::vector<std::string> history_;

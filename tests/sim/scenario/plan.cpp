@@ -272,6 +272,49 @@ Plan make_applications_plan(std::uint64_t seed) {
   return plan;
 }
 
+Plan make_everything_plan(std::uint64_t seed) {
+  Plan plan = make_replica_plan(seed);
+  SimRng rng(seed, "everything");
+  plan.mixed_clients = static_cast<std::uint32_t>(rng.between(2, 5));
+  plan.clients = 0;
+  plan.moves_slots = true;
+  plan.servers = static_cast<std::uint32_t>(rng.between(1, 2));
+  plan.shard_spares = 1;
+  plan.replicas = rng.one_in(2) ? 1 : 3;
+  plan.replica_spares = rng.one_in(3) ? 1 : 0;
+  plan.edit_interval_ms = rng.between(100, 800);
+  plan.duration_ms = rng.between(1000, 4000);
+  plan.snapshot_log_bytes = static_cast<std::uint64_t>(rng.between(20'000, 500'000));
+  plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(100, 3000)};
+  plan.faults = make_faults(rng);
+  if (plan.faults.total() > 0) {
+    plan.faults.weather = 0;  // it would split long commands into single bytes
+    plan.faults.restart = rng.below(5);
+    plan.faults.slow_disk = rng.below(5);
+    plan.faults.full_disk = rng.below(2);
+    plan.faults.at_edits = rng.one_in(2);
+    if (rng.one_in(3)) plan.faults.interval_ms = rng.between(10, 100);
+  }
+  if (plan.replicas == 3 && rng.one_in(6)) {
+    plan.faults = {.crash = 1, .clock = 2, .wrong_start = 1, .interval_ms = 200, .one_at_a_time = true};
+    plan.replica_spares = 0;
+  } else if (rng.one_in(8)) {
+    // Caches lose nothing as long as none crashes.
+    plan.replicas = plan.replica_spares = 0;
+    plan.client.keys.others = 0;
+    plan.spares = std::exchange(plan.shard_spares, 0);
+    plan.faults = {.cut = plan.faults.cut, .stall = plan.faults.stall, .pause = plan.faults.pause};
+  }
+  plan.keeps_layout_replies = rng.one_in(4);
+  if (rng.one_in(8)) {
+    plan.large_bytes = static_cast<std::uint64_t>(rng.between(100'000, 500'000));
+    plan.max_memory = static_cast<std::uint64_t>(rng.between(2, 5)) * limits::kMiB;
+    plan.eviction = rng.one_in(3) ? Eviction::kLru : Eviction::kNone;
+    plan.duration_ms /= 2;
+  }
+  return plan;
+}
+
 std::string describe(const Plan& plan) {
   const std::string replicas =
       plan.replicas == 0 ? ""

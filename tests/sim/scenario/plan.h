@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/release_level.h"
+#include "dataserver/server.h"
 #include "tests/sim/load/sim_client.h"
 #include "tests/sim/world/fabric.h"
 
@@ -22,10 +23,11 @@ struct FaultMix {
   std::uint64_t crash = 0;
   std::uint64_t refuse = 0;
   std::uint64_t weather = 0;
-  std::uint64_t clock = 0;         // a wall clock jumps; only with one_at_a_time
-  std::uint64_t full_disk = 0;     // likewise
-  std::uint64_t slow_disk = 0;     // likewise
-  std::uint64_t wrong_start = 0;   // likewise: a clock is wrong when its server starts
+  std::uint64_t clock = 0;  // a wall clock jumps; only with one_at_a_time
+  std::uint64_t full_disk = 0;
+  std::uint64_t slow_disk = 0;
+  std::uint64_t wrong_start = 0;   // a clock is wrong when its server starts; only with one_at_a_time
+  std::uint64_t restart = 0;       // a data server stops as at SIGTERM; only without one_at_a_time
   std::int64_t interval_ms = 300;  // mean pause between two faults
 
   // Only what happens to one server, never to two at the same time, and with time in between to catch up: a
@@ -35,7 +37,8 @@ struct FaultMix {
   bool at_edits = false;
 
   std::uint64_t total() const {
-    return cut + stall + pause + crash + refuse + weather + clock + full_disk + slow_disk + wrong_start;
+    return cut + stall + pause + crash + refuse + weather + clock + full_disk + slow_disk + wrong_start +
+           restart;
   }
 };
 
@@ -65,6 +68,13 @@ struct Plan {
   bool upgrades = false;        // a data server that starts again is of the next release
   // Clients of several databases, of lines and of long subscriptions; edits place the databases.
   bool has_applications = false;
+  // The scenario `everything`: so many clients of it, and edits of all kinds.
+  std::uint32_t mixed_clients = 0;
+  std::uint64_t large_bytes = 0;  // of some of their values
+  std::uint64_t max_memory = 0;   // of each data server
+  Eviction eviction = Eviction::kNone;
+  // Transactions ask how values are laid out (OBJECT ENCODING, SSCAN), so replicas keep different replies.
+  bool keeps_layout_replies = false;
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
@@ -89,6 +99,8 @@ Plan make_resize_plan(std::uint64_t seed);
 Plan make_upgrades_plan(std::uint64_t seed);
 // Shards between which databases move, and clients that rely on what one Redis promises.
 Plan make_applications_plan(std::uint64_t seed);
+// All commands, faults and edits at once.
+Plan make_everything_plan(std::uint64_t seed);
 std::string describe(const Plan& plan);
 
 }  // namespace ringhold::sim

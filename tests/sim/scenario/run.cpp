@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "tests/sim/everything/knobs.h"
 #include "tests/sim/load/bank.h"
 #include "tests/sim/load/logbook.h"
 #include "tests/sim/load/newsroom.h"
@@ -19,6 +20,7 @@
 #include "tests/sim/scenario/applications.h"
 #include "tests/sim/scenario/chaos.h"
 #include "tests/sim/scenario/cluster.h"
+#include "tests/sim/scenario/everything.h"
 #include "tests/sim/scenario/file_editor.h"
 #include "tests/sim/scenario/founding.h"
 #include "tests/sim/scenario/long_commands.h"
@@ -52,6 +54,7 @@ class Run {
         founding_(world_, cluster_, editor_, plan_),
         verbose_(options.verbose) {
     world_.trace().print_to(options.trace);
+    if (plan_.mixed_clients > 0) everything_.emplace(world_, cluster_, editor_, plan_);
   }
 
   RunResult run() {
@@ -60,7 +63,8 @@ class Run {
     if (going()) work();
     if (going()) settle();
     if (going() && plan_.upgrades) upgrade_the_rest();
-    if (going()) probe();
+    // The probe's keys would not fit into shards that are full.
+    if (going() && plan_.max_memory == 0) probe();
     if (going()) check_what_clients_saw();
     clients_.clear();
     if (going()) cluster_.stop_all();
@@ -115,6 +119,7 @@ class Run {
     for (std::uint32_t i = 0; i < plan_.clients; ++i)
       add_client(fmt::format("c{}", i), fronts_of(i), plan_.client);
     std::vector<SimProcess*> processes;
+    if (everything_) processes = everything_->start();
     for (const auto& [name, process] : client_processes_) processes.push_back(process);
     Chaos chaos(world_, cluster_, editor_, processes, plan_.faults, faults_);
     chaos.start();
@@ -124,9 +129,12 @@ class Run {
       if (LongCommands::is_calm(plan_) || plan_.seed % 4 == 0) long_commands.start();
     }
     editor_.start();
-    if (plan_.moves_slots) watch_scans();
-    if (plan_.proxies > 0) open_bank();
-    if (plan_.proxies > 0) open_workshop();
+    // Their keys would not outlast the flushes of mixed clients.
+    if (!everything_) {
+      if (plan_.moves_slots) watch_scans();
+      if (plan_.proxies > 0) open_bank();
+      if (plan_.proxies > 0) open_workshop();
+    }
     world_.run_for(milliseconds(plan_.duration_ms));
     editor_.end();  // first: a proxy starts only with a good file
     chaos.end();
@@ -139,6 +147,7 @@ class Run {
     if (scans_ != nullptr) world_.run_on(*scanner_->loops().front(), [this] { scans_->stop(); });
     if (bank_ != nullptr) world_.run_on(*banker_->loops().front(), [this] { bank_->stop(); });
     if (applications_) applications_->pause();
+    if (everything_) everything_->pause();
     if (workshop_ != nullptr) {
       world_.run_on(*workers_->loops().front(), [this] {
         workshop_->end_orders();
@@ -230,6 +239,7 @@ class Run {
     look_at_bank();
     look_at_workshop();
     if (applications_ && going()) applications_->finish();
+    if (everything_ && going()) everything_->finish();
     world_.run_for(seconds(1));
     const auto half_open = world_.fabric().half_open();
     if (!half_open.empty())
@@ -255,7 +265,7 @@ class Run {
     const auto& proxies = cluster_.proxies();
     const bool is_forgotten = std::any_of(proxies.begin(), proxies.end(),
                                           [](const SimProxy& proxy) { return proxy.process->life() > 0; });
-    const bool edits_overlap = plan_.hasty_edits || plan_.has_applications;
+    const bool edits_overlap = plan_.hasty_edits || plan_.has_applications || everything_;
     if (edits_overlap && is_forgotten && !cluster_.disagreement(editor_.wanted()).empty()) editor_.end();
   }
 
@@ -409,6 +419,7 @@ class Run {
     RunResult r;
     r.ok = going();
     r.plan = describe(plan_);
+    if (everything_) r.plan += "; " + everything_->describe();
     for (const std::string& text : world_.violations()) r.failure += text + "\n";
     if (!r.ok) r.failure += cluster_.describe_replicas() + describe_troubles();
     r.trace_hash = world_.trace().hash();
@@ -443,6 +454,7 @@ class Run {
   std::unique_ptr<Newsroom> newsroom_;
   std::unique_ptr<Logbook> logbook_;
   std::optional<Applications> applications_;
+  std::optional<Everything> everything_;
   std::size_t undecided_ = 0;
 };
 
@@ -500,6 +512,14 @@ RunResult run_upgrades_seed(const RunOptions& options) {
 
 RunResult run_applications_seed(const RunOptions& options) {
   return Run(options, make_applications_plan(options.seed)).run();
+}
+
+RunResult run_everything_seed(const RunOptions& options) {
+  const Plan plan = make_everything_plan(options.seed);
+  const ShrunkKnobs knobs(options.seed, plan.large_bytes > 0);
+  RunResult result = Run(options, plan).run();
+  result.plan += "; " + knobs.text();
+  return result;
 }
 
 RunResult run_store_seed(const RunOptions& options) {

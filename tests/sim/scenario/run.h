@@ -51,6 +51,8 @@ RunResult run_founding_seed(const RunOptions& options);
 RunResult run_upgrades_seed(const RunOptions& options);
 // Clients that rely on what one Redis promises, while edits move their databases.
 RunResult run_applications_seed(const RunOptions& options);
+// All commands in all forms, under all faults and edits, with shrunk limits.
+RunResult run_everything_seed(const RunOptions& options);
 
 // What edits cost a cluster of so many shards, of one replica each, where nothing goes wrong.
 RunResult run_large_seed(const RunOptions& options, std::uint32_t shards);

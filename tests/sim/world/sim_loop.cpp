@@ -60,8 +60,12 @@ MonoTime SimLoop::tick() const {
   return MonoTime(at - at % 4);
 }
 
+UnixMs true_wall_ms(MonoTime time) {
+  return kWallStartMs + time.time_since_epoch().count() / 1000;
+}
+
 UnixMs SimLoop::wall_ms() const {
-  return kWallStartMs + turn_time_.time_since_epoch().count() / 1000 + process_.options().wall_skew_ms;
+  return true_wall_ms(turn_time_) + process_.options().wall_skew_ms;
 }
 
 void SimLoop::run_turn(const std::function<void()>& callback) {

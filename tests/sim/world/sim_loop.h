@@ -24,6 +24,9 @@ class SimProcess;
 class SimStream;
 class SimWorld;
 
+// What a wall clock that is right shows at that time.
+UnixMs true_wall_ms(MonoTime time);
+
 class SimLoop final : public Clock, public Scheduler {
  public:
   SimLoop(SimWorld& world, SimProcess& process, std::uint32_t number, const std::string& name);

@@ -1,0 +1,87 @@
+#include "tests/sim/everything/knobs.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string_view>
+
+#include "tests/sim/world/random.h"
+
+namespace ringhold::sim {
+
+namespace {
+
+using limits::kKiB;
+using limits::kMiB;
+
+enum class Bounds : std::uint8_t {
+  kCount,
+  kPiece,   // the size of the pieces in which a large value is handled
+  kMemory,  // what a server needs beside its keys
+};
+
+struct KnobRow {
+  std::string_view name;
+  limits::Knob& knob;
+  std::size_t least;  // it is drawn from this to four times as much
+  Bounds bounds = Bounds::kCount;
+};
+
+#define KNOB(name) #name, limits::name
+const KnobRow kKnobs[] = {
+    {KNOB(kArgumentsMax), 128},
+    {KNOB(kBackupChunkBytes), 100, Bounds::kPiece},
+    {KNOB(kBackupPartBytes), 100, Bounds::kPiece},
+    {KNOB(kBackupSliceEntries), 1},
+    {KNOB(kChangedKeysMax), 3},
+    {KNOB(kCheckedValueBytesMax), kKiB},
+    {KNOB(kDigestsKept), 16},
+    {KNOB(kEntryPayloadBytes), 400, Bounds::kPiece},
+    {KNOB(kExpirySliceKeys), 1},
+    {KNOB(kFreeBacklogBytes), 256 * kKiB, Bounds::kMemory},
+    {KNOB(kFreeLaterBytesMin), 100},
+    {KNOB(kFreeSliceEntries), 2},
+    {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
+    {KNOB(kInFlightCommandsMax), 2},
+    {KNOB(kLoadedScriptsMax), 1},
+    {KNOB(kMemoryOverdraftBytes), 512 * kKiB, Bounds::kMemory},
+    {KNOB(kMoveBytesMax), 2 * kKiB},
+    {KNOB(kMoveChangedBytesMax), 100},
+    {KNOB(kMoveChangedMax), 1},
+    {KNOB(kMoveEditedBytesMin), 50},
+    {KNOB(kMoveEditsBytesMax), kKiB, Bounds::kMemory},
+    {KNOB(kMovePieceBytes), 100, Bounds::kPiece},
+    {KNOB(kMoveSlotsMax), 1000},
+    {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
+    {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
+    {KNOB(kScriptMemoryBytesMax), kMiB, Bounds::kMemory},
+    {KNOB(kScriptMessagesBytesMax), 100},
+    {KNOB(kScriptsMax), 3},
+    {KNOB(kScriptWritesBytesMax), 4 * kKiB, Bounds::kMemory},
+    {KNOB(kSlowReplyBytesMin), 200},
+    {KNOB(kSlowReplyPieceBytes), 100, Bounds::kPiece},
+    {KNOB(kTouchedSlotsMax), 1},
+    {KNOB(kTransactionCommandsMax), 4},
+    {KNOB(kTransactionReplyBytesMax), 256 * kKiB, Bounds::kMemory},
+};
+#undef KNOB
+
+}  // namespace
+
+// Each knob has random numbers of its own, so that a new one leaves the others as they were.
+ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
+  for (const KnobRow& row : kKnobs) {
+    SimRng rng(seed, row.name);
+    const bool goes_by_values = has_large_values && row.bounds != Bounds::kCount;
+    if (goes_by_values ? row.bounds == Bounds::kPiece : !rng.one_in(3)) continue;
+    usual_.emplace_back(&row.knob, row.knob);
+    row.knob = std::min(row.knob, row.least + rng.below(3 * row.least + 1));
+    text_ += fmt::format("{}{} {}", text_.empty() ? "" : ", ", row.name, row.knob);
+  }
+}
+
+ShrunkKnobs::~ShrunkKnobs() {
+  for (const auto& [knob, value] : usual_) *knob = value;
+}
+
+}  // namespace ringhold::sim

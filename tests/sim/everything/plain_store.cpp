@@ -1,0 +1,110 @@
+#include "tests/sim/everything/plain_store.h"
+
+#include <xxhash.h>
+
+#include "common/base/check.h"
+#include "common/wire/codec.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/commands/command_events.h"
+
+namespace ringhold::sim {
+
+namespace {
+
+// No client of the scenario selects it.
+constexpr Database kScratchDatabase{15};
+
+// The layouts are in dataserver/backup/stream_items.h.
+std::string without_times(std::string_view item) {
+  const int numbers_before_time = item.front() == 'c' ? 1 : item.front() == 'p' ? 3 : 0;
+  if (numbers_before_time == 0) return std::string(item);
+  std::size_t at = 1;
+  const auto skip_varint = [&] {
+    while ((static_cast<unsigned char>(item[at++]) & 0x80U) != 0) {
+    }
+  };
+  for (int i = 0; i < numbers_before_time; ++i) skip_varint();
+  std::string kept(item.substr(0, at));
+  skip_varint();
+  return kept.append(item.substr(at));
+}
+
+KeyContent content_of_entry(const Entry& entry) {
+  const ValueTypeRow& type = type_row(entry.type());
+  std::uint64_t sum = static_cast<std::uint64_t>(entry.type()) + 1;
+  std::uint64_t chain = 0;
+  std::uint64_t count = 0;
+  visit_items(entry, [&](std::string_view item) {
+    const std::string timeless = entry.type() == ValueType::kStream ? without_times(item) : std::string();
+    if (!timeless.empty()) item = timeless;
+    chain = XXH3_64bits_withSeed(item.data(), item.size(), chain);
+    if (type.is_unordered && (!type.has_pairs || ++count % 2 == 0)) sum += std::exchange(chain, 0);
+  });
+  return {sum + chain, entry.deadline()};
+}
+
+}  // namespace
+
+KeyContents key_contents(const Store& store, UnixMs now) {
+  KeyContents contents;
+  for (std::uint32_t number = 0; number < kAllSlots; ++number) {
+    const Slot slot{static_cast<std::uint16_t>(number)};
+    if (store.slot_size(slot) == 0) continue;
+    const auto add = [&](const Entry& entry) {
+      if (!entry.is_due(now))
+        contents[{database_of(slot), std::string(entry.key())}] = content_of_entry(entry);
+    };
+    store.scan({number, 0}, store.slot_size(slot), add, number + 1);
+  }
+  return contents;
+}
+
+PlainStore::PlainStore() : store_({}) {
+  store_.select(kScratchDatabase);  // makes the tables of whole databases
+}
+
+ReplyValue PlainStore::execute(const Words& words, Database database, const Setting& setting) {
+  std::vector<std::string_view> args = views_of(words);
+  const CommandRow* row = find_command_row(args);
+  if (row->is_short_form()) {
+    rewrite_short_form(*row, views_of(words), args);
+    row = find_command_row(args);
+  }
+  ByteBuffer bytes;
+  ReplyWriter reply(bytes, setting.resp);
+  store_.select(database);
+  CommandContext context{.args = args,
+                         .reply = reply,
+                         .store = store_,
+                         .now = setting.now,
+                         .seed = std::uint64_t{1},
+                         .clustered = !database.is_whole(),
+                         .in_script = setting.in_script};
+  run_handler(*row, context);
+  while (store_.free_slice(limits::kFreeSliceEntries)) {
+  }
+  return *decode_reply(bytes.view());
+}
+
+bool PlainStore::would_wait(const Call& call, UnixMs now) {
+  const Words keys = call.keys();
+  for (const std::string& key : keys) {
+    const HashedKey from = store_.hash(key, call.group.database);
+    if (store_.find(from, now, Use::kLook)) store_.copy(from, store_.hash(key, kScratchDatabase), now);
+  }
+  const bool waits = execute(call.words, kScratchDatabase, {.now = now}).is_null();
+  for (const std::string& key : keys) execute({"del", key}, kScratchDatabase, {.now = now});
+  return waits;
+}
+
+KeyContent PlainStore::content_of(const NamedKey& key, UnixMs now) const {
+  const Entry* entry = store_.peek(store_.hash(key.name, key.database));
+  return entry == nullptr || entry->is_due(now) ? KeyContent{} : content_of_entry(*entry);
+}
+
+UnixMs PlainStore::deadline_of(const NamedKey& key) const {
+  const Entry* entry = store_.peek(store_.hash(key.name, key.database));
+  return entry == nullptr ? kNoDeadline : entry->deadline();
+}
+
+}  // namespace ringhold::sim

@@ -1,0 +1,193 @@
+#include "tests/sim/everything/vocabulary.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <initializer_list>
+#include <limits>
+#include <utility>
+
+#include "dataserver/store/dump_payload.h"
+
+namespace ringhold::sim {
+
+namespace {
+
+bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
+  return std::find(words.begin(), words.end(), word) != words.end();
+}
+
+std::string any_of_these(SimRng& rng, std::initializer_list<std::string_view> words) {
+  return std::string(words.begin()[rng.below(words.size())]);
+}
+
+std::string number_between(SimRng& rng, std::int64_t low, std::int64_t high) {
+  return std::to_string(rng.between(low, high));
+}
+
+constexpr std::int64_t kDayMs = 86'400'000;
+
+}  // namespace
+
+void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
+  now_ = now;
+  has_near_date_ = false;
+  has_integers_ = rng_.one_in(3);
+  const auto is_named = [&row](std::string_view part) { return row.name.find(part) != std::string::npos; };
+  if (row.group == "stream") {
+    range_ = Range::kId;
+  } else if (row.syntax.find("BYLEX") != std::string::npos) {
+    range_ = rng_.pick(std::array{Range::kRank, Range::kScore, Range::kLex});
+  } else if (is_named("lex")) {
+    range_ = Range::kLex;
+  } else {
+    range_ = row.syntax.find(" max") == std::string::npos ? Range::kRank : Range::kScore;
+  }
+}
+
+std::string Vocabulary::draw(const Spot& spot) {
+  const std::string_view name = spot.name;
+  const bool is_bits = spot.row.group == "bitmap";
+  if (name == "bit" || (name == "value" && spot.row.id == CommandId::kSetbit))
+    return number_between(rng_, 0, 1);
+  if (is_one_of(name, {"value", "comparison-value", "message"}))
+    return is_bits ? number_between(rng_, -300, 300) : value();
+  if (is_one_of(name, {"element", "pivot"})) return rng_.one_in(8) ? value() : member();
+  if (name.starts_with("member") || name == "field") return member();
+  if (is_one_of(name, {"count", "index", "rank", "limit", "len", "num-matches"})) return count();
+  if (is_one_of(name, {"start", "min"})) return bound(/*is_upper=*/false);
+  if (is_one_of(name, {"stop", "end", "max"})) return bound(/*is_upper=*/true);
+  if (is_one_of(name, {"score", "weight"})) return score();
+  if (name.ends_with("crement")) return rng_.one_in(5) ? score() : number_between(rng_, -9, 99);
+  if (name == "offset") return offset(spot);
+  if (name == "encoding") return any_of_these(rng_, {"u1", "u8", "i5", "i16", "u63", "i64"});
+  if (name.ends_with("seconds") || is_one_of(name, {"ttl", "timeout", "ms", "min-idle-time"}))
+    return time(spot);
+  if (name == "id" && spot.row.id == CommandId::kXreadgroup && !rng_.one_in(4)) return ">";
+  if (name == "id" && spot.row.id == CommandId::kXread && rng_.one_in(8)) return "$";
+  if (name == "id" || name.ends_with("-id")) return stream_id();
+  if (name == "threshold") return number_between(rng_, 0, rng_.one_in(2) ? 5 : 300);
+  if (name == "group") return rng_.one_in(8) ? "g1" : "g0";
+  if (name == "consumer") return "c" + number_between(rng_, 0, 2);
+  if (is_one_of(name, {"longitude", "latitude"})) return fmt::format("13.{:03}", rng_.below(1000));
+  if (is_one_of(name, {"radius", "width", "height"})) return number_between(rng_, 1, 200);
+  if (is_one_of(name, {"cursor", "destination-db"})) return "0";
+  if (name == "pattern") return pattern(spot);
+  if (name == "type") return std::string(rng_.pick(kValueTypeRows).name);
+  if (name == "serialized-value") return payload(spot.type);
+  if (name.ends_with("channel")) return channel();
+  if (name == "tags") return any_of_these(rng_, {"*", "\"0\""});
+  if (name == "bytes") return any_of_these(rng_, {"0-9", "5-", "-3"});
+  if (name.starts_with("command")) return std::string(rng_.pick(command_rows()).name);
+  return number_between(rng_, 0, 9);
+}
+
+std::string Vocabulary::channel() {
+  return any_of_these(rng_, {"news", "sport", "__keyevent@0__:set", "__keyevent@1__:expired"});
+}
+
+// A member is long, or not, by its number, so that it can be drawn again.
+std::string Vocabulary::member() {
+  const std::uint64_t number = rng_.below(rng_.one_in(3) ? 4 : options_.members);
+  if (has_integers_) return std::to_string(number);
+  const bool is_long = number * 37 % 100 >= 100 - options_.long_percent;
+  return fmt::format("m{}{}", number, std::string(is_long ? 60 + number % 10 : 0, '.'));
+}
+
+// Sizes lie around those at which the store keeps a value in another way.
+std::string Vocabulary::value() {
+  if (!rng_.percent(options_.long_percent)) return rng_.one_in(20) ? "" : member();
+  const std::int64_t around = rng_.pick(std::array{44, 64, 64, 64, 256, 512, 1024, 1024, 8192});
+  return std::string(static_cast<std::size_t>(around + rng_.between(-2, 2)),
+                     static_cast<char>(rng_.between('a', 'f')));
+}
+
+std::string Vocabulary::count() {
+  return rng_.one_in(8) ? number_between(rng_, -20, 300) : number_between(rng_, rng_.one_in(4) ? -3 : 1, 4);
+}
+
+// Equal scores are frequent, since ranges by name need them.
+std::string Vocabulary::score() {
+  if (rng_.one_in(20)) return any_of_these(rng_, {"inf", "-inf", "0.5", "-2.25", "1e15"});
+  return rng_.one_in(3) ? "0" : number_between(rng_, -5, 30);
+}
+
+std::string Vocabulary::bound(bool is_upper) {
+  const bool is_open = rng_.one_in(3);
+  switch (range_) {
+    case Range::kRank:
+      return is_open ? (is_upper ? "-1" : "0") : count();
+    case Range::kScore:
+      return is_open ? (is_upper ? "+inf" : "-inf") : (rng_.one_in(4) ? "(" : "") + score();
+    case Range::kLex:
+      return is_open ? (is_upper ? "+" : "-") : (rng_.one_in(2) ? "(" : "[") + member();
+    case Range::kId:
+      return is_open || rng_.one_in(2) ? (is_upper ? "+" : "-") : stream_id();
+  }
+  return {};
+}
+
+std::string Vocabulary::stream_id() {
+  return rng_.one_in(4) ? "0" : fmt::format("{}-{}", rng_.between(1, 12), rng_.below(2));
+}
+
+std::string Vocabulary::offset(const Spot& spot) {
+  if (spot.previous == "LIMIT") return number_between(rng_, 0, 3);
+  const std::uint64_t unit = spot.row.group == "bitmap" ? 8 : 1;
+  if (options_.large_bytes > 0 && rng_.one_in(2)) return std::to_string(options_.large_bytes * unit);
+  return std::to_string(rng_.below(unit * (rng_.one_in(6) ? 1100 : 20)));
+}
+
+// Those of SORT lead to other keys of the group.
+std::string Vocabulary::pattern(const Spot& spot) {
+  if (spot.row.group == "pubsub") return any_of_these(rng_, {"*", "n*", "__key*"});
+  if (!spot.row.keys.patterns) return rng_.one_in(2) ? "*" : any_of_these(rng_, {"*1", "m?", "*[02]"});
+  if (rng_.one_in(2)) return spot.previous == "GET" ? "#" : "nosort";
+  return std::string(spot.prefix) + any_of_these(rng_, {"string*", "hash*->m1"});
+}
+
+std::string Vocabulary::payload(std::string_view type) {
+  const ValueType kind = type == "list"         ? ValueType::kList
+                         : type == "set"        ? ValueType::kSet
+                         : type == "hash"       ? ValueType::kHash
+                         : type == "sorted-set" ? ValueType::kZset
+                                                : ValueType::kString;
+  const std::size_t items = kind == ValueType::kString ? 1 : rng_.below(options_.members) + 1;
+  dumps::Writer writer;
+  writer.begin(kind, items);
+  for (std::size_t i = 0; i < items; ++i) {
+    writer.text(fmt::format("{}{}", has_integers_ ? "" : "m", i));
+    if (kind == ValueType::kHash) writer.text(value());
+    if (kind == ValueType::kZset) writer.score(static_cast<double>(rng_.below(5)));
+  }
+  return std::move(writer).finish();
+}
+
+std::int64_t Vocabulary::time_to_live_ms() {
+  constexpr std::uint64_t kPrime = 100'003;
+  constexpr std::int64_t kApartMs = 600'000;
+  if (rng_.one_in(12)) return -10 * kDayMs;
+  if (rng_.one_in(5)) return rng_.between(1, 1500);
+  return 10 * kDayMs + static_cast<std::int64_t>(++far_times_ * 7919 % kPrime) * kApartMs;
+}
+
+std::string Vocabulary::time(const Spot& spot) {
+  const std::string_view name = spot.name;
+  if (spot.row.id == CommandId::kWait || spot.previous == "BLOCK") return number_between(rng_, 1, 20);
+  if (name == "timeout") return fmt::format("0.{:03}", rng_.between(1, 20));
+  const bool is_date = name.starts_with("unix-time");
+  // An entry of a stream has been idle for a moment or for weeks.
+  if (spot.row.group == "stream" && name == "min-idle-time")
+    return std::to_string(rng_.one_in(4) ? 7 * kDayMs : 0);
+  if (spot.row.group == "stream") return std::to_string(is_date ? now_ - 20 * kDayMs : 20 * kDayMs);
+  if (name == "ttl" && rng_.one_in(2)) return "0";
+  const std::int64_t unit = name.ends_with("milliseconds") || name == "ttl" ? 1 : 1000;
+  if (is_date && rng_.one_in(6))
+    return std::to_string(std::numeric_limits<std::int64_t>::max() / unit - rng_.between(0, 2));
+  const std::int64_t ms = time_to_live_ms();
+  has_near_date_ = is_date && ms > 0 && ms < kDayMs;
+  return std::to_string(((is_date ? now_ : 0) + ms + unit - 1) / unit);
+}
+
+}  // namespace ringhold::sim

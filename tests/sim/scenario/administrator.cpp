@@ -1,0 +1,37 @@
+#include "tests/sim/scenario/administrator.h"
+
+#include <array>
+#include <utility>
+
+#include "tests/sim/world/sim_world.h"
+
+namespace ringhold::sim {
+
+Administrator::Administrator(SimLoop& loop, const Address& front, std::vector<Address> successors,
+                             bool may_disturb)
+    : Talker(loop, front, derive_seed(loop.sim().seed(), "administrator of " + front.text())),
+      successors_(std::move(successors)),
+      may_disturb_(may_disturb) {}
+
+void Administrator::go_on() {
+  ask({draw_command()}, [this](const Replies& /*replies*/) { rest(10'000, 1'000'000); });
+}
+
+Talker::Command Administrator::draw_command() {
+  constexpr std::array kThresholds = {"hash-max-listpack-entries", "hash-max-listpack-value",
+                                      "set-max-intset-entries",    "set-max-listpack-entries",
+                                      "set-max-listpack-value",    "zset-max-listpack-entries",
+                                      "zset-max-listpack-value"};
+  const std::uint64_t roll = rng().below(20);
+  if (roll < 6) return {"BGSAVE"};
+  if (roll < 7 && !successors_.empty()) return {"MEMBER", "TRANSFER", rng().pick(successors_).text()};
+  if (roll < 9) return {"CONFIG", "SET", "notify-keyspace-events", rng().one_in(2) ? "KEA" : ""};
+  if (roll < 10)
+    return rng().pick(std::array<Command, 3>{{{"INFO", "everything"}, {"METRICS"}, {"CLUSTER", "STATUS"}}});
+  if (roll < 11 && may_disturb_ && rng().one_in(4)) return {"CLIENT", "KILL", "TYPE", "normal"};
+  Command command = {"CONFIG", "SET"};
+  for (const char* name : kThresholds) command.insert(command.end(), {name, std::to_string(rng().below(24))});
+  return command;
+}
+
+}  // namespace ringhold::sim

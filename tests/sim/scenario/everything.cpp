@@ -1,0 +1,145 @@
+#include "tests/sim/scenario/everything.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "tests/sim/scenario/replica_audit.h"
+
+namespace ringhold::sim {
+
+using std::chrono::milliseconds;
+
+namespace {
+
+// What a server of a run with large values may hold: the manual's rule, with the limits as they are shrunk.
+std::size_t memory_cap(const Plan& plan) {
+  constexpr std::size_t kBesideKeys = 40 * limits::kMiB;
+  constexpr std::size_t kWithoutLimit = 256 * limits::kMiB;
+  return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kBesideKeys;
+}
+
+}  // namespace
+
+Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& editor, const Plan& plan)
+    : world_(world),
+      cluster_(cluster),
+      editor_(editor),
+      plan_(plan),
+      rng_(plan.seed, "everything"),
+      meter_(world),
+      oracle_([&world] { return true_wall_ms(world.now()); },
+              [&world](const std::string& why) { world.violation(why); }, plan.eviction != Eviction::kNone),
+      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_,
+            [&world](const std::string& why) { world.violation(why); }) {
+  if (plan.replicas == 0) load_.stamp_percent = 0;
+  load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0;
+  cluster_.check_turn = [this](SimServer& server) { check_memory(server); };
+}
+
+Everything::~Everything() {
+  cluster_.check_turn = nullptr;
+}
+
+std::vector<SimProcess*> Everything::start() {
+  for (std::uint32_t i = 0; i < plan_.mixed_clients; ++i) add_client(i);
+  add_administrators();
+  audit_later();
+  return processes_;
+}
+
+void Everything::add_client(std::uint32_t number) {
+  const bool is_direct = number > 0 && rng_.percent(plan_.direct_percent);
+  std::vector<Address> fronts;
+  for (const SimProxy& proxy : cluster_.proxies()) fronts.push_back(proxy.address);
+  if (is_direct) fronts = rng_.pick(editor_.wanted()).replicas;
+  processes_.push_back(&world_.add_process(
+      {.name = fmt::format("m{}", number), .host = fmt::format("10.0.5.{}", number + 1)}));
+  SimLoop& loop = processes_.back()->add_loop("main");
+  const MixedClient::Fronts chosen{rng_.pick(fronts), rng_.pick(fronts), !is_direct};
+  world_.run_on(loop, [&] { clients_.push_back(std::make_unique<MixedClient>(loop, chosen, load_)); });
+}
+
+void Everything::add_administrators() {
+  administration_ =
+      &world_.add_process({.name = "admin", .host = "10.0.6.1", .role = Role::kAdmin}).add_loop("main");
+  const auto add = [this](const Address& front, std::vector<Address> successors) {
+    administrators_.push_back(std::make_unique<Administrator>(*administration_, front, std::move(successors),
+                                                              !load_.must_be_available));
+  };
+  world_.run_on(*administration_, [&] {
+    add(cluster_.proxies().front().address, {});
+    for (const SimServer& server : cluster_.servers()) {
+      std::vector<Address> successors;
+      for (const SimServer& other : cluster_.servers()) {
+        if (other.shard == server.shard && &other != &server) successors.push_back(other.address);
+      }
+      add(server.address, std::move(successors));
+    }
+  });
+}
+
+void Everything::pause() {
+  load_.is_over = true;
+  world_.run_on(*administration_, [this] { administrators_.clear(); });
+}
+
+void Everything::check_memory(SimServer& server) {
+  const std::size_t peak = meter_.take_peak(*server.process);
+  memory_peak_ = std::max(memory_peak_, peak);
+  if (peak > memory_cap(plan_)) {
+    world_.violation(fmt::format("{} dies: it holds {} MB with a --max-memory of {} MB", server.name,
+                                 peak / limits::kMiB, plan_.max_memory / limits::kMiB));
+  }
+}
+
+void Everything::audit_later() {
+  world_.after(milliseconds(rng_.between(1, 600)), [this] {
+    if (load_.is_over) return;
+    audit(cluster_.servers()[rng_.below(cluster_.servers().size())]);
+    audit_later();
+  });
+}
+
+bool Everything::audit(SimServer& server) {
+  const Audit audit = audit_replica(server, plan_);
+  if (audit.is_done) ++audits_;
+  if (!audit.failure.empty()) world_.violation(audit.failure);
+  return audit.is_done;
+}
+
+KeyContents Everything::keys_of_cluster() {
+  KeyContents all;
+  for (const SimServer& server : cluster_.servers()) {
+    const DataServer::ReplicaView view = server.program->replica();
+    const bool leads = plan_.replicas == 0 || (view.core != nullptr && view.core->is_leader());
+    if (!leads || !is_listed(editor_.wanted(), server)) continue;
+    KeyContents own = key_contents(*view.store, true_wall_ms(world_.now()));
+    all.merge(own);
+    if (!own.empty()) world_.violation(fmt::format("key {} is on two shards", own.begin()->first.name));
+  }
+  return all;
+}
+
+void Everything::finish() {
+  const auto is_idle = [](const auto& client) { return client->is_idle(); };
+  if (!std::all_of(clients_.begin(), clients_.end(), is_idle))
+    return world_.violation("a client still waits for its replies long after the last fault");
+  for (std::size_t i = 0; i < clients_.size(); ++i)
+    world_.run_on(*processes_[i]->loops().front(), [&] { clients_[i].reset(); });
+  oracle_.compare_keys(keys_of_cluster());
+  for (SimServer& server : cluster_.servers()) {
+    const bool is_member = plan_.replicas > 0 && is_listed(editor_.wanted(), server);
+    if (!audit(server) && is_member) world_.violation(server.name + " does not have its last entry on disk");
+  }
+}
+
+std::string Everything::describe() const {
+  const Oracle::Stats& stats = oracle_.stats();
+  return fmt::format("{} commands, {} compared, {} refused, {} in doubt; {} audits; {} MB at most",
+                     stats.commands, stats.compared, stats.refused, stats.in_doubt, audits_,
+                     memory_peak_ / limits::kMiB);
+}
+
+}  // namespace ringhold::sim
