@@ -474,6 +474,8 @@ void RespSession::advance_reply_mode() {
 
 void RespSession::refuse(const CommandRow* row, std::string_view error) {
   timer_.settle();
+  // The stamp was meant for this command. On the next one it could pass for a repetition.
+  client_.stamp = {};
   std::string aborted;
   if (constexpr std::string_view kCode = "ERR ";
       row != nullptr && row->id == CommandId::kExec && error.starts_with(kCode)) {

@@ -72,10 +72,12 @@ void RespSession::answer_transaction_command(const CommandRow& row) {
       return writer.ok();
     case CommandId::kDiscard:
       if (!is_open) return writer.error("ERR DISCARD without MULTI");
+      client_.stamp = {};
       end_transaction();
       return writer.ok();
     case CommandId::kExec:
       if (!is_open) return writer.error("ERR EXEC without MULTI");
+      client_.stamp = {};
       if (transaction_->is_spoiled()) {
         writer.error(awaits_script() ? kTransactionBusy
                                      : "EXECABORT Transaction discarded because of previous errors.");
@@ -112,7 +114,10 @@ void RespSession::watch(const CommandRow& row, Args args) {
     return reply().error("ERR too many keys are watched: watch fewer for one transaction");
   to_watch_.assign(args.begin() + 1, args.end());
   hold();
+  // A stamp is for the transaction: on WATCH, it would make EXEC look like a repetition.
+  const Stamp stamp = std::exchange(client_.stamp, {});
   execute(row, args);
+  client_.stamp = stamp;
   if (reply_buffer_ == nullptr) return;  // complete() lets go
   --holds_;
   const std::string answer(take_state(reply_buffer_->view().substr(reply_start_)));
