@@ -254,7 +254,7 @@ void Chaos::crash_server() {
 // A server that has not stopped by the time of its next start is killed.
 void Chaos::restart_server() {
   SimServer& server = cluster_.servers()[rng_.below(cluster_.servers().size())];
-  if (!server.program || !server.is_ready || !claim(*server.process)) return;
+  if (!server.program || !server.is_ready || server.process->holds() || !claim(*server.process)) return;
   world_.run_on(*server.process->loops().front(), [&server] { server.program->stop([] {}); });
   const std::size_t fault = log_.begin(world_.now(), "restart of " + server.name, {server.name}, kAftermath);
   mend_later(10, 500, [this, fault, &server] {
