@@ -108,7 +108,7 @@ ringhold_merge(rh_merged_raft rh_raft_log rh_raft rh_raft_formats rh_raft_io)
 ringhold_merge(rh_merged_replica rh_lua rh_scripts rh_backup rh_replica)
 ringhold_merge(rh_merged_client rh_client_view rh_client_modes)
 ringhold_merge(rh_merged_sim_load rh_sim_world rh_sim_load)
-ringhold_merge(rh_merged_sim_scenario rh_sim_scenario rh_sim_raft)
+ringhold_merge(rh_merged_sim_scenario rh_sim_everything rh_sim_scenario rh_sim_raft)
 
 # Notes a layer of `library`, and declares the library after its last layer. Takes the arguments of ringhold_library.
 function(ringhold_add_merged_layer library layer)

@@ -26,6 +26,7 @@ Words Call::keys() const {
 }
 
 bool Call::writes() const {
+  if (row->id == CommandId::kDiscard) return false;
   return row->is_write() || std::any_of(inner.begin(), inner.end(), [](const Call& c) { return c.writes(); });
 }
 

@@ -36,6 +36,9 @@ struct Call {
   Words keys() const;
   // Whether it, or a call inside it, may change keys or functions.
   bool writes() const;
+  // Whether it waits when its keys have nothing for it, unless it is inside another call.
+  bool may_wait() const { return row->has(kBlocking) || has_word("BLOCK"); }
+  bool takes_stamp() const { return writes() && !may_wait(); }
   // For messages: long words are cut.
   std::string text() const;
 };

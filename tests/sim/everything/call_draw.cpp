@@ -102,7 +102,7 @@ void CallDraw::add_step(std::vector<Call>& calls) {
     calls.push_back(chatter());
   } else {
     calls.push_back(command(row_for(Inside::kPipeline)));
-    if (calls.back().row->has(kBlocking) || calls.back().has_word("BLOCK")) return;
+    if (calls.back().may_wait()) return;
     for (Call& call : repetitions(calls.back(), limits::kArgumentsMax * 4)) calls.push_back(std::move(call));
   }
 }
@@ -279,8 +279,7 @@ Call CallDraw::write(const Situation& situation) {
     Call call = rng_.percent(percent_.transaction) ? transaction()
                 : rng_.percent(percent_.script)    ? script(words_of_a_command())
                                                    : command(row_for(Inside::kPipeline));
-    const bool waits = call.row->has(kBlocking) || call.has_word("BLOCK");
-    if (call.writes() && !waits && call.row->id != CommandId::kDiscard) return call;
+    if (call.takes_stamp()) return call;
   }
 }
 
@@ -288,7 +287,7 @@ std::pair<Call, Call> CallDraw::wait_and_feed(const Situation& situation, std::i
   situation_ = situation;
   use_group(situation.groups.front());
   Call waiter;
-  while (waiter.row == nullptr || !(waiter.row->has(kBlocking) || waiter.has_word("BLOCK"))) {
+  while (waiter.row == nullptr || !waiter.may_wait()) {
     const CommandRow& row = any_row<Entrance::kOnKeys>(rng_);
     if (row.has(kBlocking) || row.has(kMayBlock)) waiter = command(row);
   }

@@ -100,6 +100,8 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply))
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
+    // A wait ends with nothing if its shard is unavailable.
+    if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) continue;
     is_settled = load_.oracle.take(calls[i], reply, caller.connection()) && is_settled;
   }
   return is_settled;
@@ -126,8 +128,7 @@ void MixedClient::send_pipeline() {
 void MixedClient::add_stamps(std::span<Call> calls) {
   const std::string acknowledged_below = std::to_string(sequence_ + 1);
   for (Call& call : calls) {
-    const bool waits = call.row->has(kBlocking) || call.has_word("BLOCK");
-    if (!call.writes() || waits || call.row->id == CommandId::kDiscard) continue;
+    if (!call.takes_stamp()) continue;
     call.stamp = {"CLIENT",
                   "STAMP",
                   std::to_string(session_),

@@ -63,7 +63,7 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
 }
 
 void Oracle::doubt(const Call& call) {
-  if (!call.writes() || call.row->id == CommandId::kDiscard) return;
+  if (!call.writes()) return;
   ++stats_.in_doubt;
   mark(call, Uncertainty::kInDoubt);
 }

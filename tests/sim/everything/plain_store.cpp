@@ -6,6 +6,7 @@
 #include "common/wire/codec.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
+#include "tests/sim/raft/state_hash.h"
 
 namespace ringhold::sim {
 
@@ -47,15 +48,9 @@ KeyContent content_of_entry(const Entry& entry) {
 
 KeyContents key_contents(const Store& store, UnixMs now) {
   KeyContents contents;
-  for (std::uint32_t number = 0; number < kAllSlots; ++number) {
-    const Slot slot{static_cast<std::uint16_t>(number)};
-    if (store.slot_size(slot) == 0) continue;
-    const auto add = [&](const Entry& entry) {
-      if (!entry.is_due(now))
-        contents[{database_of(slot), std::string(entry.key())}] = content_of_entry(entry);
-    };
-    store.scan({number, 0}, store.slot_size(slot), add, number + 1);
-  }
+  visit_keys(store, now, [&contents](Database database, const Entry& entry) {
+    contents[{database, std::string(entry.key())}] = content_of_entry(entry);
+  });
   return contents;
 }
 

@@ -2,8 +2,11 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <array>
+#include <iterator>
 #include <string_view>
+#include <vector>
 
 #include "dataserver/backup/value_items.h"
 
@@ -41,18 +44,37 @@ std::uint64_t hash_of_entry(const Entry& entry) {
 
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time) {
   std::uint64_t sum = hash({}, static_cast<std::uint64_t>(log_time));
-  const std::uint32_t slots = store.has_whole_databases() ? kAllSlots : kSlotCount;
-  for (std::uint32_t slot = 0; slot < slots; ++slot) {
-    const std::uint32_t size = store.slot_size(Slot{static_cast<std::uint16_t>(slot)});
-    if (size == 0) continue;
+  visit_keys(store, log_time, [&sum](Database database, const Entry& entry) {
     // An odd factor: the same key in another database is something else.
-    const std::uint64_t factor = 2U * database_of(Slot{static_cast<std::uint16_t>(slot)}).number + 1U;
-    const auto add = [&](const Entry& entry) {
-      if (!entry.is_due(log_time)) sum += factor * hash_of_entry(entry);
-    };
-    store.scan({slot, 0}, size, add, slot + 1);
-  }
+    sum += (2U * database.number + 1U) * hash_of_entry(entry);
+  });
   return sum;
+}
+
+void visit_keys(const Store& store, UnixMs now, const std::function<void(Database, const Entry&)>& visit) {
+  const std::uint32_t slots = store.has_whole_databases() ? kAllSlots : kSlotCount;
+  for (std::uint32_t number = 0; number < slots; ++number) {
+    const Slot slot{static_cast<std::uint16_t>(number)};
+    if (store.slot_size(slot) == 0) continue;
+    const auto visit_unless_due = [&](const Entry& entry) {
+      if (!entry.is_due(now)) visit(database_of(slot), entry);
+    };
+    store.scan({number, 0}, store.slot_size(slot), visit_unless_due, number + 1);
+  }
+}
+
+KeyHashes hashes_of_keys(const Store& store, UnixMs log_time) {
+  KeyHashes hashes;
+  visit_keys(store, log_time, [&hashes](Database database, const Entry& entry) {
+    hashes[{database, std::string(entry.key())}] = hash_of_entry(entry);
+  });
+  return hashes;
+}
+
+std::string name_differing_key(const KeyHashes& a, const KeyHashes& b) {
+  std::vector<std::pair<NamedKey, std::uint64_t>> others;
+  std::set_symmetric_difference(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(others));
+  return others.empty() ? "keys" : "keys, such as " + others.front().first.name;
 }
 
 }  // namespace ringhold::sim

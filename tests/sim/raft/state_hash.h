@@ -3,6 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
 
 #include "common/base/ids.h"
 #include "dataserver/store/store.h"
@@ -11,5 +14,14 @@ namespace ringhold::sim {
 
 std::uint64_t hash_of_entry(const Entry& entry);
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time);
+
+// Visits each key that is not due.
+void visit_keys(const Store& store, UnixMs now, const std::function<void(Database, const Entry&)>& visit);
+
+// Of each such key, to say where two states differ.
+using KeyHashes = std::map<NamedKey, std::uint64_t>;
+KeyHashes hashes_of_keys(const Store& store, UnixMs log_time);
+// "keys", with the name of one that differs, if there is one.
+std::string name_differing_key(const KeyHashes& a, const KeyHashes& b);
 
 }  // namespace ringhold::sim

@@ -149,6 +149,8 @@ void SimCluster::compare_state(SimServer& server) {
   constexpr std::uint64_t kEvery = 8;  // entries
   const DataServer::ReplicaView view = server.program->replica();
   if (view.core == nullptr || view.core->applied().value / kEvery == server.compared / kEvery) return;
+  // An entry that comes in parts has run ahead on the leader since before its first part.
+  if (view.state->is_ahead()) return;
   server.compared = view.core->applied().value;
   const Store* hidden = view.moves->hidden_keys();
   const std::uint64_t moves = std::hash<SlotSet>()(view.moves->served()) ^
@@ -156,9 +158,16 @@ void SimCluster::compare_state(SimServer& server) {
   const std::array held = {
       hash_of_state(*view.store, view.log_time),
       std::uint64_t{plan_.keeps_layout_replies ? view.state->records().size() : view.reply_bytes}, moves};
-  const auto [known, is_first] = states_.try_emplace({server.shard, server.compared}, held);
-  if (is_first || known->second == held) return;
-  const char* what = known->second[0] != held[0] ? "keys" : known->second[1] != held[1] ? "replies" : "moves";
+  const auto [known, is_first] = states_.try_emplace({server.shard, server.compared}, State{held});
+  State& first = known->second;
+  if (is_first && plan_.mixed_clients > 0) first.keys = hashes_of_keys(*view.store, view.log_time);
+  if (first.hashes == held) return;
+  const std::string keys = first.keys.empty()
+                               ? "keys"
+                               : name_differing_key(first.keys, hashes_of_keys(*view.store, view.log_time));
+  const std::string what = first.hashes[0] != held[0]   ? keys
+                           : first.hashes[1] != held[1] ? "replies"
+                                                        : "moves";
   world_.violation(fmt::format("{} holds something else than another replica of shard {} after entry {}: {}",
                                server.name, server.shard, server.compared, what));
 }

@@ -13,6 +13,7 @@
 #include "cluster/topology/servers_file.h"
 #include "dataserver/server.h"
 #include "proxy/proxy.h"
+#include "tests/sim/raft/state_hash.h"
 #include "tests/sim/scenario/ownership_log.h"
 #include "tests/sim/scenario/plan.h"
 #include "tests/sim/world/sim_world.h"
@@ -90,6 +91,11 @@ class SimCluster {
   void stop_all();
 
  private:
+  struct State {
+    std::array<std::uint64_t, 3> hashes{};  // of keys, replies and moves
+    KeyHashes keys;                         // for messages; only where they have many types
+  };
+
   void observe(SimProxy& proxy);
   void check_nothing_left(const SimProcess& process);
   void compare_state(SimServer& server);
@@ -100,7 +106,7 @@ class SimCluster {
   std::vector<SimServer> servers_;
   std::vector<SimProxy> proxies_;
   // Of replicas: what each shard's state was after an entry, as the first one had it.
-  std::map<std::pair<std::string, std::uint64_t>, std::array<std::uint64_t, 3>> states_;
+  std::map<std::pair<std::string, std::uint64_t>, State> states_;
 };
 
 }  // namespace ringhold::sim

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/replica_audit.h"
 
 namespace ringhold::sim {
@@ -34,7 +35,8 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_,
             [&world](const std::string& why) { world.violation(why); }) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
-  load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0;
+  load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&
+                            !LongCommands::are_drawn(plan);
   cluster_.check_turn = [this](SimServer& server) { check_memory(server); };
 }
 

@@ -26,6 +26,9 @@ class LongCommands {
   // Whether its shards have no other reason to elect a leader.
   static bool is_calm(const Plan& plan);
 
+  // Whether a run of that plan has them.
+  static bool are_drawn(const Plan& plan) { return suits(plan) && (is_calm(plan) || plan.seed % 4 == 0); }
+
   // The next entry that a leader applies takes so long.
   void charge_next(std::chrono::microseconds cost) { next_cost_ = cost; }
   // The same at random times, until end().

@@ -86,10 +86,11 @@ std::uint64_t hash_of_arriving_keys(const SlotMoves& moves) {
   return hidden == nullptr || hidden->size() == 0 ? 0 : hash_of_state(*hidden, 0);
 }
 
-// Names the first part that differs; null if none does.
-const char* differing_part(const ReplicatedStore& a, const Store& a_keys, const ReplicatedStore& b,
+// Names the first part that differs; empty if none does.
+std::string differing_part(const ReplicatedStore& a, const Store& a_keys, const ReplicatedStore& b,
                            const Store& b_keys, const Plan& plan) {
-  if (hash_of_state(a_keys, a.log_time()) != hash_of_state(b_keys, b.log_time())) return "keys";
+  if (hash_of_state(a_keys, a.log_time()) != hash_of_state(b_keys, b.log_time()))
+    return name_differing_key(hashes_of_keys(a_keys, a.log_time()), hashes_of_keys(b_keys, b.log_time()));
   if (a.records().size() != b.records().size() ||
       (!plan.keeps_layout_replies && !have_same_bytes(bytes_of(a.records()), bytes_of(b.records()))))
     return "kept replies";
@@ -103,7 +104,7 @@ const char* differing_part(const ReplicatedStore& a, const Store& a_keys, const 
   // This covers whatever else a snapshot holds; but it has arriving keys in the order of their layout.
   const bool is_comparable = arriving == 0 && !plan.keeps_layout_replies;
   return is_comparable && !have_same_bytes(a.encode_state({}), b.encode_state({})) ? "state beside the keys"
-                                                                                   : nullptr;
+                                                                                   : "";
 }
 
 }  // namespace
@@ -124,8 +125,8 @@ Audit audit_replica(SimServer& server, const Plan& plan) {
   if (!is_replayed.ok())
     return {true, fmt::format("{} could not start again: {}", server.name, is_replayed.error().message)};
   if (!*is_replayed) return {};
-  const char* part = differing_part(*view.state, *view.store, fresh, keys, plan);
-  if (part == nullptr) return {true, {}};
+  const std::string part = differing_part(*view.state, *view.store, fresh, keys, plan);
+  if (part.empty()) return {true, {}};
   return {true, fmt::format("{} would have other {} after a restart, at entry {}", server.name, part,
                             applied.value)};
 }

@@ -126,7 +126,7 @@ class Run {
     LongCommands long_commands(world_, cluster_, faults_);
     if (LongCommands::suits(plan_)) {
       if (LongCommands::is_calm(plan_)) long_commands.forbid_elections();
-      if (LongCommands::is_calm(plan_) || plan_.seed % 4 == 0) long_commands.start();
+      if (LongCommands::are_drawn(plan_)) long_commands.start();
     }
     editor_.start();
     // Their keys would not outlast the flushes of mixed clients.
