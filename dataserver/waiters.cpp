@@ -64,7 +64,8 @@ void Waiters::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
   stand_in_line(id, added->second);
   listen();
   Waiter& own = added->second;
-  own.is_plain = keys.empty() || row.is_read_only() || is_of_another_type(own) || is_refused(own, row, args);
+  own.is_plain = keys.empty() || follows_own_write(own) || row.is_read_only() || is_of_another_type(own) ||
+                 is_refused(own, row, args);
   if (own.is_plain || may_have_got(own.wait)) {
     call(added);
   } else {

@@ -133,6 +133,7 @@ class Waiters final : private KeyNews, private ReplicaClient {
   bool is_refused(const Waiter& waiter, const CommandRow& row, std::span<const std::string_view> args);
   static LineName line_for(const CommandRow& row, std::span<const std::string_view> args, NamedKey key);
   std::size_t elements_of(const LineName& line);
+  bool follows_own_write(const Waiter& waiter);
   bool is_of_type(const Place& place, const LineName& line) const;
   void stand_in_line(std::uint64_t id, const Waiter& waiter);
   void leave_lines(std::uint64_t id, const Waiter& waiter);

@@ -41,6 +41,20 @@ bool Waiters::is_of_another_type(const Waiter& waiter) {
   });
 }
 
+// The store does not show yet what the client has written just before. So the command follows that write
+// through the log, unless it would overtake others that wait.
+bool Waiters::follows_own_write(const Waiter& waiter) {
+  if (node_.replica == nullptr || broken(Bug::kTimeoutBeforeLook)) return false;
+  const auto is_written = [&](const LineName& name) {
+    return node_.replica->reads_by_log(waiter.wait.sender, slot_of(name.key.name, name.key.database));
+  };
+  const auto is_first = [this](const LineName& name) {
+    return lines_.find(name)->second.waiting.size() == 1;
+  };
+  return std::any_of(waiter.lines.begin(), waiter.lines.end(), is_written) &&
+         std::all_of(waiter.lines.begin(), waiter.lines.end(), is_first);
+}
+
 bool Waiters::is_of_type(const Place& place, const LineName& line) const {
   switch (line.what) {
     case For::kItems:

@@ -116,7 +116,11 @@ UpstreamRequest& ClientChannel::make_request(const ClientCommand& command, Reply
   request.role = std::min(command.role, Role::kAdmin);
   request.stamp = command.stamp;
   // Numbered apart: others would have to be remembered for as long as this one waits.
-  if (request.may_wait()) request.stamp = next_wait_stamp();
+  if (request.may_wait()) {
+    request.stamp = next_wait_stamp();
+    const bool has_keys = request.row->routing == Routing::kKeys && !request.row->has(kPubSub);
+    request.looks_until = has_keys ? request.began_at + limits::kFirstLookTime : MonoTime{};
+  }
   if (request.row->has(kPubSub))
     request.patient_until = command.is_patient ? MonoTime::max() : request.began_at;
   request.database = command.database;
@@ -153,6 +157,7 @@ std::vector<std::uint64_t> ClientChannel::leave_waits_to(ReplySink& sink) {
   if (requests_ != waits_.size() || !scatters_.empty() || !doubts_.empty()) return tags;
   for (const auto& [tag, request] : waits_) {
     request->sink = &sink;
+    request->looks_until = {};
     tags.push_back(tag);
   }
   return tags;

@@ -78,6 +78,8 @@ struct UpstreamRequest {
   ByteBuffer arguments;               // encode_arguments
   MonoTime deadline{};
   MonoTime began_at{};
+  // A waiting command whose time-out passes before this is still sent to its shard: see kFirstLookTime.
+  MonoTime looks_until{};
   // For waiting commands: until this time the request is sent again if its shard is unreachable.
   MonoTime patient_until{};
   bool is_ending = false;  // it should be answered now, even with nothing

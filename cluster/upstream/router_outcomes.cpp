@@ -174,6 +174,7 @@ void Router::end_wait(UpstreamRequest& request) {
   if (request.state == UpstreamRequest::State::kWaiting) return request.upstream->end_wait(request);
   // A subscription that is with no server has nothing to end.
   if (request.row->has(kPubSub)) request.may_have_run = false;
+  if (world_.clock.turn_time() < request.looks_until && !broken(Bug::kTimeoutBeforeLook)) return;
   // Nothing can have been taken for it.
   if (request.state != UpstreamRequest::State::kInFlight && !request.may_have_run) expire(request);
 }

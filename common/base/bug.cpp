@@ -180,6 +180,10 @@ constexpr std::array kBugs = {
     BugRow{Bug::kIdleByOwnClock, "idle-by-own-clock",
            "XAUTOCLAIM goes by a replica's clock, not the log's time"},
     BugRow{Bug::kIdGoesBack, "id-goes-back", "XADD * follows a clock that is behind the last ID"},
+    BugRow{Bug::kTimeoutBeforeLook, "timeout-before-look",
+           "a short wait ends with nil before it has seen its keys"},
+    BugRow{Bug::kStampUsedByWatch, "stamp-used-by-watch",
+           "WATCH uses the stamp of its transaction, whose EXEC passes for a repetition"},
 };
 }  // namespace
 

@@ -115,6 +115,8 @@ enum class Bug {
   kWaitBeginsAnew,             // a waiting client loses its place at a failover
   kIdleByOwnClock,             // XAUTOCLAIM goes by a replica's clock, not the log's time
   kIdGoesBack,                 // XADD * follows a clock that is behind the last ID
+  kTimeoutBeforeLook,          // a short wait ends with nil before it has seen its keys
+  kStampUsedByWatch,           // WATCH uses the stamp of its transaction, whose EXEC passes for a repetition
 };
 
 struct BugRow {

@@ -215,6 +215,9 @@ inline constexpr auto kRetryPause = std::chrono::milliseconds(20);
 inline constexpr auto kWaitPatience = std::chrono::seconds(15);
 // ... because the shard remembers for this long which element it has taken for which client.
 inline constexpr auto kTurnKnownFor = std::chrono::seconds(30);
+// A command with a shorter time-out than this still looks at its keys, though it is held up by a move or by
+// an earlier command of its client: it must not say nil of a list that has elements.
+inline constexpr auto kFirstLookTime = std::chrono::seconds(1);
 // Further input of a waiting client is received up to this size, so that a closed connection is detected at
 // once.
 inline constexpr std::size_t kInputWhileWaitingMax = 64 * kKiB;

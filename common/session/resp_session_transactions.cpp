@@ -1,6 +1,7 @@
 // MULTI and related commands in a RespSession.
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/lookup_error.h"
 #include "common/command/wait_time.h"
@@ -115,7 +116,7 @@ void RespSession::watch(const CommandRow& row, Args args) {
   to_watch_.assign(args.begin() + 1, args.end());
   hold();
   // A stamp is for the transaction: on WATCH, it would make EXEC look like a repetition.
-  const Stamp stamp = std::exchange(client_.stamp, {});
+  const Stamp stamp = broken(Bug::kStampUsedByWatch) ? client_.stamp : std::exchange(client_.stamp, {});
   execute(row, args);
   client_.stamp = stamp;
   if (reply_buffer_ == nullptr) return;  // complete() lets go

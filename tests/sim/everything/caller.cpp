@@ -40,16 +40,22 @@ void Caller::on_nonsense(const std::string& why) {
   handler_.complain(fmt::format("{} got what is no RESP: {}", connection_.name, why));
 }
 
-void Caller::add(const Call& call, std::vector<Command>& commands) {
+void Caller::add(const Call& call, std::vector<Command>& commands, std::vector<std::size_t>& places) {
   if (std::exchange(database_, call.group.database) != call.group.database)
     commands.push_back({"SELECT", std::to_string(database_.number)});
-  if (!call.stamp.empty()) commands.push_back(call.stamp);
+  // A stamp may stand before a WATCH, too.
+  const bool follows_watch = !commands.empty() && commands.back().front() == "watch" && rng().one_in(2);
+  if (!call.stamp.empty()) {
+    commands.insert(commands.end() - (follows_watch ? 1 : 0), call.stamp);
+    if (follows_watch) ++places.back();
+  }
   const bool has_queue = call.is_transaction() || call.row->id == CommandId::kDiscard;
   if (has_queue) {
     commands.push_back({"MULTI"});
     for (const Call& inner : call.inner) commands.push_back(inner.words);
   }
   commands.push_back(call.words);
+  places.push_back(commands.size() - 1);
   if (call.row->id == CommandId::kWatch) watched_ = call.group;
   if (has_queue || call.row->id == CommandId::kUnwatch) watched_.reset();
 }
@@ -57,10 +63,7 @@ void Caller::add(const Call& call, std::vector<Command>& commands) {
 void Caller::send(const std::vector<Call>& calls, Done done) {
   std::vector<Command> commands;
   std::vector<std::size_t> places;  // of the calls' own replies
-  for (const Call& call : calls) {
-    add(call, commands);
-    places.push_back(commands.size() - 1);
-  }
+  for (const Call& call : calls) add(call, commands, places);
   done_ = std::move(done);
   was_stamp_refused_ = false;
   ask(commands, [this, commands, places](const Replies& all) {

@@ -40,7 +40,7 @@ class Caller final : public Talker {
   void go_on() override;
   void on_lost() override;
   void on_nonsense(const std::string& why) override;
-  void add(const Call& call, std::vector<Command>& commands);
+  void add(const Call& call, std::vector<Command>& commands, std::vector<std::size_t>& places);
   void check_frames(const std::vector<Command>& commands, const Replies& replies);
 
   Handler handler_;
