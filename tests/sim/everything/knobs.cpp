@@ -41,6 +41,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kFreeBacklogBytes), 256 * kKiB, Bounds::kMemory},
     {KNOB(kFreeLaterBytesMin), 100},
     {KNOB(kFreeSliceEntries), 2},
+    {KNOB(kHeldMessageBytesMax), 100},
     {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kInFlightCommandsMax), 2},
     {KNOB(kLoadedScriptsMax), 1},
@@ -61,6 +62,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kSlowReplyBytesMin), 200},
     {KNOB(kSlowReplyPieceBytes), 100, Bounds::kPiece},
     {KNOB(kTouchedSlotsMax), 1},
+    {KNOB(kTransactionBytesMax), 4 * kKiB},
     {KNOB(kTransactionCommandsMax), 4},
     {KNOB(kTransactionReplyBytesMax), 256 * kKiB, Bounds::kMemory},
 };

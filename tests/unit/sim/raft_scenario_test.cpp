@@ -122,7 +122,7 @@ TEST_CASE(
         },
         [&](const Result<void>& result) { outcome = result.ok() ? "ok" : result.error().message; });
   });
-  // In the middle of an entry all is deleted: the moment that the file shows is a later one, between entries.
+  // In the middle of an entry all is deleted: the file still shows the moment at which it was begun.
   std::uint64_t index = 100;
   std::uint64_t flushed_at = 0;
   const auto change = [&] {
@@ -141,13 +141,13 @@ TEST_CASE(
     change();
   }
   CHECK(outcome == "ok");
-  CHECK(points == 2);
+  CHECK(points == 1);
   disked.sim.run_on(*disked.loop, [&] {
     Machine restored(disked);
     REQUIRE(restored.machine->restore("dump.rh").ok());
     CHECK(restored.machine->hash() == hashes[restored.machine->applied().value]);
     CHECK(flushed_at > 0);
-    CHECK(restored.machine->applied() >= raft::LogIndex{flushed_at});
+    CHECK(restored.machine->applied() == raft::LogIndex{flushed_at - 1});
     CHECK(*restored.machine->inspect("dump.rh", false) == "words of the replica");
     CHECK(*restored.machine->inspect("dump.rh", true) == "words of the replica");
     saved.machine.reset();
