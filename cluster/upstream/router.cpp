@@ -269,6 +269,18 @@ void Router::free_request(UpstreamRequest& request) {
   free_.push_back(&request);
 }
 
+namespace {
+
+// A script counts as a command on many slots if it came before there was a topology.
+bool has_several_slots(std::span<const std::string_view> args, const CommandRow& row) {
+  std::vector<std::uint32_t> keys;
+  INVARIANT(key_positions(row, args, keys).ok());
+  return std::any_of(keys.begin(), keys.end(),
+                     [&](std::uint32_t at) { return slot_of(args[at]) != slot_of(args[keys.front()]); });
+}
+
+}  // namespace
+
 void Router::route(UpstreamRequest& request) {
   if (std::exchange(request.was_late, false) && request.channel->was_overtaken(request))
     return fail_as_late(request);
@@ -289,7 +301,8 @@ void Router::route(UpstreamRequest& request) {
     INVARIANT(decode_arguments(request.arguments.view(), args));
     if (scattered) {
       Scatter::by_shard(*this, request, args);
-    } else if (request.row->routing != Routing::kSplit && !is_alone()) {
+    } else if (request.row->routing != Routing::kSplit && !is_alone() &&
+               has_several_slots(args, *request.row)) {
       fail(request, kCrossSlot);
     } else if (has_several_owners(args, *request.row)) {
       const bool is_in_doubt = request.may_have_run && request.stamps != nullptr;
