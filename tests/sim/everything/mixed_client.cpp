@@ -100,6 +100,9 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply))
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
+    // A client that has shown a data server that it knows Redis Cluster has to split its commands itself.
+    if (!is_at_proxy_ && calls[i].row->routing == Routing::kSplit && reply.text.starts_with("CROSSSLOT"))
+      continue;
     // A wait ends with nothing if its shard is unavailable.
     if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) continue;
     is_settled = load_.oracle.take(calls[i], reply, caller.connection()) && is_settled;

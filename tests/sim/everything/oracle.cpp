@@ -84,7 +84,9 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
     // A limit can end a script half-way, and replace the reply of a command that was executed.
     const bool was_begun = !reply.text.starts_with("CLUSTERDOWN") && !reply.text.starts_with("NOSCRIPT") &&
                            !reply.text.starts_with("EXECABORT");
-    if (was_begun && (context.is_inner || !call.inner.empty())) mark(call, Uncertainty::kUnknown);
+    const bool was_executed = reply.text.find("was executed, but") != std::string::npos;
+    if (was_executed || (was_begun && (context.is_inner || !call.inner.empty())))
+      mark(call, Uncertainty::kUnknown);
     return;
   }
   switch (entrance_of(*call.row)) {

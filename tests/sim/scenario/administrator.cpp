@@ -22,6 +22,7 @@ Talker::Command Administrator::draw_command() {
                                       "set-max-intset-entries",    "set-max-listpack-entries",
                                       "set-max-listpack-value",    "zset-max-listpack-entries",
                                       "zset-max-listpack-value"};
+  if (lifts_limit_) return {"CONFIG", "SET", "maxmemory", "0"};
   const std::uint64_t roll = rng().below(20);
   if (roll < 6) return {"BGSAVE"};
   if (roll < 7 && !successors_.empty()) return {"MEMBER", "TRANSFER", rng().pick(successors_).text()};

@@ -14,12 +14,16 @@ class Administrator final : public Talker {
   // `successors`: the replicas to which it may hand the leadership; empty at a proxy or a cache.
   Administrator(SimLoop& loop, const Address& front, std::vector<Address> successors, bool may_disturb);
 
+  // From now on it only lifts --max-memory, so that all slots find room.
+  void lift_memory_limit() { lifts_limit_ = true; }
+
  private:
   void go_on() override;
   Command draw_command();
 
   std::vector<Address> successors_;
   bool may_disturb_;
+  bool lifts_limit_ = false;
 };
 
 }  // namespace ringhold::sim

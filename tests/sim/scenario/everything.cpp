@@ -21,6 +21,13 @@ std::size_t memory_cap(const Plan& plan) {
   return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kBesideKeys;
 }
 
+// Later ones would mostly follow from it.
+Oracle::Complain first_complaint_to(SimWorld& world) {
+  return [&world](const std::string& why) {
+    if (world.violations().empty()) world.violation(why);
+  };
+}
+
 }  // namespace
 
 Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& editor, const Plan& plan)
@@ -30,10 +37,9 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       plan_(plan),
       rng_(plan.seed, "everything"),
       meter_(world),
-      oracle_([&world] { return true_wall_ms(world.now()); },
-              [&world](const std::string& why) { world.violation(why); }, plan.eviction != Eviction::kNone),
-      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_,
-            [&world](const std::string& why) { world.violation(why); }) {
+      oracle_([&world] { return true_wall_ms(world.now()); }, first_complaint_to(world),
+              plan.eviction != Eviction::kNone),
+      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&
                             !LongCommands::are_drawn(plan);
@@ -84,13 +90,15 @@ void Everything::add_administrators() {
 
 void Everything::pause() {
   load_.is_over = true;
-  world_.run_on(*administration_, [this] { administrators_.clear(); });
+  for (const auto& administrator : administrators_) administrator->lift_memory_limit();
+  world_.after(std::chrono::seconds(plan_.max_memory == 0 ? 0 : 4),
+               [this] { world_.run_on(*administration_, [this] { administrators_.clear(); }); });
 }
 
 void Everything::check_memory(SimServer& server) {
   const std::size_t peak = meter_.take_peak(*server.process);
   memory_peak_ = std::max(memory_peak_, peak);
-  if (peak > memory_cap(plan_)) {
+  if (peak > memory_cap(plan_) && !load_.is_over) {
     world_.violation(fmt::format("{} dies: it holds {} MB with a --max-memory of {} MB", server.name,
                                  peak / limits::kMiB, plan_.max_memory / limits::kMiB));
   }

@@ -63,8 +63,7 @@ class Run {
     if (going()) work();
     if (going()) settle();
     if (going() && plan_.upgrades) upgrade_the_rest();
-    // The probe's keys would not fit into shards that are full.
-    if (going() && plan_.max_memory == 0) probe();
+    if (going()) probe();
     if (going()) check_what_clients_saw();
     clients_.clear();
     if (going()) cluster_.stop_all();
