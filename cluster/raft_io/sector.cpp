@@ -60,7 +60,8 @@ std::optional<SectorHead> read_sector(std::string_view bytes, std::uint32_t segm
 }
 
 bool is_blank(std::string_view bytes) {
-  return std::all_of(bytes.begin(), bytes.end(), [](char byte) { return byte == '\0'; });
+  // Each byte equals the next, and the first is zero: memcmp is many times as fast as a loop.
+  return bytes.empty() || (bytes.front() == '\0' && bytes.substr(1) == bytes.substr(0, bytes.size() - 1));
 }
 
 void pack_write(const std::vector<std::string_view>& pieces, WritePlace& place, char* out) {
