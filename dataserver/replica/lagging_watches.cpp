@@ -34,7 +34,11 @@ void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
                             raft::Term term) {
   if (now.era == 0) return;
   forget_unless_current(now, term);
-  if (row.id == CommandId::kScriptWrites && command.stamp.session == 0 && args[3].empty()) ++scripts_;
+  if (command.stamp.session == 0) {
+    const bool may_be_read_only = row.id == CommandId::kScriptWrites && args[3].empty();
+    scripts_ += may_be_read_only ? 1 : 0;
+    has_unstamped_writes_ = has_unstamped_writes_ || !may_be_read_only;
+  }
   if (!is_transaction(row)) return;
   const std::span<const std::string_view> watched = TransactArguments(args).watched();
   if (watched.empty()) return;
@@ -64,19 +68,23 @@ void LaggingWatches::correct(std::span<std::string_view> watched, Database datab
   }
 }
 
-// The lag grows by at most one with each script. Once there is a lag, clients do use read-only scripts, so
-// the latest WATCH within that bound is taken. If there is none, the leader lagged before the first known
-// command.
+// The lag grows by at most one with each script. Where there is a lag, clients use read-only scripts, so it
+// is most likely that all of those in question were; else the latest WATCH within the bound is taken. If
+// there is none, the leader lagged before the first known command.
 std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t told) {
   const auto is_of_key = [&](auto watch) { return watch != unused_.end() && watch->first.first == key; };
+  const auto lag_of = [told](auto watch) { return watch->first.second - told; };
   auto best = unused_.lower_bound({key, told});
   if (!is_of_key(best)) return told;
-  const bool is_exact = lag_ == 0 && best->first.second == told;
-  for (auto next = std::next(best); !is_exact && is_of_key(next); best = next++) {
-    const std::uint64_t scripts_since = std::max(next->second, scripts_at_lag_) - scripts_at_lag_;
-    if (next->first.second - told > lag_ + scripts_since) break;
+  const bool may_be_exact = lag_ == 0 && lag_of(best) == 0;
+  if (may_be_exact && has_unstamped_writes_) return told;
+  for (auto watch = best; is_of_key(watch) && lag_of(watch) <= lag_ + watch->second; ++watch) {
+    const bool are_all_read_only = lag_of(watch) == watch->second;
+    const std::uint64_t scripts_since = std::max(watch->second, scripts_at_lag_) - scripts_at_lag_;
+    if (are_all_read_only || (!may_be_exact && lag_of(watch) <= lag_ + scripts_since)) best = watch;
+    if (are_all_read_only) break;
   }
-  lag_ = best->first.second - told;
+  lag_ = lag_of(best);
   scripts_at_lag_ = best->second;
   return best->first.second;
 }

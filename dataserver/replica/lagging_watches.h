@@ -5,9 +5,10 @@
 // the count at which its WATCH stands in the log, and earlier writes would seem to have come after the WATCH.
 //
 // This finds the WATCH that an EXEC means, and corrects the number. The log does not say which scripts were
-// read-only, only which may have been: those without a stamp and without writes. As long as each number of a
-// term is that of an unused WATCH of the same key, nothing is corrected: so a log without the fault replays
-// unchanged. Nor is anything corrected for a WATCH from before the snapshot, or from another term.
+// read-only, only which may have been: those without a stamp and without writes. If all other writes have
+// stamps, clients use proxies, and those scripts were. Otherwise nothing is corrected as long as each number
+// of a term is that of an unused WATCH of the same key, so that a log without the fault replays unchanged.
+// Nor is anything corrected for a WATCH from before the snapshot, or from another term.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +49,7 @@ class LaggingWatches {
   raft::Term term_;
   std::uint64_t known_from_ = 0;           // earlier WATCHes are not in unused_
   std::uint64_t scripts_ = 0;              // since then, that may have been read-only
+  bool has_unstamped_writes_ = false;      // since then, other than those
   std::map<Watch, std::uint64_t> unused_;  // by no EXEC so far; with scripts_ at that time
   std::uint64_t lag_ = 0;                  // at the WATCH that was found last
   std::uint64_t scripts_at_lag_ = 0;       // likewise

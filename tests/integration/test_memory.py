@@ -1,9 +1,10 @@
 """--max-memory: the bound holds, what is used stays, and what may not go is refused."""
 
+import resource
 import time
 
-from harness.case import FULL, SANITIZED, case, expect_limit, note
-from harness.cluster import Cluster, standalone
+from harness.case import FULL, SANITIZED, Skip, case, expect_limit, note
+from harness.cluster import Cluster, dataserver, standalone
 from harness.wait import eventually
 
 MB = 1 << 20
@@ -176,3 +177,16 @@ def bound_at_run_time():
         assert client.info("memory")["used_memory"] < used
         output = server.redis_cli("CONFIG", "SET", "maxmemory-policy", "volatile-ttl", who="admin").stdout
         assert "noeviction, allkeys-lru" in output, output
+
+
+@case(timeout=60)
+def the_system_refuses_memory():
+    """That is no bug: the process says what to do, and ends with status 1."""
+    if SANITIZED:
+        raise Skip("a sanitizer needs the address space for itself")
+    server = dataserver("alone", shard=False).start()
+    with server.connect() as connection:
+        resource.prlimit(server.process.pid, resource.RLIMIT_DATA, (256 * MB, 256 * MB))
+        connection.send_command("SETRANGE", "large", 500 * MB, "x")
+        assert server.wait_end() == 1
+    assert "fatal: out of memory" in server.log() and "invariant" not in server.log()

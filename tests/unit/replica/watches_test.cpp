@@ -84,6 +84,20 @@ TEST_CASE("watches: the log of a leader that did not count read-only scripts rep
   }
 }
 
+TEST_CASE("watches: behind proxies, the first lagging number is not mistaken for another client's") {
+  TwoReplicas shard(kLevelOfFunctions);
+  shard.stamps = true;
+  const Words loser = watch(shard, "k");
+  shard.stamps = false;
+  log_scripts_without_writes(shard, 2);
+  shard.stamps = true;
+  const Words abandoned = watch(shard, "k", 2);
+  shard.apply_one({"INCR", "k"});
+  CHECK(increments(shard, watch(shard, "k", 2)));
+  CHECK_FALSE(increments(shard, loser));
+  CHECK_FALSE(increments(shard, abandoned));
+}
+
 TEST_CASE("watches: an old log whose leader counted all scripts is not corrected") {
   TwoReplicas shard(kLevelOfFunctions);
   watch(shard, "other");
