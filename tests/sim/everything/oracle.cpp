@@ -36,9 +36,9 @@ std::vector<NamedKey> named_keys(const Call& call) {
 
 }  // namespace
 
-Oracle::Oracle(std::function<UnixMs()> now, Complain complain, bool has_eviction)
+Oracle::Oracle(std::function<UnixMs()> now, Complain complain, bool knows_no_keys)
     : now_(std::move(now)), complain_(std::move(complain)) {
-  for (std::uint8_t number = 0; has_eviction && number < kSelectableDatabases; ++number)
+  for (std::uint8_t number = 0; knows_no_keys && number < kSelectableDatabases; ++number)
     flushed_in_doubt_.insert({number});
 }
 

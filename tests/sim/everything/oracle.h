@@ -37,8 +37,8 @@ class Oracle {
     std::uint64_t in_doubt = 0;
   };
 
-  // `now`: the true time. `has_eviction`: any key may vanish, so none is certain.
-  Oracle(std::function<UnixMs()> now, Complain complain, bool has_eviction);
+  // `now`: the true time. `knows_no_keys`: all are uncertain for good.
+  Oracle(std::function<UnixMs()> now, Complain complain, bool knows_no_keys);
 
   // Takes the calls of a connection in their order. False if the call may still take effect.
   bool take(const Call& call, const ReplyValue& reply, Connection& connection);

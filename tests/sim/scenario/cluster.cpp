@@ -55,6 +55,7 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
     server.address = {fmt::format("10.{}.1.{}", i / 250, i % 250 + 1), 9501};
     server.shard = plan.short_form ? server.address.text() : server.name;
     if (plan.replicas > 0) server.shard = fmt::format("s{}", i / of_each);
+    server.level = plan.first_level;
     server.process = &world.add_process(node(server.name, server.address.host, rng));
     servers_.push_back(std::move(server));
   }
@@ -243,7 +244,7 @@ void SimCluster::crash(SimServer& server, CrashMode mode) {
     server.unreadable_snapshots += server.program->replica().unreadable_snapshots;
   }
   server.process->crash(mode, [&] { server.program.reset(); });
-  if (plan_.upgrades) server.level = kNextLevel;
+  server.level = plan_.upgrades ? kNextLevel : std::max(server.level, kOwnLevel);
   ownership_.crashed(server.name);
 }
 

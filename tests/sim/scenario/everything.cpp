@@ -21,6 +21,12 @@ std::size_t memory_cap(const Plan& plan) {
   return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kBesideKeys;
 }
 
+// Eviction takes any key. A log of the level before keeps that release's faults; its replicas must still
+// agree, and start again.
+bool has_no_certain_keys(const Plan& plan) {
+  return plan.eviction != Eviction::kNone || plan.first_level < kOwnLevel;
+}
+
 // Later ones would mostly follow from it.
 Oracle::Complain first_complaint_to(SimWorld& world) {
   return [&world](const std::string& why) {
@@ -38,7 +44,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       rng_(plan.seed, "everything"),
       meter_(world),
       oracle_([&world] { return true_wall_ms(world.now()); }, first_complaint_to(world),
-              plan.eviction != Eviction::kNone),
+              has_no_certain_keys(plan)),
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&

@@ -75,6 +75,7 @@ struct Plan {
   Eviction eviction = Eviction::kNone;
   // Transactions ask how values are laid out (OBJECT ENCODING, SSCAN), so replicas keep different replies.
   bool keeps_layout_replies = false;
+  ReleaseLevel first_level = kOwnLevel;  // of each data server, until it starts again
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
