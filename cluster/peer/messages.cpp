@@ -219,7 +219,7 @@ void write_message(ByteBuffer& out, const GoodbyeMessage& /*message*/) {
 }
 
 void write_message(ByteBuffer& out, const BusyMessage& /*message*/) {
-  const FrameWriter frame(out, type_of(PeerMessage::kBusy));
+  const FrameWriter frame(out, type_of(PeerMessage::kBusySignal));
 }
 
 std::string busy_frame() {

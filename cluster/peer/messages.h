@@ -67,8 +67,8 @@ enum class PeerMessage : std::uint8_t {
   kScript = 30,
   kEndWait = 31,
   kEvent = 32,
-  kCheck = 33,  // between replicas, from kLevelOfDigests on
-  kBusy = 34,   // also between replicas
+  kCheck = 33,       // between replicas, from kLevelOfDigests on
+  kBusySignal = 34,  // also between replicas
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The

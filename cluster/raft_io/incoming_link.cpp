@@ -59,7 +59,7 @@ void IncomingLink::process() {
 
 bool IncomingLink::handle(const Frame& frame) {
   if (state_ == State::kGreeting) return handle_hello(frame);
-  if (static_cast<PeerMessage>(frame.type) == PeerMessage::kBusy) return true;
+  if (static_cast<PeerMessage>(frame.type) == PeerMessage::kBusySignal) return true;
   return static_cast<PeerMessage>(frame.type) == PeerMessage::kRaftPing ? handle_ping(frame)
                                                                         : handle_message(frame);
 }

@@ -177,7 +177,7 @@ void OutgoingLink::handle(const Frame& frame) {
     refused(ringhold::read_message(frame.body, refusal) ? refusal.reason : "it sent a malformed refusal");
   } else if (type == PeerMessage::kRaftWelcome && state_ == State::kGreeting) {
     handle_welcome(frame.body);
-  } else if (type == PeerMessage::kBusy && state_ == State::kUp) {
+  } else if (type == PeerMessage::kBusySignal && state_ == State::kUp) {
     peer_busy_until_ = world_.clock.turn_time() + limits::kBusyRemembered;
   } else if (RaftPong pong;
              type == PeerMessage::kRaftPong && state_ == State::kUp && read_message(frame.body, pong)) {

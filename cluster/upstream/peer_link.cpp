@@ -154,7 +154,7 @@ void PeerLink::handle(const Frame& frame) {
       if (pong.version < pinged_version_) show_topology();
       handler_.on_link_pong(*this, pong);
     }
-  } else if (type == PeerMessage::kBusy) {
+  } else if (type == PeerMessage::kBusySignal) {
     understood = true;
     busy_until_ = world_.clock.turn_time() + limits::kBusyRemembered;
   } else if (type == PeerMessage::kLeader) {

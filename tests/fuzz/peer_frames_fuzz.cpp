@@ -81,7 +81,7 @@ void handle(const Frame& frame) {
       round_trip<EditResultMessage>(frame.body);
       break;
     case PeerMessage::kGoodbye:
-    case PeerMessage::kBusy:
+    case PeerMessage::kBusySignal:
       break;
     case PeerMessage::kVia:
       round_trip<ViaMessage>(frame.body);
