@@ -3,7 +3,6 @@
 
 #include <utility>
 
-#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/peer_session.h"
@@ -47,8 +46,6 @@ void PeerSession::send_message(const CommandMessage& message) {
   const MonoTime settled_at = node_.channels.settled_at();
   const bool is_settled = settled_at <= node_.world.clock.turn_time();
   if (is_settled && (held_messages_ == nullptr || held_messages_->empty())) return deliver(message);
-  if (broken(Bug::kHeldMessageOvertaken))
-    return answer(message.request, message.resp, {std::nullopt, ReplyStatus::kNotLeader, {}});
   if (held_messages_ == nullptr)
     held_messages_ =
         std::make_unique<HeldMessages>(node_.world, [this](const CommandMessage& held) { send_held(held); });

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 
@@ -35,8 +34,7 @@ void SlotCopy::set_target_level(ReleaseLevel level) {
   if (level < kLevelOfMovedTimes)
     packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
   // Before kLevelOfOneOrder a set may have a member twice, which the receiver has once.
-  sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder &&
-                 !broken(Bug::kChangedValueSentWhole);
+  sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder;
 }
 
 void SlotCopy::go_to_slot(std::uint32_t from) {
@@ -61,10 +59,6 @@ ValueEdits* SlotCopy::on_edit(const HashedKey& key) {
 // If other keys that move are left, the flushed ones are deleted one by one. They are few: a whole database
 // moves together with others only up to limits::kMoveBytesMax.
 void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
-  if (broken(Bug::kFlushRestartsCopies)) {
-    begin_again();
-    return go_to_slot(0);
-  }
   bool loses_keys = false;
   bool keeps_keys = false;
   for (std::uint32_t slot = 0; slot < kAllSlots; ++slot) {

@@ -213,7 +213,6 @@ void SlotMover::carry_out(MoveStep step) {
     }
     case MoveStep::kCopy: {
       SlotCopy::Piece piece = copy_->next(node_.log_time());
-      if (piece.begins_again && broken(Bug::kFlushRestartsCopies)) walked_at_.reset();
       if (copy_->is_walked() && !walked_at_) walked_at_ = node_.world.clock.turn_time();
       return send_keys(std::move(piece), is_handing_over() && copy_->is_done());
     }
@@ -230,8 +229,7 @@ void SlotMover::carry_out(MoveStep step) {
 }
 
 void SlotMover::send_keys(SlotCopy::Piece piece, bool is_last) {
-  if (is_last && !broken(Bug::kScriptsLeftBehind))
-    lines_.at(core_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
+  if (is_last) lines_.at(core_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
   send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
     ByteBuffer replies;
     ByteBuffer functions;

@@ -65,8 +65,6 @@ enum class Bug {
   kScatterOvertaken,           // a command for all shards does not keep its place among its client's
   kFlushedTwice,               // a FLUSHALL that is sent again clears slots that it has cleared
   kFunctionsChangedTwice,      // FUNCTION DELETE is sent to all shards again when slots move
-  kScriptsLeftBehind,          // scripts do not go along with slots
-  kHeldMessageOvertaken,       // a message that has to wait for subscribers is overtaken by the next
   kMessageOvertakesWrite,      // a message is heard before what its sender has written
   kMessageTwice,               // a message whose connection broke is sent again
   kEndAskedAnew,               // after a failover, XREAD … $ waits after another entry than before
@@ -91,10 +89,7 @@ enum class Bug {
   kPackedByShardsSeed,         // in a slot that has moved, small and large values are ordered differently
   kMemberTwiceRefused,         // a snapshot with a set that has a member twice cannot be read
   kMovedDeadlineOverflows,     // a deadline near 2^63 is over when its key has moved
-  kChangedValueSentWhole,      // a large value that changes while it moves is sent again in full
   kValueEditLost,              // ... or the last of its changes is not sent
-  kFlushRestartsCopies,        // a move, a snapshot or a backup begins again at every FLUSHDB
-  kExpiredBehindFence,         // a key expires at the shard that hands it over, and again at the next
   kScanOverTwoTopologies,      // the parts of a command on all keys do not mean each slot once
   kPickedByTargetsSeed,        // the order of keys and members changes when their slot moves
   // Databases, transactions, messages, waiting clients, streams

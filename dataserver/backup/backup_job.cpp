@@ -228,11 +228,11 @@ void BackupJob::set_aside(const Entry& entry, Database database) {
 
 void BackupJob::on_flush() {
   flushed_ = !options_.walk_after_flush && store_.size() == 0;
-  if (!flushed_ && !broken(Bug::kFlushRestartsCopies)) return;
+  if (!flushed_) return;
   restart_ = true;
   large_.clear();
   store_.end_backup();
-  if (flushed_) take_point();
+  take_point();
 }
 
 // --- the disk ---

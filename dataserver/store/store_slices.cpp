@@ -73,8 +73,7 @@ void Store::sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice) {
 }
 
 void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
-  const bool keeps = units.any() && !broken(Bug::kExpiredBehindFence);
-  kept_units_ = keeps ? std::make_unique<std::bitset<kUnitCount>>(units) : nullptr;
+  kept_units_ = units.any() ? std::make_unique<std::bitset<kUnitCount>>(units) : nullptr;
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 

@@ -130,7 +130,7 @@ TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
     Executor executor(node);
     const std::vector<std::string_view> args = {"get", "key"};
     CommandRow row = *find_command(args).row;
-    const Call call = executor.read(row, args, {}).value();
+    const auto call = executor.read(row, args, {}).value();
     CHECK(executor.refused(call, 100, {}).empty());
     CHECK(executor.refused(executor.read(row, args, Database{1}).value(), 100, {}) ==
           "ERR not all replicas of this shard know numbered databases yet: upgrade the others first");
