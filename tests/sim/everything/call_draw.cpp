@@ -47,17 +47,28 @@ VocabularyOptions draw_vocabulary(std::uint64_t seed, std::uint64_t large_bytes)
 
 }  // namespace
 
+std::uint64_t draw_share(SimRng& rng, std::uint64_t usual_max) {
+  if (rng.one_in(4)) return 0;
+  return rng.one_in(6) ? 50 + rng.below(40) : rng.below(usual_max) + 1;
+}
+
 CallDraw::CallDraw(const Options& options)
     : options_(options),
       rng_(options.seed, "calls"),
       commands_(rng_, draw_vocabulary(options.seed, options.large_bytes)) {
-  const auto sometimes = [this](std::uint64_t most) { return rng_.one_in(4) ? 0 : rng_.below(most) + 1; };
-  percent_ = {sometimes(30), sometimes(30), sometimes(15), sometimes(10), sometimes(10), sometimes(3)};
+  percent_ = {.transaction = draw_share(rng_, 30),
+              .script = draw_share(rng_, 30),
+              .watch = draw_share(rng_, 15),
+              .library = draw_share(rng_, 10),
+              .chatter = rng_.below(10),
+              .split = draw_share(rng_, 5),
+              .repetition = rng_.below(3)};
   depth_max_ = rng_.pick(std::array{2, 6, 16});
-  for (std::int64_t i = rng_.between(1, 4); i > 0; --i) types_.push_back(rng_.pick(key_types()));
+  for (std::int64_t i = rng_.between(1, 3); i > 0; --i) types_.push_back(rng_.pick(key_types()));
   if (options.large_bytes > 0) {
     types_ = {rng_.one_in(2) ? "string" : "bitmap"};
-    percent_.repetition = 10;
+    percent_.repetition = 20;
+    percent_.split = 0;
   }
   choose_rows();
 }
@@ -124,9 +135,11 @@ bool CallDraw::suits(const CommandRow& row, Inside inside) const {
 }
 
 const CommandRow& CallDraw::row_for(Inside inside) {
+  const bool must_split = inside == Inside::kPipeline && rng_.percent(percent_.split);
   for (;;) {
-    const CommandRow& row = rng_.one_in(20) ? any_row<Entrance::kOnKeys>(rng_) : *rng_.pick(on_keys_);
-    if (suits(row, inside)) return row;
+    const CommandRow& row =
+        must_split || rng_.one_in(20) ? any_row<Entrance::kOnKeys>(rng_) : *rng_.pick(on_keys_);
+    if (suits(row, inside) && (!must_split || row.routing == Routing::kSplit)) return row;
   }
 }
 
@@ -208,7 +221,7 @@ Call CallDraw::script(std::size_t words_max) {
   Call call = frame(row->id);
   call.inner =
       series(row->is_read_only() ? Inside::kReadOnlyScript : Inside::kScript, words_max - kWordsInFront);
-  Words arguments = {std::to_string(rng_.one_in(20) ? kLitterBytesMax >> rng_.below(8) : 0)};
+  Words arguments = {std::to_string(rng_.one_in(30) ? kLitterBytesMax >> 2 * rng_.below(4) : 0)};
   for (const Call& inner : call.inner) {
     arguments.push_back(std::to_string(inner.words.size()));
     arguments.insert(arguments.end(), inner.words.begin(), inner.words.end());

@@ -14,6 +14,9 @@
 
 namespace ringhold::sim {
 
+// How often something happens in one run, in percent: never, up to `usual_max`, or most of the time.
+std::uint64_t draw_share(SimRng& rng, std::uint64_t usual_max);
+
 class CallDraw {
  public:
   // What a client can do at the moment.
@@ -70,7 +73,7 @@ class CallDraw {
   std::vector<std::string_view> types_;
   Rows on_keys_;  // a row stands here as often as it is likely
   struct {
-    std::uint64_t transaction, script, watch, library, chatter, repetition;
+    std::uint64_t transaction, script, watch, library, chatter, split, repetition;
   } percent_{};
   std::int64_t depth_max_ = 1;
   std::int64_t versions_ = 0;

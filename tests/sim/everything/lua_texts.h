@@ -16,8 +16,8 @@ inline constexpr std::uint64_t kLitterBytesMax = std::uint64_t{4} << 20U;
 
 inline constexpr std::string_view kLuaRun = R"(
 local function run(version, args)
-  local litter = {}
-  for i = 1, tonumber(args[1]) / 16384 do litter[i] = string.rep('x', 16384 + i) end
+  local litter
+  for i = 1, tonumber(args[1]) / 80 do litter = {litter} end
   local replies, at = {version}, 2
   while at <= #args do
     local words = tonumber(args[at])

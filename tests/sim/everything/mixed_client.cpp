@@ -19,10 +19,10 @@ constexpr UnixMs kStampTimeMs = 60'000;
 MixedLoad::MixedLoad(const CallDraw::Options& options, Oracle& oracle_, Oracle::Complain complain_)
     : oracle(oracle_), complain(std::move(complain_)), calls(options), lender(options.seed) {
   SimRng rng(options.seed, "load");
-  stamp_percent = rng.one_in(3) ? 0 : rng.below(50);
-  wait_percent = rng.one_in(3) ? 0 : rng.below(30);
-  exclusive_percent = rng.one_in(3) ? rng.below(30) : 0;
-  think_us_max = rng.between(1'000, 30'000);
+  stamp_percent = draw_share(rng, 50);
+  wait_percent = draw_share(rng, 20);
+  exclusive_percent = rng.one_in(2) ? draw_share(rng, 10) : 0;
+  think_us_max = rng.between(1'000, rng.one_in(3) ? 4'000 : 30'000);
 }
 
 MixedClient::MixedClient(SimLoop& loop, const Fronts& fronts, MixedLoad& load)
@@ -168,7 +168,7 @@ void MixedClient::begin_wait() {
   const bool is_fed = second_.is_ready() && !waiter.has_word("$") && load_.oracle.would_wait(waiter);
   if (!is_fed) return send_pipeline();
   wait_ = {std::move(waiter), std::move(feed)};
-  second_.rest_for(40'000);
+  second_.rest_for(20'000);
   first_.send({wait_->waiter}, [this](std::optional<Replies> replies) {
     wait_->waiter_reply = std::move(replies);
     end_wait_part();

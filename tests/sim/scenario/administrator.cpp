@@ -11,10 +11,11 @@ Administrator::Administrator(SimLoop& loop, const Address& front, std::vector<Ad
                              bool may_disturb)
     : Talker(loop, front, derive_seed(loop.sim().seed(), "administrator of " + front.text())),
       successors_(std::move(successors)),
-      may_disturb_(may_disturb) {}
+      may_disturb_(may_disturb),
+      pause_us_max_(rng().one_in(4) ? 50'000 : 1'000'000) {}
 
 void Administrator::go_on() {
-  ask({draw_command()}, [this](const Replies& /*replies*/) { rest(10'000, 1'000'000); });
+  ask({draw_command()}, [this](const Replies& /*replies*/) { rest(5'000, pause_us_max_); });
 }
 
 Talker::Command Administrator::draw_command() {
@@ -25,11 +26,13 @@ Talker::Command Administrator::draw_command() {
   if (lifts_limit_) return {"CONFIG", "SET", "maxmemory", "0"};
   const std::uint64_t roll = rng().below(20);
   if (roll < 6) return {"BGSAVE"};
-  if (roll < 7 && !successors_.empty()) return {"MEMBER", "TRANSFER", rng().pick(successors_).text()};
+  if (roll < 7 && !successors_.empty() && rng().between(1, 1'000'000) <= pause_us_max_)
+    return {"MEMBER", "TRANSFER", rng().pick(successors_).text()};
   if (roll < 9) return {"CONFIG", "SET", "notify-keyspace-events", rng().one_in(2) ? "KEA" : ""};
   if (roll < 10)
     return rng().pick(std::array<Command, 3>{{{"INFO", "everything"}, {"METRICS"}, {"CLUSTER", "STATUS"}}});
-  if (roll < 11 && may_disturb_ && rng().one_in(4)) return {"CLIENT", "KILL", "TYPE", "normal"};
+  if (roll < 11 && may_disturb_ && rng().between(1, 4'000'000) <= pause_us_max_)
+    return {"CLIENT", "KILL", "TYPE", "normal"};
   Command command = {"CONFIG", "SET"};
   for (const char* name : kThresholds) command.insert(command.end(), {name, std::to_string(rng().below(24))});
   return command;

@@ -23,6 +23,7 @@ class Administrator final : public Talker {
 
   std::vector<Address> successors_;
   bool may_disturb_;
+  std::int64_t pause_us_max_;  // where it is short, commands that disturb clients are as much rarer
   bool lifts_limit_ = false;
 };
 

@@ -16,7 +16,7 @@ namespace {
 
 // What a server of a run with large values may hold: the manual's rule, with the limits as they are shrunk.
 std::size_t memory_cap(const Plan& plan) {
-  constexpr std::size_t kBesideKeys = 40 * limits::kMiB;
+  constexpr std::size_t kBesideKeys = 36 * limits::kMiB;
   constexpr std::size_t kWithoutLimit = 256 * limits::kMiB;
   return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kBesideKeys;
 }

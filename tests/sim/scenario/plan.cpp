@@ -282,7 +282,7 @@ Plan make_everything_plan(std::uint64_t seed) {
   plan.shard_spares = 1;
   plan.replicas = rng.one_in(2) ? 1 : 3;
   plan.replica_spares = rng.one_in(3) ? 1 : 0;
-  plan.edit_interval_ms = rng.between(100, 800);
+  plan.edit_interval_ms = rng.between(100, 500);
   plan.duration_ms = rng.between(1000, 4000);
   plan.snapshot_log_bytes = static_cast<std::uint64_t>(rng.between(20'000, 500'000));
   plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(100, 3000)};
@@ -293,7 +293,9 @@ Plan make_everything_plan(std::uint64_t seed) {
     plan.faults.slow_disk = rng.below(5);
     plan.faults.full_disk = rng.below(2);
     plan.faults.at_edits = rng.one_in(2);
-    if (rng.one_in(3)) plan.faults.interval_ms = rng.between(10, 100);
+    if (rng.one_in(4)) plan.faults.interval_ms = rng.between(10, 100);
+    // It takes hundreds of cuts to hit the moments between a commit and its reply.
+    if (rng.one_in(5)) plan.faults = {.cut = 30, .slow_disk = 1, .interval_ms = rng.between(2, 10)};
   }
   if (plan.replicas == 3 && rng.one_in(6)) {
     plan.faults = {.crash = 1, .clock = 2, .wrong_start = 1, .interval_ms = 200, .one_at_a_time = true};
