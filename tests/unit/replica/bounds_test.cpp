@@ -91,7 +91,8 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: with eviction, keys go between the comm
   follower->leads = true;
   apply({{"LRANGE", "l", "0", "-1"}});
   leader->leads = true;
-  CHECK(apply_one({"LRANGE", "l", "0", "-1"}) == follower->replies.front());
+  const std::string at_follower = follower->replies.front();
+  CHECK(apply_one({"LRANGE", "l", "0", "-1"}) == at_follower);
   CHECK(agree());
 }
 
