@@ -9,6 +9,8 @@
 // stamps, clients use proxies, and those scripts were. Otherwise nothing is corrected as long as each number
 // of a term is that of an unused WATCH of the same key, so that a log without the fault replays unchanged.
 // Nor is anything corrected for a WATCH from before the snapshot, or from another term.
+//
+// A leader of this release counts every script, also in such a log, and says so by mark_as_counted().
 #pragma once
 
 #include <cstdint>
@@ -22,6 +24,7 @@
 
 #include "cluster/raft/types.h"
 #include "common/command/command_table.h"
+#include "dataserver/commands/command_writes.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/store/changed_keys.h"
 
@@ -29,6 +32,9 @@ namespace ringhold {
 
 class LaggingWatches {
  public:
+  // Keeps replicas from taking a command without a stamp for a script that its leader has not counted.
+  static void mark_as_counted(CommandWrites& writes);
+
   // Call it before a write is executed, at the moment `now`. If that is an EXEC with lagging numbers, they
   // are replaced in `args` by views that are valid until the next call.
   void before(const CommandRow& row, const BatchCommand& command, std::vector<std::string_view>& args,

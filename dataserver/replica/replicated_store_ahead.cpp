@@ -90,6 +90,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   WrittenCommands commands(writes.bytes());
   for (CommandWrites::Args one; commands.next(one);)
     ahead_->touch(*find_command(one).row, one, command.database);
+  if (log_level_ < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
+    LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
   INVARIANT(has_keys);

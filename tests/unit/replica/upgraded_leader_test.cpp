@@ -1,0 +1,32 @@
+// A leader of this release in a shard whose log still has an earlier level.
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "tests/unit/replica/two_replicas.h"
+
+namespace ringhold::testing {
+
+TEST_CASE("an EXEC that an upgraded leader has aborted is aborted by its followers") {
+  TwoReplicas shard(kLevelOfBounds - 1);
+  const auto watch = [&shard] {
+    const std::string reply = shard.apply_one({"WATCH", "k"});
+    const std::size_t first = reply.find('\n') + 1;
+    return reply.substr(first, reply.size() - first - 2);
+  };
+  // As through a proxy: writes have stamps, and read-only scripts have none.
+  shard.stamps = true;
+  watch();
+  shard.stamps = false;
+  shard.run_ahead({script("return 1"), script("return 2")});
+  shard.stamps = true;
+  const std::string state = watch();
+  shard.apply_one({"SET", "k", "acknowledged"});
+  watch();
+
+  CHECK(shard.apply_one(transaction({{"SET", "k", "aborted"}}, {"k", state})) == "*-1\r\n");
+  CHECK(shard.follower->get("k") == "acknowledged");
+  CHECK(shard.agree());
+}
+
+}  // namespace ringhold::testing
