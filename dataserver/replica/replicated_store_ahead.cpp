@@ -82,6 +82,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   } else if (growth != Growth::kNone && lead.writes == nullptr) {
     lead.is_refused = store_.live_bytes() > memory.ceiling();
   }
+  // A repeated MSET gets past its stamp, since it may have slots left to write.
+  if (lead.is_refused && records_.has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
   if (!run(head, command, seed, ahead_.get(), lead)) return log.add(command);
   const std::string_view reply = ahead_->reply();
