@@ -257,6 +257,9 @@ void Driver::arm_timer() {
 // This process may have been busy or stopped, and messages that wait in its sockets must not be mistaken for
 // silence. So the core judges by the timer's previous firing, and is asked again if that settles nothing.
 void Driver::on_timer() {
+  // A slow turn can run the timer twice, and no socket has been read in between.
+  const MonoTime turn = world_.clock.turn_time();
+  if (turn <= fired_at_ && turn < world_.clock.now()) return timer_->start(limits::kListenAgainTime);
   const MonoTime read_until = std::exchange(fired_at_, world_.clock.now());
   const Guard::Watch life = guard_.watch();
   watch_disk();
