@@ -36,9 +36,9 @@ std::vector<NamedKey> named_keys(const Call& call) {
 
 }  // namespace
 
-Oracle::Oracle(std::function<UnixMs()> now, Complain complain, bool knows_no_keys)
-    : now_(std::move(now)), complain_(std::move(complain)) {
-  for (std::uint8_t number = 0; knows_no_keys && number < kSelectableDatabases; ++number)
+Oracle::Oracle(std::function<UnixMs()> now, Complain complain, const Options& options)
+    : now_(std::move(now)), complain_(std::move(complain)), store_(options.value_bytes_max) {
+  for (std::uint8_t number = 0; options.knows_no_keys && number < kSelectableDatabases; ++number)
     flushed_in_doubt_.insert({number});
 }
 

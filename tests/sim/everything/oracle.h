@@ -37,8 +37,13 @@ class Oracle {
     std::uint64_t in_doubt = 0;
   };
 
-  // `now`: the true time. `knows_no_keys`: all are uncertain for good.
-  Oracle(std::function<UnixMs()> now, Complain complain, bool knows_no_keys);
+  struct Options {
+    bool knows_no_keys = false;  // all are uncertain for good
+    std::uint64_t value_bytes_max = limits::kValueBytesMax;
+  };
+
+  // `now`: the true time.
+  Oracle(std::function<UnixMs()> now, Complain complain, const Options& options);
 
   // Takes the calls of a connection in their order. False if the call may still take effect.
   bool take(const Call& call, const ReplyValue& reply, Connection& connection);

@@ -54,7 +54,7 @@ KeyContents key_contents(const Store& store, UnixMs now) {
   return contents;
 }
 
-PlainStore::PlainStore() : store_({}) {
+PlainStore::PlainStore(std::uint64_t value_bytes_max) : store_({.value_bytes_max = value_bytes_max}) {
   store_.select(kScratchDatabase);  // makes the tables of whole databases
 }
 

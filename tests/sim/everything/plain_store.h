@@ -29,7 +29,7 @@ class PlainStore {
     bool in_script = false;
   };
 
-  PlainStore();
+  explicit PlainStore(std::uint64_t value_bytes_max = limits::kValueBytesMax);
 
   ReplyValue execute(const Words& words, Database database, const Setting& setting);
   // Whether a command that may wait would do so. It has no effect.

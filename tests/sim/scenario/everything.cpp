@@ -44,7 +44,8 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       rng_(plan.seed, "everything"),
       meter_(world),
       oracle_([&world] { return true_wall_ms(world.now()); }, first_complaint_to(world),
-              has_no_certain_keys(plan)),
+              {has_no_certain_keys(plan),
+               plan.replicas > 0 ? limits::kReplicaCommandBytesMax : limits::kValueBytesMax}),
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&
@@ -96,6 +97,12 @@ void Everything::add_administrators() {
 
 void Everything::pause() {
   load_.is_over = true;
+  // A server of the level before cannot join a shard whose log has been upgraded.
+  for (SimServer& server : cluster_.servers()) {
+    if (server.level == kOwnLevel) continue;
+    cluster_.crash(server, CrashMode::kReset);
+    cluster_.start(server);
+  }
   for (const auto& administrator : administrators_) administrator->lift_memory_limit();
   world_.after(std::chrono::seconds(plan_.max_memory == 0 ? 0 : 4),
                [this] { world_.run_on(*administration_, [this] { administrators_.clear(); }); });

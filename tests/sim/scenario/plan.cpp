@@ -299,7 +299,9 @@ Plan make_everything_plan(std::uint64_t seed) {
   }
   if (plan.replicas == 3 && rng.one_in(6)) {
     plan.faults = {.crash = 1, .clock = 2, .wrong_start = 1, .interval_ms = 200, .one_at_a_time = true};
-    plan.replica_spares = 0;
+    // A shard that is being founded has one clock, which is right whatever it shows.
+    plan.servers = 2;
+    plan.shard_spares = plan.replica_spares = 0;
   } else if (rng.one_in(8)) {
     // Caches lose nothing as long as none crashes.
     plan.replicas = plan.replica_spares = 0;

@@ -80,7 +80,7 @@ struct ToldOracle {
   }
 
   std::string complaints;
-  Oracle oracle{[] { return kDrawTime; }, [this](const std::string& why) { complaints += why; }, false};
+  Oracle oracle{[] { return kDrawTime; }, [this](const std::string& why) { complaints += why; }, {}};
   Oracle::Connection connection;
 };
 
