@@ -451,7 +451,7 @@ inline constexpr int kScriptLeadersMax = 2;
 // Lua's memory for all scripts together: a value of the maximum size, and room to work on it.
 inline constinit Knob kScriptMemoryBytesMax = 2 * kGiB;
 // The reply of a script, which could be infinite: tables may contain themselves.
-inline constexpr std::size_t kScriptReplyBytesMax = kBulkBytesMax;
+inline constinit Knob kScriptReplyBytesMax = kBulkBytesMax;
 // The writes of one script on a durable shard, where they are one unit in the log. Less with a small
 // --max-memory: see MemoryBound.
 inline constinit Knob kScriptWritesBytesMax = 256 * kMiB;

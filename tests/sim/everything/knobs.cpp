@@ -57,6 +57,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kScriptMemoryBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kScriptMessagesBytesMax), 100},
+    {KNOB(kScriptReplyBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kScriptsMax), 3},
     {KNOB(kScriptWritesBytesMax), 4 * kKiB, Bounds::kMemory},
     {KNOB(kSlowReplyBytesMin), 200},
