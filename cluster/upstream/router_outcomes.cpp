@@ -261,8 +261,7 @@ bool Router::postpone(UpstreamRequest& request) {
 }
 
 void Router::expire(UpstreamRequest& request) {
-  const bool may_have_taken = request.state == UpstreamRequest::State::kInFlight && request.row->is_write() &&
-                              !broken(Bug::kNilWhileInFlight);
+  const bool may_have_taken = request.state == UpstreamRequest::State::kInFlight && request.row->is_write();
   const bool has_nothing = request.is_ending && !request.may_have_run && !may_have_taken;
   if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;
   if (is_patient(request) || (request.is_in_line && !request.is_ending)) {

@@ -125,8 +125,7 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
   }
   if (shards.empty()) return router.fail_without_shard(request);
   const bool is_numbered = is_flush(*request.row) && !request.is_stamped();
-  if (is_numbered && !broken(Bug::kFlushedTwice) && !broken(Bug::kScatterOvertaken))
-    request.stamp = request.channel->next_flush_stamp();
+  if (is_numbered && !broken(Bug::kScatterOvertaken)) request.stamp = request.channel->next_flush_stamp();
   Scatter& scatter = request.channel->add_scatter(std::make_unique<Scatter>(router, request));
   std::vector<std::string_view> part_args(args.begin(), args.end());
   std::string count;

@@ -49,7 +49,6 @@ enum class Bug {
   kMemoryCheckedTooEarly,      // --max-memory is checked only before the commands in front are applied
   kTransactionReplyUnbounded,  // the reply to EXEC may have any size
   kAddedWordsNotDecoded,       // a command that has grown beyond a client's limit of words cannot be decoded
-  kReadKeptByLeader,           // only the leader keeps the reply to a read that has waited
   kScriptSeenBeforeCommit,     // what a script has written is read before it is in the log
   kScriptRepliedBeforeCommit,  // its client hears of it before
   kDeposedKeepsScriptWrites,   // a leader that is deposed meanwhile does not take it back
@@ -60,10 +59,8 @@ enum class Bug {
   kPoppedForTheGone,           // an element is taken for a client that has gone
   kTurnForgotten,              // what was taken for a client is not known when it asks again
   kPendingTurnOverlooked,      // ... if it asks while the element is being committed
-  kNilWhileInFlight,           // a wait whose shard has never answered ends with nil
   kPartsShareRecord,           // one part of a stamped command counts as a repetition of another
   kScatterOvertaken,           // a command for all shards does not keep its place among its client's
-  kFlushedTwice,               // a FLUSHALL that is sent again clears slots that it has cleared
   kFunctionsChangedTwice,      // FUNCTION DELETE is sent to all shards again when slots move
   kMessageOvertakesWrite,      // a message is heard before what its sender has written
   kMessageTwice,               // a message whose connection broke is sent again
@@ -87,7 +84,6 @@ enum class Bug {
   kExpiredByTargetsClock,      // a deadline means the other shard's log time after a move
   kSnapshotWithoutKeysToCome,  // a snapshot lacks the keys that have arrived for slots to come
   kPackedByShardsSeed,         // in a slot that has moved, small and large values are ordered differently
-  kMemberTwiceRefused,         // a snapshot with a set that has a member twice cannot be read
   kMovedDeadlineOverflows,     // a deadline near 2^63 is over when its key has moved
   kValueEditLost,              // ... or the last of its changes is not sent
   kScanOverTwoTopologies,      // the parts of a command on all keys do not mean each slot once

@@ -3,7 +3,6 @@
 #include <bit>
 #include <cmath>
 
-#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/chunked_list.h"
@@ -107,7 +106,7 @@ Result<void> add_set(Store& store, std::string_view key, const std::vector<std::
                      Repeats repeats) {
   if (items.empty()) return {};
   const std::vector<std::string_view> members(items.begin(), items.end());
-  const bool refuses = repeats == Repeats::kRefuse || broken(Bug::kMemberTwiceRefused);
+  const bool refuses = repeats == Repeats::kRefuse;
   if (!refuses && store.level() < kLevelOfOneOrder) {
     sets::add_with_repeats(store, key, members, now);
   } else if (sets::add(store, key, members, now) != items.size() && refuses) {

@@ -282,7 +282,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   // A client that gets nothing keeps waiting, and will use the same stamp again.
   const bool waits_on =
       found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken(Bug::kTurnForgotten));
-  const bool is_kept = !waits_on && (!is_read || broken(Bug::kReadKeptByLeader));
+  const bool is_kept = !waits_on && !is_read;
   if (stamp.session != 0 && is_kept) records_.record(stamp, reply_.view());
   if (!messages_.empty()) taker->take_messages(std::exchange(messages_, {}));
   if (taker != nullptr)

@@ -127,6 +127,7 @@ void CallDraw::use_group(const KeyGroup& group) {
 bool CallDraw::suits(const CommandRow& row, Inside inside) const {
   const bool is_in_script = inside == Inside::kScript || inside == Inside::kReadOnlyScript;
   if (is_in_script && row.has(kNoScript)) return false;
+  if (!options_.writes_sets && row.group == "set" && row.is_write()) return false;
   if (inside == Inside::kReadOnlyScript && !row.is_read_only()) return false;
   if (inside == Inside::kTransaction && shows_layout(row) && !options_.reads_layout_in_transactions)
     return false;

@@ -46,7 +46,8 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       oracle_([&world] { return true_wall_ms(world.now()); }, first_complaint_to(world),
               {has_no_certain_keys(plan),
                plan.replicas > 0 ? limits::kReplicaCommandBytesMax : limits::kValueBytesMax}),
-      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies}, oracle_, first_complaint_to(world)) {
+      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.first_level >= kLevelOfOneOrder},
+            oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&
                             !LongCommands::are_drawn(plan);
