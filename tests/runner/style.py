@@ -119,8 +119,8 @@ def headers_with_bugs(plan, sources):
 
 
 def without_newline(plan, files):
-    # Seeds of the fuzzers are bytes, not text.
-    texts = [path for path in files if "corpus" not in path.parts]
+    # Seeds of the fuzzers and golden backups are bytes, not text.
+    texts = [path for path in files if "corpus" not in path.parts and path.parent != plan.root / "tests" / "golden" / "backups"]
     contents = ((path, path.read_bytes()) for path in texts)
     return [
         str(path.relative_to(plan.root))
