@@ -171,13 +171,14 @@ def answers_never_read(place):
                 connection.settimeout(0.5)
                 sent, data = 0, request_bytes("GET", target) * 100
                 with contextlib.suppress(OSError):
-                    while sent < 32 * MIB:
+                    while sent < 96 * MIB:
                         connection.send(data)
                         sent += len(data)
-                assert sent < 32 * MIB, "the server reads on and on"
+                taken = sent - connection.in_transit()
+                assert taken < 20 * MIB, f"the server reads on and on: {taken:,} bytes"
                 assert once(node, "GET", "/healthz").status == 200
                 growth = node.peak_rss() - before
-                note(f"{target}: stopped reading after {sent:,} bytes of requests, grew by {growth // MIB} MiB")
+                note(f"{target}: stopped reading after {taken:,} bytes of requests, grew by {growth // MIB} MiB")
                 expect_limit(SANITIZED or growth < growth_max, f"{target}: grew by {growth // MIB} MiB")
         # Whoever does read gets all of it, behind as many others as there were.
         with connect(node, timeout=20) as connection:

@@ -44,6 +44,18 @@ class Connection:
     def send(self, data):
         self.socket.sendall(data)
 
+    def in_transit(self):
+        """Bytes that were sent and that the server has not read. The kernel may hold tens of megabytes."""
+        ours, theirs = (f":{address[1]:04X}" for address in (self.socket.getsockname(), self.socket.getpeername()))
+        held = 0
+        with open("/proc/net/tcp", encoding="ascii") as table:
+            for _, local, remote, _, queues, *_ in map(str.split, table):
+                if local.endswith(ours) and remote.endswith(theirs):
+                    held += int(queues.split(":")[0], 16)
+                elif local.endswith(theirs) and remote.endswith(ours):
+                    held += int(queues.split(":")[1], 16)
+        return held
+
     def send_command(self, *words):
         self.send(encode(*words))
 

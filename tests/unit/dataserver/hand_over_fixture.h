@@ -77,6 +77,7 @@ struct Hand {
   SlotMoves moves{target};
   ReplyRecords replies;
   TopologyPtr topology;
+  std::vector<TopologyPtr> earlier;  // keeps the results of from() and to() valid
   MoveAttempt attempt{3, 1};
   std::uint64_t place = 0;
   SlotSet slots;
@@ -128,6 +129,7 @@ struct Hand {
     return take(keys);
   }
   TopologyPtr commit() {
+    earlier.push_back(topology);
     topology = std::make_shared<const Topology>(
         settle_hand_overs(*topology, {{from().id, from().settled, to().id, slots}}).value());
     return topology;

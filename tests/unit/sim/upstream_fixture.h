@@ -35,9 +35,11 @@ class ScriptedPeer final : public StreamHandler {
     std::uint64_t sequence = 0;
   };
 
-  ScriptedPeer(SimLoop& loop, std::unique_ptr<Stream> accepted, const Topology& topology,
-               LeaderMessage leadership)
-      : stream(std::move(accepted)), loop_(loop), topology_(topology), leadership_(std::move(leadership)) {
+  ScriptedPeer(SimLoop& loop, std::unique_ptr<Stream> accepted, Topology topology, LeaderMessage leadership)
+      : stream(std::move(accepted)),
+        loop_(loop),
+        topology_(std::move(topology)),
+        leadership_(std::move(leadership)) {
     stream->set_handler(this);
   }
 
@@ -87,7 +89,7 @@ class ScriptedPeer final : public StreamHandler {
   }
 
   SimLoop& loop_;
-  const Topology& topology_;
+  Topology topology_;
   LeaderMessage leadership_;
   FrameParser parser_;
 };
