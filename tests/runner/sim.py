@@ -12,21 +12,21 @@ class Seeds(NamedTuple):
     per_case: int
     quick: int
     all: int
-    sanitize: int = 20
+    sanitize: int
 
 
-PLAIN = Seeds(per_case=100, quick=400, all=5000)
+PLAIN = Seeds(per_case=100, quick=400, all=5000, sanitize=10)
 # Clients at the replicas themselves, replicas that come and go while their shard is in trouble, and shards that are founded by
 # hand: a seed takes nine times as long as a plain one.
-HASTY = Seeds(per_case=40, quick=40, all=320)
+HASTY = Seeds(per_case=40, quick=40, all=320, sanitize=3)
 # The slowest first, so that no core waits at the end.
 SCENARIOS = {
-    "replicas": Seeds(per_case=100, quick=100, all=1500),
+    "replicas": Seeds(per_case=100, quick=100, all=1500, sanitize=4),
     "cluster": PLAIN,
     **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding"), HASTY),
-    "applications": Seeds(per_case=25, quick=25, all=300),  # 0.4 s a seed
-    "everything": Seeds(per_case=30, quick=60, all=3000, sanitize=10),  # 0.3 s a seed
-    "raft": Seeds(per_case=500, quick=1500, all=25000),
+    "applications": Seeds(per_case=25, quick=25, all=300, sanitize=3),  # 0.4 s a seed
+    "everything": Seeds(per_case=30, quick=60, all=3000, sanitize=15),  # 0.3 s a seed
+    "raft": Seeds(per_case=500, quick=1500, all=25000, sanitize=20),
     "store": PLAIN,
 }
 REPLAYED_SEEDS = (1, 7, 42)

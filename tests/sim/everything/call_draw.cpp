@@ -81,7 +81,7 @@ void CallDraw::choose_rows() {
   for (const CommandRow* row : rows_of(Entrance::kOnKeys)) {
     const bool is_typed = std::find(key_types().begin(), key_types().end(), row->group) != key_types().end();
     if (is_typed ? !is_chosen(row->group) : rng_.one_in(2)) continue;
-    const std::size_t weight = (is_typed ? 2U : 1U) * (row->has(kDenyOom) ? 2U : 1U);
+    const std::size_t weight = std::size_t{is_typed ? 2U : 1U} * (row->has(kDenyOom) ? 2U : 1U);
     on_keys_.insert(on_keys_.end(), rng_.one_in(12) ? 8 * weight : weight, row);
   }
 }

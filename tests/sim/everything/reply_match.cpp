@@ -82,9 +82,9 @@ bool is_unavailable(const ReplyValue& reply) {
 }
 
 bool is_refusal(const ReplyValue& reply) {
-  return says_one_of(
-      reply, {"CLUSTERDOWN", "BUSY ", "OOM ", "MOVED ", "TRYAGAIN", "NOSCRIPT", "EXECABORT", "too large",
-              "too many", "has exceeded", "too much", "not enough memory", "not all replicas", "killed by"});
+  return says_one_of(reply, {"CLUSTERDOWN", "BUSY ", "OOM ", "MOVED ", "TRYAGAIN", "NOSCRIPT", "EXECABORT",
+                             "too large", "too many", "has exceeded", "too much", "not enough memory",
+                             "not all replicas", "killed by", "transient memory"});
 }
 
 std::string describe_reply(const ReplyValue& reply) {

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "common/base/text.h"
-#include "tests/sim/load/talker.h"
 
 namespace ringhold::sim {
 
@@ -29,6 +28,12 @@ constexpr const char* kCount = R"(
 local n = tonumber(redis.call('GET', KEYS[1])) or 0
 redis.call('SET', KEYS[1], n + 1)
 return n
+)";
+
+// A receipt has a number and the time. If it is executed again, the same number gets another time.
+constexpr const char* kIssueReceipt = R"(
+local number = (tonumber(redis.call('HGET', KEYS[1], 'number')) or 0) + 1
+return redis.call('HSET', KEYS[1], 'number', number, 'time', table.concat(redis.call('TIME'), '.'))
 )";
 
 std::string account(std::uint64_t i) {
@@ -157,6 +162,33 @@ class Bank::Clerk final : public Talker {
   bool counts_ = false;  // an EXEC on the counter is under way
 };
 
+class Bank::Auditor final : public Talker {
+ public:
+  Auditor(Bank& bank, std::uint64_t seed, bool issues)
+      : Talker(bank.loop_, bank.options_.front, seed), bank_(bank), issues_(issues) {}
+
+ private:
+  void on_open() override {
+    ask({{"SELECT", kDatabase}}, [this](const Replies& /*replies*/) { rest(); });
+  }
+  void go_on() override {
+    if (issues_)
+      return ask({{"EVAL", kIssueReceipt, "1", "receipt"}}, [this](const Replies&) { rest(1, 500); });
+    ask({{"HMGET", "receipt", "number", "time"}}, [this](const Replies& replies) {
+      if (!replies[0].is_error()) check(replies[0].elements[0].text, replies[0].elements[1].text);
+      rest(1, 500);
+    });
+  }
+
+  void check(const std::string& number, const std::string& time) {
+    if (bank_.receipts_.emplace(number, time).first->second != time)
+      bank_.options_.complain(fmt::format("receipt {} was read, and then issued once more", number));
+  }
+
+  Bank& bank_;
+  bool issues_;  // else it reads
+};
+
 Bank::Bank(SimLoop& loop, BankOptions options)
     : loop_(loop), options_(std::move(options)), rng_(loop.sim().seed(), "bank") {}
 
@@ -164,6 +196,9 @@ Bank::~Bank() = default;
 
 void Bank::start() {
   for (int i = 0; i < kClerks; ++i) clerks_.push_back(std::make_unique<Clerk>(*this, rng_.next()));
+  if (!options_.is_durable || loop_.sim().seed() % 8 != 6) return;
+  for (const bool issues : {true, false})
+    clerks_.push_back(std::make_unique<Auditor>(*this, rng_.next(), issues));
 }
 
 // What they had under way may still be executed.
