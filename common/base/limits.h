@@ -409,6 +409,9 @@ inline constexpr auto kHousekeepingInterval = std::chrono::milliseconds(100);
 // have expired.
 inline constinit Knob kExpirySliceKeys = 2000;
 inline constexpr auto kExpiryPause = std::chrono::milliseconds(2);
+// A leaf of a large hash, set or sorted set is split when it is full with at least so many buckets, which
+// takes some 0.2 ms.
+inline constinit Knob kMemberLeafBucketsMax = 2048;
 // Deleted keys (FLUSHALL, slots that moved) are freed in slices of this many (about 0.2 ms), several in one
 // turn, with a pause between turns.
 inline constinit Knob kFreeSliceEntries = 500;
@@ -439,7 +442,7 @@ inline constinit Knob kFreeBacklogBytes = 16 * kMiB;
 // Scripts pause for other work after this time, however many they are and whatever they do ...
 inline constexpr auto kScriptSliceTime = std::chrono::milliseconds(10);
 // ... and one script after this many steps, which take about as long. See lua::StepBudget.
-inline constexpr std::uint64_t kScriptSliceSteps = 100'000;
+inline constinit Knob kScriptSliceSteps = 100'000;
 // Commands wait this long for a running script, and are then refused: Redis's busy-reply-threshold.
 inline constexpr auto kScriptPatience = std::chrono::seconds(5);
 // A script that a busy leader has had for this long is not sent to the next leader. Ordinary scripts take

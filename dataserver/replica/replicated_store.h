@@ -116,6 +116,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::size_t commands_ahead() const;
   // Whether the command that is being executed is the leader's own, to make room.
   bool is_evicting() const { return is_evicting_; }
+  // Whether a script has paused. Committed entries are held back meanwhile.
+  bool is_busy() const;
   bool is_ahead() const { return ahead_ != nullptr; }
   // The origin of that batch; 0 if there is none.
   std::uint64_t batch_ahead() const;
@@ -153,7 +155,6 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void apply_payload(std::string_view payload);
   void apply_batch(std::string_view payload);
   void record_digest(std::string_view batch);
-  bool is_busy() const;
   void begin_batch(const BatchHead& head);
   void reclaim_if_grown();
   // What only a leader that runs ahead knows about a command.

@@ -4,16 +4,18 @@
 #include <new>
 #include <span>
 
+#include "common/base/limits.h"
 #include "dataserver/store/member_reader.h"
 
 namespace ringhold {
 
 namespace {
 
-// A leaf is split when it is full with at least so many buckets, which takes some 0.2 ms.
-constexpr std::uint32_t kLeafBucketsMax = 2048;
 // Buddies that have so few elements together become one leaf.
-constexpr std::uint32_t kMergedElementsMax = 512;
+std::size_t merged_elements_max() {
+  return limits::kMemberLeafBucketsMax / 4;
+}
+
 // The directory does not grow beyond one slot for so many elements: names whose hashes agree, made on
 // purpose, would double it without end. Their leaf grows instead.
 constexpr std::size_t kElementsPerSlotMin = 64;
@@ -103,7 +105,7 @@ MemberTable::Place MemberTable::insert(CountedHeap& heap, std::string_view name,
   const GrowthCount count(heap, bytes_);
   if (directory_ == nullptr) make_first_leaf(heap);
   Leaf* leaf = directory_[slot_of(hash)];
-  while (leaf->table.full() && leaf->table.buckets() >= kLeafBucketsMax && may_split(*leaf)) {
+  while (leaf->table.full() && leaf->table.buckets() >= limits::kMemberLeafBucketsMax && may_split(*leaf)) {
     split(heap, leaf);
     leaf = directory_[slot_of(hash)];
   }
@@ -206,9 +208,9 @@ void MemberTable::split(CountedHeap& heap, Leaf* leaf) {
 
 // Returns what became of the two; null if the leaf stays as it is.
 MemberTable::Leaf* MemberTable::merge(CountedHeap& heap, Leaf* leaf) {
-  if (leaf->depth == 0 || leaf->table.count() > kMergedElementsMax) return nullptr;
+  if (leaf->depth == 0 || leaf->table.count() > merged_elements_max()) return nullptr;
   Leaf* buddy = directory_[std::size_t{leaf->prefix ^ 1U} << (depth_ - leaf->depth)];
-  if (buddy->depth != leaf->depth || buddy->table.count() + leaf->table.count() > kMergedElementsMax) {
+  if (buddy->depth != leaf->depth || buddy->table.count() + leaf->table.count() > merged_elements_max()) {
     return nullptr;
   }
   if ((leaf->prefix & 1U) != 0) std::swap(leaf, buddy);

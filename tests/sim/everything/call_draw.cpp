@@ -55,7 +55,8 @@ std::uint64_t draw_share(SimRng& rng, std::uint64_t usual_max) {
 CallDraw::CallDraw(const Options& options)
     : options_(options),
       rng_(options.seed, "calls"),
-      commands_(rng_, draw_vocabulary(options.seed, options.large_bytes)) {
+      commands_(rng_, draw_vocabulary(options.seed, options.large_bytes)),
+      uses_lua_libraries_(SimRng(options.seed, "Lua's libraries").one_in(5)) {
   percent_ = {.transaction = draw_share(rng_, 30),
               .script = draw_share(rng_, 30),
               .watch = draw_share(rng_, 15),
@@ -233,7 +234,7 @@ Call CallDraw::script(std::size_t words_max) {
   } else if (row->name.starts_with("evalsha")) {
     call.words.push_back(sha1_hex(script_text(0)));
   } else {
-    call.words.push_back(script_text(rng_.one_in(2) ? 0 : rng_.below(30)));
+    call.words.push_back(script_text(rng_.one_in(2) ? 0 : rng_.below(30), uses_lua_libraries_));
   }
   const std::size_t keys = 1 + some_more(words_max - arguments.size() - (kWordsInFront - 1));
   call.words.push_back(std::to_string(keys));

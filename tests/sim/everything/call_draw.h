@@ -71,6 +71,7 @@ class CallDraw {
   Options options_;
   SimRng rng_;
   CommandDraw commands_;
+  bool uses_lua_libraries_;
   std::vector<std::string_view> types_;
   Rows on_keys_;  // a row stands here as often as it is likely
   struct {

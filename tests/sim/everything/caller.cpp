@@ -15,7 +15,8 @@ Caller::Caller(SimLoop& loop, const Address& front, std::string name, Handler ha
       connection_{std::move(name)} {}
 
 void Caller::on_open() {
-  connection_.resp = rng().one_in(2) ? RespVersion::k3 : RespVersion::k2;
+  const RespVersion drawn = rng().one_in(2) ? RespVersion::k3 : RespVersion::k2;
+  if (!keeps_protocol_) connection_.resp = drawn;
   ask({{"HELLO", connection_.resp == RespVersion::k3 ? "3" : "2"}}, [this](const Replies& replies) {
     if (replies.front().is_error()) return give_up();
     is_ready_ = true;

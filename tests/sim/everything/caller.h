@@ -28,6 +28,8 @@ class Caller final : public Talker {
   // Sends it, and closes the connection a moment later.
   void part_with(const Call& call);
   void rest_for(std::int64_t us_max) { rest(1, us_max); }
+  // Whether a new connection speaks the same version of RESP. A kept reply is in that of the first attempt.
+  void keep_protocol(bool keeps) { keeps_protocol_ = keeps; }
 
   Oracle::Connection& connection() { return connection_; }
   // The group in which it watches keys; null: none.
@@ -47,6 +49,7 @@ class Caller final : public Talker {
   Oracle::Connection connection_;
   bool is_ready_ = false;
   bool is_parting_ = false;
+  bool keeps_protocol_ = false;
   bool was_stamp_refused_ = false;
   Database database_;
   std::optional<KeyGroup> watched_;

@@ -28,8 +28,27 @@ local function run(version, args)
 end
 )";
 
+// Returns its arguments, after they have passed through Lua's libraries and back.
+inline constexpr std::string_view kLuaDetour = R"(
+local function detour(args)
+  local order, back = {}, {}
+  for i, word in ipairs(cjson.decode(cjson.encode((cmsgpack.unpack(cmsgpack.pack(args)))))) do
+    local escaped = word:gsub('[%c%%]', function(c) return ('%%%02x'):format(c:byte()) end)
+    table.insert(order, struct.pack('>I4I4c0', i, #escaped, escaped))
+  end
+  table.sort(order, function(a, b) return struct.unpack('>I4', a) > struct.unpack('>I4', b) end)
+  while #order > 0 do
+    local i, escaped = struct.unpack('>I4I4c0', table.remove(order))
+    back[i] = escaped:gsub('%%(%x%x)', function(hex) return string.char(tonumber(hex, 16)) end)
+  end
+  return back
+end
+)";
+
 // Its version is 0. Each `variant` has another SHA-1.
-inline std::string script_text(std::uint64_t variant) {
+inline std::string script_text(std::uint64_t variant, bool uses_libraries = false) {
+  if (uses_libraries)
+    return fmt::format("-- {}{}{}return run(0, detour(ARGV))", variant, kLuaRun, kLuaDetour);
   return fmt::format("-- {}{}return run(0, ARGV)", variant, kLuaRun);
 }
 

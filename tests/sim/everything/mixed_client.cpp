@@ -48,6 +48,7 @@ void MixedClient::begin() {
   if (!is_free || !rng_.percent(load_.stamp_percent)) return send_pipeline();
   stamped_ = load_.calls.write(situation());
   was_stamped_sent_ = false;
+  first_.keep_protocol(true);
   add_stamps({&*stamped_, 1});
   send_stamped();
 }
@@ -156,6 +157,7 @@ void MixedClient::take_stamped(const std::optional<Replies>& replies) {
   }
   const bool is_unknown =
       is_repeated && replies && (first_.was_stamp_refused() || is_refusal(replies->front()));
+  first_.keep_protocol(false);
   const Call call = *std::exchange(stamped_, std::nullopt);
   end(report({&call, 1}, is_unknown ? std::nullopt : replies, first_));
 }

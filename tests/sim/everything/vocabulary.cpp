@@ -53,6 +53,8 @@ std::string Vocabulary::draw(const Spot& spot) {
     return number_between(rng_, 0, 1);
   if (is_one_of(name, {"value", "comparison-value", "message"}))
     return is_bits ? number_between(rng_, -300, 300) : value();
+  // A HyperLogLog becomes dense at about 1,700 elements.
+  if (spot.row.id == CommandId::kPfadd && options_.members >= 200) return std::to_string(rng_.next());
   if (is_one_of(name, {"element", "pivot"})) return rng_.one_in(8) ? value() : member();
   if (name.starts_with("member") || name == "field") return member();
   if (is_one_of(name, {"count", "index", "rank", "limit", "len", "num-matches"})) return count();

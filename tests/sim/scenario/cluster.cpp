@@ -151,7 +151,7 @@ void SimCluster::compare_state(SimServer& server) {
   const DataServer::ReplicaView view = server.program->replica();
   if (view.core == nullptr || view.core->applied().value / kEvery == server.compared / kEvery) return;
   // An entry that comes in parts has run ahead on the leader since before its first part.
-  if (view.state->is_ahead()) return;
+  if (view.state->is_ahead() || view.state->is_busy()) return;
   server.compared = view.core->applied().value;
   const Store* hidden = view.moves->hidden_keys();
   const std::uint64_t moves = std::hash<SlotSet>()(view.moves->served()) ^

@@ -111,7 +111,8 @@ std::string differing_part(const ReplicatedStore& a, const Store& a_keys, const 
 
 Audit audit_replica(SimServer& server, const Plan& plan) {
   const DataServer::ReplicaView view = server.program ? server.program->replica() : DataServer::ReplicaView{};
-  if (view.core == nullptr || view.state->is_ahead() || view.state->is_lost()) return {};
+  if (view.core == nullptr || view.state->is_ahead() || view.state->is_busy() || view.state->is_lost())
+    return {};
   const World world = server.process->loops().front()->world();
   const auto identity = raft_io::read_identity(world.disk, kRaftDirectory);
   const raft::LogIndex applied = view.core->applied();
