@@ -6,8 +6,8 @@ add_subdirectory(backup)
 add_subdirectory(replica)
 
 ringhold_library(rh_dataserver
-  SOURCES about.cpp authority.cpp brought.cpp channels.cpp client_session.cpp client_session_server.cpp copy_watch.cpp enrolment.cpp executor.cpp followed_values.cpp founder_search.cpp held_messages.cpp housekeeping.cpp invitation.cpp key_events.cpp leader_line.cpp new_group.cpp member_commands.cpp member_keeper.cpp messenger.cpp node.cpp ownership.cpp parameters.cpp
-          peer_session.cpp peer_session_control.cpp peer_session_waits.cpp script_job.cpp server.cpp slot_arrivals.cpp slot_copy.cpp slot_mover.cpp stream_waits.cpp waiters.cpp waiters_lines.cpp
+  SOURCES session/server_info.cpp membership/authority.cpp blocking/pushed_keys.cpp pubsub/channel_registry.cpp session/data_session.cpp session/admin_commands.cpp blocking/replica_acks.cpp membership/joiner.cpp dispatch/executor.cpp migration/followed_values.cpp membership/bootstrap_search.cpp pubsub/held_messages.cpp housekeeping.cpp membership/invitation.cpp pubsub/keyspace_notifications.cpp migration/leader_client.cpp membership/new_group.cpp membership/member_commands.cpp membership/member_keeper.cpp pubsub/publisher.cpp node.cpp shard/ownership.cpp session/parameters.cpp
+          session/peer_session.cpp session/peer_control.cpp session/peer_session_waits.cpp dispatch/script_job.cpp server.cpp migration/slot_importer.cpp migration/slot_copy.cpp migration/slot_migrator.cpp blocking/stream_waits.cpp blocking/blocked_clients.cpp blocking/wait_queues.cpp
   LINKS rh_replica rh_backup rh_scripts rh_commands rh_store rh_upstream rh_cluster_admin rh_session rh_reactor)
 
 add_executable(ringhold-dataserver main.cpp)

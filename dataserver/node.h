@@ -21,23 +21,23 @@
 #include "common/process/stats.h"
 #include "common/reactor/world.h"
 #include "common/session/turn_share.h"
-#include "dataserver/authority.h"
 #include "dataserver/backup/backup_job.h"
-#include "dataserver/channels.h"
-#include "dataserver/copy_watch.h"
-#include "dataserver/key_events.h"
-#include "dataserver/messenger.h"
-#include "dataserver/ownership.h"
+#include "dataserver/blocking/blocked_clients.h"
+#include "dataserver/blocking/replica_acks.h"
+#include "dataserver/membership/authority.h"
+#include "dataserver/migration/slot_importer.h"
+#include "dataserver/migration/slot_migrator.h"
+#include "dataserver/pubsub/channel_registry.h"
+#include "dataserver/pubsub/keyspace_notifications.h"
+#include "dataserver/pubsub/publisher.h"
 #include "dataserver/replica/log_clock.h"
 #include "dataserver/replica/logged_eviction.h"
 #include "dataserver/replica/replica.h"
 #include "dataserver/scripts/long_work.h"
 #include "dataserver/scripts/script_engine.h"
 #include "dataserver/server.h"
-#include "dataserver/slot_arrivals.h"
-#include "dataserver/slot_mover.h"
+#include "dataserver/shard/ownership.h"
 #include "dataserver/store/store.h"
-#include "dataserver/waiters.h"
 
 namespace ringhold {
 
@@ -171,13 +171,13 @@ struct Node {
                         .now = [this] { return fresh_log_time(); },
                         .is_slice_over = [this] { return work.is_slice_over(); }}};
   Authority authority{*this};
-  SlotMover mover{*this};
-  SlotArrivals arrivals{*this};
-  Waiters waiters{*this};
-  Channels channels{*this};
-  CopyWatch copies{*this};
-  KeyEvents key_events{*this};
-  Messenger messenger{*this};
+  SlotMigrator mover{*this};
+  SlotImporter arrivals{*this};
+  BlockedClients waiters{*this};
+  ChannelRegistry channels{*this};
+  ReplicaAcks copies{*this};
+  KeyspaceNotifications key_events{*this};
+  Publisher messenger{*this};
   std::unique_ptr<BackupJob> backup;  // null: this server makes none
   std::uint64_t keys_loaded = 0;      // from the backup, at the start
   std::uint64_t keys_expired = 0;     // ... that were not loaded, because they had expired

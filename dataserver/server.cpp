@@ -13,16 +13,16 @@
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/reactor/drop_stream.h"
-#include "dataserver/about.h"
 #include "dataserver/backup/restore.h"
-#include "dataserver/client_session.h"
-#include "dataserver/enrolment.h"
-#include "dataserver/founder_search.h"
 #include "dataserver/housekeeping.h"
-#include "dataserver/new_group.h"
+#include "dataserver/membership/bootstrap_search.h"
+#include "dataserver/membership/joiner.h"
+#include "dataserver/membership/new_group.h"
 #include "dataserver/node.h"
-#include "dataserver/parameters.h"
-#include "dataserver/peer_session.h"
+#include "dataserver/session/data_session.h"
+#include "dataserver/session/parameters.h"
+#include "dataserver/session/peer_session.h"
+#include "dataserver/session/server_info.h"
 
 namespace ringhold {
 
@@ -60,7 +60,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     if (node_.is_durable()) {
       node_.store.set_value_bytes_max(
           std::min<std::uint64_t>(node_.options.value_bytes_max, limits::kReplicaCommandBytesMax));
-      enrolment_ = std::make_unique<Enrolment>(node_);
+      enrolment_ = std::make_unique<Joiner>(node_);
       node_.found_cluster = [this](Topology topology, std::function<void(bool)> done) {
         enrolment_->found_cluster(std::move(topology), std::move(done));
       };
@@ -418,8 +418,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   Node node_;
   Housekeeping housekeeping_;
   PeerAcceptor peer_acceptor_;
-  std::unique_ptr<Enrolment> enrolment_;  // null: a cache
-  FounderSearch founder_search_{node_};
+  std::unique_ptr<Joiner> enrolment_;  // null: a cache
+  BootstrapSearch founder_search_{node_};
   std::unique_ptr<NewGroup> new_group_;  // for --force-new-group
   ServerIdentity identity_{.mode = "standalone", .kind = "dataserver"};
   Address local_;

@@ -1,7 +1,7 @@
 // Mover: decides the next step of a shard that hands over slots. README.md describes all steps of a move.
 //
-// A pure function of known facts, owned by the shard's leader (dataserver/slot_mover.h). It keeps no state
-// that the next leader would need: that one finds a fence in the log and has it settled.
+// A pure function of known facts, owned by the shard's leader (dataserver/migration/slot_migrator.h). It
+// keeps no state that the next leader would need: that one finds a fence in the log and has it settled.
 #pragma once
 
 #include <cstdint>

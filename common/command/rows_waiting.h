@@ -1,8 +1,8 @@
 // The rows of the commands that wait for an element. Included by command_table.cpp alone.
 //
 // A shard answers them when there is something, or when their client has waited long enough:
-// dataserver/waiters.h. In a transaction they never wait. `take_turn` is what stands in the log for one that
-// has waited:
+// dataserver/blocking/blocked_clients.h. In a transaction they never wait. `take_turn` is what stands in the
+// log for one that has waited:
 //
 //   TAKE_TURN key BLPOP key ... timeout
 #pragma once

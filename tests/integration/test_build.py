@@ -71,9 +71,9 @@ def an_edited_source_leaves_its_batch():
     edit(root / "dataserver/node.cpp")
     assert compiled_together(root) == first
 
-    edit(root / "dataserver/about.cpp")
+    edit(root / "dataserver/session/server_info.cpp")
     [small] = first - compiled_together(root)
-    assert "dataserver/about.cpp" in small
+    assert "dataserver/session/server_info.cpp" in small
 
 
 def library_of(command):

@@ -12,8 +12,8 @@
 
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/migration/slot_copy.h"
 #include "dataserver/replica/slot_moves.h"
-#include "dataserver/slot_copy.h"
 #include "tests/unit/topology/fake_world.h"
 
 namespace ringhold::hand_over {

@@ -1,4 +1,4 @@
-#include "dataserver/ownership.h"
+#include "dataserver/shard/ownership.h"
 
 #include <doctest/doctest.h>
 

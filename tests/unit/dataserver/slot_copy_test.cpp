@@ -1,5 +1,5 @@
 // Keys of some slots on their way from one store to another, while they go on changing.
-#include "dataserver/slot_copy.h"
+#include "dataserver/migration/slot_copy.h"
 
 #include <doctest/doctest.h>
 #include <fmt/core.h>

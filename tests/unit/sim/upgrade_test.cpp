@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
-#include "dataserver/executor.h"
+#include "dataserver/dispatch/executor.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {

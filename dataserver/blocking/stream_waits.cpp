@@ -1,0 +1,76 @@
+#include "dataserver/blocking/stream_waits.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "cluster/peer/messages.h"
+#include "common/command/stream_options.h"
+#include "dataserver/commands/stream_arguments.h"
+#include "dataserver/store/stream_value.h"
+
+namespace ringhold {
+
+namespace {
+
+const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
+  const Place place = store.find(key, now, Use::kInspect);
+  return place && place.entry->type() == ValueType::kStream
+             ? static_cast<const StreamValue*>(place.entry->collection())
+             : nullptr;
+}
+
+std::size_t count_behind(const ItemsById& entries, const StreamId& after) {
+  const auto next = after.next();
+  return next ? entries.size() - entries.count_before(*next) : 0;
+}
+
+}  // namespace
+
+std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<const std::string_view> args) {
+  if (row.id != CommandId::kXreadgroupWait) return std::nullopt;
+  return args[find_stream_options(args).group];
+}
+
+StreamId waits_behind(std::span<const std::string_view> args, std::size_t key_at) {
+  const std::size_t keys = find_stream_options(args).keys_and_ids / 2;
+  return parse_stream_id(args[key_at + keys]).value_or(kLastStreamId);
+}
+
+std::string with_last_ids(Store& store, const CommandRow& row, std::span<const std::string_view> args,
+                          Database database, UnixMs now) {
+  if (row.id != CommandId::kXreadWait) return {};
+  const StreamOptions options = find_stream_options(args);
+  const std::size_t first = options.keys_at;
+  const std::size_t keys = options.keys_and_ids / 2;
+  std::vector<std::string_view> known(args.begin(), args.end());
+  std::vector<std::string> ids(keys);
+  bool has_some = false;
+  for (std::size_t i = 0; i < keys; ++i) {
+    std::string_view& id = known[first + keys + i];
+    if (id != "$") continue;
+    const StreamValue* stream = stream_at(store, store.hash(args[first + i], database), now);
+    ids[i] = (stream == nullptr ? StreamId() : stream->marks.last).text();
+    id = ids[i];
+    has_some = true;
+  }
+  if (!has_some) return {};
+  ByteBuffer encoded;
+  encode_arguments(encoded, known);
+  return std::string(encoded.view());
+}
+
+std::size_t entries_behind(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
+  const StreamValue* stream = stream_at(store, key, now);
+  return stream == nullptr ? 0 : count_behind(stream->entries(), after);
+}
+
+GroupNews group_news(Store& store, const HashedKey& key, std::string_view group, UnixMs now) {
+  const StreamValue* stream = stream_at(store, key, now);
+  if (stream == nullptr) return {0, "-UNBLOCKED the stream key no longer exists\r\n"};
+  const StreamGroup* found = stream->group(group);
+  if (found == nullptr)
+    return {0, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"};
+  return {count_behind(stream->entries(), found->last), {}};
+}
+
+}  // namespace ringhold

@@ -1,0 +1,86 @@
+#include "dataserver/membership/bootstrap_search.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/control/founders.h"
+#include "cluster/upstream/server_facts.h"
+#include "common/base/limits.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+void BootstrapSearch::tick() {
+  if (!node_.authority.may_decide()) return servers_.clear();
+  if (std::exchange(version_, node_.topology.version()) != node_.topology.version()) {
+    caches_.clear();
+    for (const auto& item : servers_) item.second.link->show_topology();
+  }
+  const std::vector<ShardSpec> shards = open_shards();
+  sync_links(shards);
+  if (shards.empty() || is_naming_) return;
+  control::Servers known;
+  for (const auto& [address, server] : servers_) known[address] = facts_of(*server.link, server.pong);
+  const MonoTime now = node_.world.clock.turn_time();
+  std::vector<ShardFounder> founders = founders_of(known, shards, now);
+  if (!founders.empty()) return name(std::move(founders));
+  for (const ShardSpec& shard : shards) {
+    if (is_heard(known, shard, now)) caches_.insert(shard.name);
+  }
+}
+
+std::vector<ShardSpec> BootstrapSearch::open_shards() {
+  std::vector<ShardSpec> shards;
+  std::size_t links = 0;
+  for (const Shard& shard : node_.topology.current()->shards) {
+    if (shard.is_durable() || shard.name == node_.topology.current()->authority ||
+        caches_.contains(shard.name))
+      continue;
+    links += shard.replicas.size();
+    if (links > limits::kFounderLinks && !shards.empty()) break;
+    shards.push_back({shard.name, shard.weight, shard.replicas});
+  }
+  return shards;
+}
+
+void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
+  std::set<Address> wanted;
+  for (const ShardSpec& shard : shards) wanted.insert(shard.replicas.begin(), shard.replicas.end());
+  // A server that was named as founder must still receive the topology.
+  std::erase_if(servers_, [&](const auto& item) {
+    const PeerLink& link = *item.second.link;
+    return !wanted.contains(item.first) && (!link.up() || link.peer_version() >= version_);
+  });
+  PeerLinkHandler& handler = *this;
+  for (const Address& address : wanted) {
+    Server& server = servers_[address];
+    if (server.link != nullptr) continue;
+    server.link = std::make_unique<PeerLink>(node_.world, PeerLinkOptions{address, "data server"},
+                                             node_.topology, handler);
+  }
+}
+
+void BootstrapSearch::name(std::vector<ShardFounder> founders) {
+  const Topology& topology = *node_.topology.current();
+  const std::string same = format_servers_file({topology.specs()});
+  EditMessage edit;
+  edit.expected = topology.version;
+  edit.servers = same;
+  edit.founders = std::move(founders);
+  is_naming_ = true;
+  node_.authority.take(edit, guard_.wrap([this](const EditResultMessage& result) {
+    is_naming_ = false;
+    if (result.status == EditStatus::kRefused)
+      log::warn("cannot choose the server that creates a new shard: {}", result.message);
+  }));
+}
+
+void BootstrapSearch::on_link_pong(PeerLink& link, const PongMessage& pong) {
+  servers_.at(link.address()).pong = pong;
+}
+
+void BootstrapSearch::on_link_down(PeerLink& link) {
+  servers_.at(link.address()).pong.reset();
+}
+
+}  // namespace ringhold

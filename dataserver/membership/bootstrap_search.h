@@ -1,0 +1,53 @@
+// BootstrapSearch: chooses the server that creates a new shard, its founder, without a proxy. Runs at the
+// authority's leader.
+//
+//   a shard without a founder ─▶ links to its replicas, which hear of the topology that lists them
+//       ─▶ all have said what they hold (cluster/control/founders.h)
+//            ├─▶ one has a data directory: a new topology names it as the founder
+//            └─▶ they are caches: nothing to do until the topology changes
+//
+// Lives on the data server's loop, as long as the server.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "cluster/control/servers.h"
+#include "cluster/upstream/peer_link.h"
+#include "common/base/guard.h"
+#include "dataserver/node.h"
+
+namespace ringhold {
+
+class BootstrapSearch final : private PeerLinkHandler {
+ public:
+  explicit BootstrapSearch(Node& node) : node_(node) {}
+
+  // Every limits::kHousekeepingInterval.
+  void tick();
+
+ private:
+  struct Server {
+    std::unique_ptr<PeerLink> link;
+    std::optional<PongMessage> pong;
+  };
+
+  void on_link_pong(PeerLink& link, const PongMessage& pong) override;
+  void on_link_down(PeerLink& link) override;
+  // Shards without a founder whose servers are being asked, as many as limits::kFounderLinks allows.
+  std::vector<ShardSpec> open_shards();
+  void sync_links(const std::vector<ShardSpec>& shards);
+  void name(std::vector<ShardFounder> founders);
+
+  Node& node_;
+  std::map<Address, Server> servers_;
+  TopologyVersion version_;       // the topology that the next two refer to
+  std::set<std::string> caches_;  // names of shards whose servers are caches
+  bool is_naming_ = false;
+  Guard guard_;
+};
+
+}  // namespace ringhold

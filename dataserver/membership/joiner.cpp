@@ -1,0 +1,379 @@
+#include "dataserver/membership/joiner.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/raft_io/file_names.h"
+#include "common/base/check.h"
+#include "common/base/limits.h"
+#include "common/base/log.h"
+#include "common/reactor/draw_id.h"
+
+namespace ringhold {
+
+namespace {
+
+raft_io::ReadMode read_mode(Reads reads) {
+  return reads == Reads::kQuorum ? raft_io::ReadMode::kQuorum : raft_io::ReadMode::kLease;
+}
+
+// Followers that writes wait for get what they lack from memory.
+static_assert(limits::kSnapshotLogBytes / limits::kNearFollowerShare + limits::kProposedBytesMax <=
+              raft::Bounds{}.memory_bytes);
+
+}  // namespace
+
+Joiner::Joiner(Node& node)
+    : node_(node), directory_(node.options.data_dir + "/raft"), members_(node, identity_) {}
+
+Joiner::~Joiner() {
+  node_.replica.reset();
+}
+
+// --- who it is ---
+
+void Joiner::start(const Done& done) {
+  if (const Result<void> opened = open_directory(); !opened) return end_start(done, opened);
+  if (!identity_.replica.value.is_none()) return settle(done);
+  identity_.replica.value = draw_id(node_.world.rng);
+  saver_ = std::make_unique<raft_io::IdentitySaver>(node_.world.disk, directory_);
+  saver_->save(identity_,
+               [this, done](const Result<void>& saved) { saved.ok() ? settle(done) : done(saved); });
+}
+
+void Joiner::end_start(const Done& done, const Result<void>& outcome) {
+  node_.world.scheduler.post(guard_.wrap([done, outcome] { done(outcome); }));
+}
+
+Result<void> Joiner::open_directory() {
+  Disk& disk = node_.world.disk;
+  const std::string& data_dir = node_.options.data_dir;
+  // With this path, the directory would look empty, and the keys lost.
+  if (disk.file_exists(raft_io::identity_path(data_dir))) {
+    return Error{fmt::format(
+        "{} is a subdirectory of a data directory: pass its parent directory as --data-dir", data_dir)};
+  }
+  if (auto made = disk.make_directory(directory_); !made)
+    return Error{fmt::format("--data-dir: {}", made.error().message)};
+  auto attempt = disk.lock_file(data_dir + "/lock");
+  if (!attempt) return attempt.error();
+  if (attempt->lock == nullptr) {
+    return Error{fmt::format(
+        "{} is in use by another process{}: stop that one, or give each server its own --data-dir", data_dir,
+        attempt->holder.empty() ? "" : fmt::format(" ({})", attempt->holder))};
+  }
+  lock_ = std::move(attempt->lock);
+  const auto found = raft_io::read_identity(disk, directory_);
+  if (!found) return found.error();
+  if (found->has_value()) identity_ = **found;
+  return {};
+}
+
+// Its id is on the disk.
+void Joiner::settle(const Done& done) {
+  node_.replica_id = identity_.replica.value;
+  is_settled_ = true;
+  if (identity_.has_log && node_.options.bootstrap) {
+    return end_start(done, Error{fmt::format("{} already holds a replica of shard {}: no shard was created",
+                                             node_.options.data_dir, identity_.shard.hex())});
+  }
+  if (identity_.has_log) return begin({}, done);
+  const bool is_alone = node_.options.name.empty() && node_.options.join.empty();
+  if (is_alone || node_.options.bootstrap) {
+    if (identity_.shard.is_none()) identity_.shard = draw_id(node_.world.rng);
+    identity_.shard_name = node_.options.name;
+    return begin(alone(), done);
+  }
+  log::info("{} is empty: this server waits {}", node_.options.data_dir,
+            node_.options.join.empty()
+                ? fmt::format("until the servers.json of a proxy lists {}", node_.self.text())
+                : fmt::format("for the shard at {} to add it", node_.options.join));
+  enrol();
+  end_start(done, {});
+}
+
+// With nobody but itself.
+raft::Membership Joiner::alone() const {
+  return raft::Membership({{identity_.replica, node_.self.text(), raft::MemberRole::kVoter}});
+}
+
+// If this server has no shard yet, the topology may assign it to one.
+void Joiner::enrol() {
+  const TopologyPtr& topology = node_.topology.current();
+  // Slots that have come are served once the log says so.
+  if (node_.replica_leads()) write_topology();
+  if (node_.replica != nullptr || topology == nullptr || node_.replica_id.is_none()) return;
+  const control::Part part = part_of(*topology, node_.identity());
+  const bool is_founder = part == control::Part::kFounder;
+  if (!is_founder && part != control::Part::kJoiner) return;
+  const Shard* shard = topology->find_shard_at(node_.self);
+  identity_.cluster = topology->cluster;
+  identity_.shard = shard->id;
+  identity_.shard_name = shard->name;
+  log::info("this server {} shard '{}' ({})", is_founder ? "creates" : "asks to join", shard->name,
+            shard->id.hex());
+  begin(is_founder ? alone() : raft::Membership(), [this](const Result<void>& outcome) {
+    if (!outcome.ok()) on_replica_fault(outcome.error().message);
+  });
+}
+
+// First its shard must exist, because the topology is written to the shard's log. If this is interrupted, the
+// next attempt continues with the same cluster id.
+void Joiner::found_cluster(Topology topology, std::function<void(bool)> done) {
+  if (founding_ || node_.replica_id.is_none() || (node_.replica != nullptr && !node_.replica->leads()))
+    return done(false);
+  Shard& own =
+      topology.shards[static_cast<std::size_t>(topology.find_shard_at(node_.self) - topology.shards.data())];
+  if (!identity_.shard.is_none()) own.id = identity_.shard;
+  if (!identity_.cluster.is_none()) topology.cluster = identity_.cluster;
+  own.founder = identity_.replica.value;
+  identity_.cluster = topology.cluster;
+  identity_.shard = own.id;
+  identity_.shard_name = own.name;
+  log::info("creating cluster {}; shards: {}", topology.cluster.hex(), topology.shards.size());
+  founding_ = Founding{std::move(topology), std::move(done)};
+  if (node_.replica != nullptr) return write_founding();
+  begin(alone(), [this](const Result<void>& outcome) {
+    if (!outcome.ok()) on_replica_fault(outcome.error().message);
+  });
+}
+
+void Joiner::write_founding() {
+  node_.replica->propose_topology({}, encode_topology(founding_->topology), [this, life = guard_.watch()] {
+    if (life.expired()) return;
+    // Behind the adoption of what has just been applied.
+    node_.world.scheduler.defer([this, life] {
+      if (life.expired() || !founding_) return;
+      const auto done = std::move(founding_->done);
+      founding_.reset();
+      done(node_.topology.current() != nullptr);
+    });
+  });
+}
+
+// `founders`: of a shard that begins with this replica.
+void Joiner::begin(const raft::Membership& founders, const Done& done) {
+  ReplicaOptions options;
+  options.deadline = node_.options.deadline;
+  options.scripts = {&node_.scripts, &node_.work};
+  options.scripts.memory = [&node = node_] { return node.memory_bound(); };
+  options.driver.directory = directory_;
+  options.driver.address = node_.self.text();
+  options.driver.reads = read_mode(node_.options.reads);
+  options.driver.timing.heartbeat = limits::kHeartbeatInterval;
+  options.driver.timing.set_election_timeout(node_.options.election_timeout);
+  options.driver.timing.backoff_max = limits::kElectionBackoffMax;
+  options.driver.timing.resend = limits::kResendAfter;
+  // With what stands around them, they fit into a receiver's buffer that need not be made of pages each time.
+  options.driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
+  // A new leader counts what it has inherited, too; what it proposes itself has the replica's own bound.
+  options.driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
+  options.driver.snapshot_log_bytes = node_.options.snapshot_log_bytes;
+  options.driver.founders = founders;
+  options.driver.identity = identity_;
+  options.driver.level = node_.options.level;
+  node_.store.reseed(Replica::store_seed(identity_.shard));
+  ReplicaOwner& owner = *this;
+  node_.replica = std::make_unique<Replica>(node_.world, node_.store, std::move(options), owner);
+  node_.replica->start([this, done](const Result<void>& outcome) {
+    // A shard that was founded by hand, or of one server alone, serves everything until there is a topology.
+    if (outcome.ok() && identity_.cluster.is_none() && node_.topology.current() == nullptr)
+      node_.ownership.serve_alone();
+    node_.note_members();
+    done(outcome);
+  });
+}
+
+// --- what the replica says ---
+
+void Joiner::on_leadership() {
+  if (const bool leads = node_.replica->leads(); leads != std::exchange(led_, leads)) {
+    log::info("this server {} {} in term {}", leads ? "leads" : "is no longer the leader of",
+              identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
+              node_.replica->leadership().term);
+  }
+  if (handed_over_ && !node_.replica->leads()) std::exchange(handed_over_, nullptr)();
+  if (founding_ && node_.replica->leads()) write_founding();
+  node_.mover.on_change();
+  if (node_.on_leadership) node_.on_leadership();
+}
+
+// Called while an entry is being applied.
+void Joiner::on_topology(std::string_view encoded) {
+  Result<Topology> topology = decode_topology(encoded);
+  INVARIANT(topology.ok());
+  const auto newer = std::make_shared<const Topology>(std::move(*topology));
+  node_.world.scheduler.defer(guard_.wrap([this, newer] { node_.topology.offer(newer); }));
+}
+
+void Joiner::on_slots() {
+  node_.update_ownership();
+  node_.mover.on_change();
+  node_.world.scheduler.defer(guard_.wrap([this] { node_.note_room(); }));
+}
+
+void Joiner::on_replica_room() {
+  if (node_.on_room) node_.on_room();
+}
+
+void Joiner::on_replica_fault(const std::string& why) {
+  log::error("this replica has stopped: {}", why);
+  if (node_.on_fault) node_.on_fault(why);
+}
+
+// --- members ---
+
+// A replica that was removed while it was down learns that from others: its own log still lists it.
+bool Joiner::is_member() const {
+  const raft::Core* core = node_.replica->core();
+  if (core == nullptr || core->removed()) return false;
+  const raft::Member* self = core->membership().find(identity_.replica);
+  return self != nullptr && self->address == node_.self.text();
+}
+
+// Its log lists it as a member, but that entry may not be committed, and could be lost with the leader.
+bool Joiner::is_joining() const {
+  const raft::Core& core = *node_.replica->core();
+  return core.membership().find(identity_.replica) != nullptr &&
+         core.log().membership_at(core.applied()).find(identity_.replica) == nullptr;
+}
+
+// Without a leader, it may have been removed without knowing it.
+bool Joiner::has_joined() const {
+  return is_member() && !is_joining() && node_.replica->core()->leader();
+}
+
+// A removed replica asks to join again only if the topology lists it or another replica invites it. It may
+// not know that its removal is committed, and its command line may still have --join.
+bool Joiner::is_wanted() const {
+  const raft::Core& core = *node_.replica->core();
+  const bool has_moved = !core.removed() && core.membership().find(identity_.replica) != nullptr;
+  return has_moved || is_invited_ || !node_.ownership.shard().empty();
+}
+
+void Joiner::tick() {
+  const MonoTime now = node_.world.clock.turn_time();
+  if (!is_settled_ || now < looks_again_at_) return;
+  looks_again_at_ = now + limits::kJoinInterval;
+  if (handed_over_ && now >= hand_over_until_) std::exchange(handed_over_, nullptr)();
+  if (node_.replica == nullptr) {
+    enrol();
+    if (node_.replica == nullptr && !node_.options.join.empty()) connect_to_members();
+    return;
+  }
+  if (node_.replica->core() == nullptr) return;
+  watch_leader(now);
+  // --join counts for one that has no log yet.
+  is_invited_ = !has_joined() && (is_invited_ || node_.replica->core()->membership().empty() || is_joining());
+  if (!is_member() && is_wanted() && !node_.is_misplaced) {
+    ask_to_join();
+  } else {
+    join_links_.clear();
+  }
+  if (node_.replica_leads()) write_topology();
+  members_.tick();
+}
+
+// The others may be servers that servers.json does not list any more, so they are named.
+void Joiner::watch_leader(MonoTime now) {
+  if (!is_member() || !node_.replica->leadership().leader.empty()) {
+    leaderless_since_.reset();
+    is_leaderless_logged_ = false;
+    return;
+  }
+  if (!leaderless_since_) leaderless_since_ = now;
+  if (is_leaderless_logged_ || now - *leaderless_since_ < limits::kRecallPatience) return;
+  is_leaderless_logged_ = true;
+  const raft::Membership& members = node_.replica->core()->membership();
+  std::vector<std::string> voters;
+  for (const raft::Member& one : members.members()) {
+    if (one.role == raft::MemberRole::kVoter) voters.push_back(one.address);
+  }
+  log::warn("this replica's shard has no leader: {} of its replicas must run: {}",
+            voters.size() == members.quorum() ? "all" : fmt::format("at least {}", members.quorum()),
+            fmt::join(voters, ", "));
+}
+
+// Writes this server's topology to the log if that has an older one.
+void Joiner::write_topology() {
+  const TopologyVersion version = node_.topology.version();
+  if (version <= node_.replica->topology_version() || version == writing_) return;
+  writing_ = version;
+  node_.replica->propose_topology({}, node_.topology.message().payload,
+                                  guard_.wrap([this] { writing_ = {}; }));
+}
+
+void Joiner::connect_to_members() {
+  std::vector<Address> wanted;
+  if (const TopologyPtr& topology = node_.topology.current(); topology != nullptr) {
+    const Shard* shard = topology->find_shard_at(node_.self);
+    if (shard != nullptr) wanted = shard->replicas;
+  }
+  if (const auto join = parse_address(node_.options.join); join.ok()) wanted.push_back(*join);
+  // Only the leader can add it, and the other replicas know the leader.
+  for (const auto& link : join_links_) {
+    if (const auto leader = parse_address(link->leadership().leader); link->up() && leader.ok())
+      wanted.push_back(*leader);
+  }
+  std::erase(wanted, node_.self);
+  std::erase_if(join_links_, [&wanted](const auto& link) {
+    return std::find(wanted.begin(), wanted.end(), link->address()) == wanted.end();
+  });
+  PeerLinkHandler& handler = *this;
+  for (const Address& address : wanted) {
+    const bool is_there = std::any_of(join_links_.begin(), join_links_.end(),
+                                      [&address](const auto& link) { return link->address() == address; });
+    if (is_there) continue;
+    join_links_.push_back(std::make_unique<PeerLink>(node_.world, PeerLinkOptions{address, "data server"},
+                                                     node_.topology, handler));
+  }
+}
+
+void Joiner::ask_to_join() {
+  const JoinMessage join{identity_.shard, identity_.replica.value, node_.self.text(), node_.options.level};
+  // It may be the leader, at a new address.
+  if (node_.replica_leads()) return members_.on_join(join);
+  connect_to_members();
+  for (const auto& link : join_links_) {
+    if (!link->up()) continue;
+    write_message(link->output(), join);
+    link->flush();
+  }
+}
+
+// --join: which shard that is.
+void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
+  if (node_.replica != nullptr || node_.options.join.empty() || pong.shard.is_none()) return;
+  identity_.shard = pong.shard;
+  identity_.shard_name = node_.options.name;
+  node_.world.scheduler.defer(guard_.wrap([this] {
+    if (node_.replica != nullptr) return;
+    begin({}, [this](const Result<void>& outcome) {
+      if (!outcome.ok()) on_replica_fault(outcome.error().message);
+    });
+  }));
+}
+
+void Joiner::on_invite(const std::string& address) {
+  if (!is_settled_ || (is_invited_ && node_.options.join == address)) return;
+  const bool is_taken = node_.replica == nullptr ? !node_.options.join.empty()
+                                                 : node_.replica->core() == nullptr || has_joined();
+  if (is_taken) return;
+  log::info("the replica at {} asks this server to join its shard", address);
+  node_.options.join = address;
+  is_invited_ = true;
+}
+
+void Joiner::hand_over(std::function<void()> done) {
+  const bool asked = node_.replica != nullptr && node_.replica->leads() &&
+                     node_.replica->core()->membership().voters() > 1 &&
+                     node_.replica->transfer(std::nullopt).empty();
+  if (!asked || !node_.replica->leads()) return done();
+  handed_over_ = std::move(done);
+  hand_over_until_ = node_.world.clock.turn_time() + limits::kHandOverPatience;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,60 @@
+#include "dataserver/membership/member_keeper.h"
+
+#include <utility>
+
+#include "common/base/log.h"
+
+namespace ringhold {
+
+control::LedShard MemberKeeper::shard() const {
+  const raft::Core& core = *node_.replica->core();
+  control::LedShard shard{identity_.shard, node_.self, {}};
+  for (const raft::Member& member : core.membership().members()) {
+    const raft::Progress* progress = core.progress(member.id);
+    shard.members.push_back(progress == nullptr
+                                ? control::LedShard::Member{member, std::nullopt, core.log().last_index()}
+                                : control::LedShard::Member{member, progress->heard_at, progress->match});
+  }
+  return shard;
+}
+
+void MemberKeeper::on_join(const JoinMessage& join) {
+  if (!leads()) return;
+  const auto wish = answer(join, node_.topology.current().get(), shard(), node_.world.clock.turn_time());
+  if (wish) change(*wish);
+}
+
+void MemberKeeper::invite(const Address& invitee, Invitation::Done done) {
+  invitations_.push_back(std::make_unique<Invitation>(node_, invitee, std::move(done)));
+}
+
+void MemberKeeper::tick() {
+  std::erase_if(invitations_, [](const auto& item) { return item->is_over(); });
+  const TopologyPtr& topology = node_.topology.current();
+  if (!leads() || topology == nullptr) return;
+  const auto todo = plan_.step(node_.world.clock.turn_time(), *topology, shard());
+  if (todo.successor) {
+    log::info("shard '{}': transferring leadership to {}: this server is no longer in servers.json",
+              identity_.shard_name, todo.successor->address);
+    if (node_.replica->transfer(todo.successor->id).empty()) return;
+  }
+  if (invitations_.empty()) {
+    for (const Address& invitee : todo.to_invite) {
+      invite(invitee, [](const Result<void>& invited) {
+        if (!invited.ok()) log::debug("invitation: {}", invited.error().message);
+      });
+    }
+  }
+  if (todo.change) change(*todo.change);
+}
+
+void MemberKeeper::change(const control::MemberChange& change) {
+  const std::string refused = node_.replica->change_membership(change.change);
+  if (refused.empty()) {
+    log::info("shard '{}': {}", identity_.shard_name, change.what);
+  } else {
+    log::debug("shard '{}': {}: delayed: {}", identity_.shard_name, change.what, refused);
+  }
+}
+
+}  // namespace ringhold

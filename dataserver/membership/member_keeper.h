@@ -1,0 +1,40 @@
+// MemberKeeper: the leader's part in keeping its shard's members in line with the topology. The rules are in
+// cluster/control/members.h.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "cluster/control/members.h"
+#include "cluster/raft_io/identity.h"
+#include "dataserver/membership/invitation.h"
+#include "dataserver/node.h"
+
+namespace ringhold {
+
+class MemberKeeper {
+ public:
+  // `identity` names the shard, and may still change. Both must outlive the object.
+  MemberKeeper(Node& node, const raft_io::Identity& identity) : node_(node), identity_(identity) {}
+
+  // A replica asks to join a shard.
+  void on_join(const JoinMessage& join);
+  // Asks a server to join this shard.
+  void invite(const Address& invitee, Invitation::Done done);
+  // Every limits::kJoinInterval.
+  void tick();
+
+ private:
+  // Also true while the topology lists this server for another shard: other processes are not told then, and
+  // another replica has to take over.
+  bool leads() const { return node_.replica != nullptr && node_.replica->leads(); }
+  control::LedShard shard() const;
+  void change(const control::MemberChange& change);
+
+  Node& node_;
+  const raft_io::Identity& identity_;
+  control::MemberPlan plan_;
+  std::vector<std::unique_ptr<Invitation>> invitations_;
+};
+
+}  // namespace ringhold

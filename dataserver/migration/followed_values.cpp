@@ -1,0 +1,48 @@
+#include "dataserver/migration/followed_values.h"
+
+#include "common/base/limits.h"
+#include "dataserver/backup/apply_edits.h"
+
+namespace ringhold {
+
+// Changes of packed values are not described.
+void FollowedValues::follow(const Entry& entry, Database database) {
+  if (entry.is_packed() || entry.bytes() <= limits::kMoveEditedBytesMin) return;
+  values_.try_emplace({database, std::string(entry.key())}, bytes_);
+}
+
+void FollowedValues::forget(const NamedKey& key) {
+  if (values_.erase(key) > 0) edited_.erase(key);
+}
+
+void FollowedValues::clear() {
+  values_.clear();
+  edited_.clear();
+}
+
+ValueEdits* FollowedValues::edits_of(const NamedKey& key) {
+  const auto found = values_.find(key);
+  if (found == values_.end() || bytes_ > limits::kMoveEditsBytesMax + store_.live_bytes() / 4) return nullptr;
+  if (found->second.empty()) edited_.insert(key);
+  return &found->second;
+}
+
+std::string FollowedValues::take(std::size_t bytes_max, const std::optional<NamedKey>& incomplete) {
+  ByteBuffer out;
+  ByteBuffer some;
+  for (std::size_t left = edited_.size(); left > 0 && out.size() < bytes_max; --left) {
+    const auto next = edited_.upper_bound(taken_last_);
+    const NamedKey& key = taken_last_ = next == edited_.end() ? *edited_.begin() : *next;
+    if (key == incomplete) continue;
+    ValueEdits& edits = values_.at(key);
+    if (!edits.empty()) {
+      some.clear();
+      edits.take(*store_.peek(store_.hash(key.name, key.database)), bytes_max - out.size(), some);
+      write_edited_key(out, {key.database, key.name, some.view()});
+    }
+    if (edits.empty()) edited_.erase(key);
+  }
+  return std::string(out.view());
+}
+
+}  // namespace ringhold

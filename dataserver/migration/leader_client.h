@@ -1,0 +1,82 @@
+// LeaderClient: sends requests to the leader of another shard. Each one is repeated until it is answered,
+// also to the next leader, so requests must be idempotent.
+//
+//   links to all its replicas ─▶ one of them leads ─▶ asked ─┬─▶ an answer
+//                                                            └─▶ not ready, or the link breaks: asked again
+//
+// It has no timeout: its owner may destroy it at any time, but not in a callback of a link.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cluster/upstream/peer_link.h"
+#include "common/base/guard.h"
+#include "common/base/script_cache.h"
+#include "common/reactor/world.h"
+
+namespace ringhold {
+
+class LeaderClient final : private PeerLinkHandler {
+ public:
+  // `spread`: see PeerLinkOptions.
+  LeaderClient(const World& world, TopologyHolder& topology, const Shard& shard,
+               std::chrono::milliseconds spread);
+
+  struct Question {
+    EditAsk ask = EditAsk::kHandOver;
+    TopologyVersion version;
+    // Called for each attempt, because the payload may contain the time.
+    std::function<std::string()> payload;
+  };
+  // Called once, in a later callback.
+  using Done = std::function<void(const EditResultMessage&)>;
+  // One at a time.
+  void ask(Question question, Done done);
+
+  // The leader gets these scripts before each attempt of the next question.
+  void send_scripts(std::vector<ScriptText> texts) { scripts_ = std::move(texts); }
+
+  // Whether the shard has a known leader.
+  bool has_leader() const;
+  // Whether this is the right object for `shard` with its present replicas.
+  bool leads_to(const Shard& shard) const;
+  // Why there is no answer yet, as a text.
+  const std::string& why_silent() const { return why_silent_; }
+  // Sends the topology to those servers of the other shard that have not said that they know it.
+  void show_topology();
+  // Whether there are none.
+  bool has_shown_topology() const;
+
+ private:
+  void on_link_up(PeerLink& link) override { ask_at(link); }
+  void on_link_leader(PeerLink& link) override { ask_at(link); }
+  void on_link_down(PeerLink& link) override { note_silence(link); }
+  void on_link_failed(PeerLink& link) override { note_silence(link); }
+  void on_link_edit_result(PeerLink& link, const EditResultMessage& result) override;
+  void note_silence(const PeerLink& link);
+  void ask_all();
+  void connect(const Address& address, std::chrono::milliseconds spread = {});
+  void ask_at(PeerLink& link);
+
+  World world_;
+  TopologyHolder& topology_;
+  Id128 shard_;
+  std::string name_;
+  std::vector<Address> replicas_;
+  Question question_;
+  Done done_;
+  std::vector<ScriptText> scripts_;
+  std::string why_silent_;
+  std::uint64_t next_request_ = 1;
+  std::uint64_t first_request_ = 1;  // the first request number of the current question
+  std::vector<std::unique_ptr<PeerLink>> links_;
+  std::unique_ptr<Timer> timer_;  // for the next attempt
+  Guard guard_;
+};
+
+}  // namespace ringhold

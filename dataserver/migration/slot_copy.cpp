@@ -1,0 +1,159 @@
+#include "dataserver/migration/slot_copy.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/base/slot.h"
+
+namespace ringhold {
+
+namespace {
+
+// Keys that are looked at together.
+constexpr std::size_t kStep = 64;
+
+}  // namespace
+
+void SlotCopy::Piece::put_into(Arrival& arrival) const {
+  arrival.begins_again = begins_again;
+  for (const NamedKey& key : gone) arrival.gone.push_back({key.database, key.name});
+  arrival.entries = keys.entries;
+  arrival.part = keys.part;
+  arrival.edits = edits;
+}
+
+SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(slots) {
+  go_to_slot(0);
+  store_.watch(this);
+}
+
+void SlotCopy::set_target_level(ReleaseLevel level) {
+  // The receiver would let a later deadline overflow when it adds the difference between the clocks.
+  if (level < kLevelOfMovedTimes)
+    packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
+  // Before kLevelOfOneOrder a set may have a member twice, which the receiver has once.
+  sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder;
+}
+
+void SlotCopy::go_to_slot(std::uint32_t from) {
+  while (from < kAllSlots && !moves(from)) ++from;
+  position_ = {from, 0};
+}
+
+void SlotCopy::on_change(const HashedKey& key) {
+  if (!has_passed(key)) return;
+  NamedKey name{database_of(key.slot), std::string(key.bytes)};
+  followed_.forget(name);
+  changed_.insert(std::move(name));
+}
+
+ValueEdits* SlotCopy::on_edit(const HashedKey& key) {
+  if (!has_passed(key)) return nullptr;
+  ValueEdits* edits = followed_.edits_of({database_of(key.slot), std::string(key.bytes)});
+  if (edits == nullptr) on_change(key);
+  return edits;
+}
+
+// If other keys that move are left, the flushed ones are deleted one by one. They are few: a whole database
+// moves together with others only up to limits::kMoveBytesMax.
+void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
+  bool loses_keys = false;
+  bool keeps_keys = false;
+  for (std::uint32_t slot = 0; slot < kAllSlots; ++slot) {
+    if (moves(slot) && store_.slot_size(Slot{static_cast<std::uint16_t>(slot)}) > 0)
+      (slot >= first && slot < end ? loses_keys : keeps_keys) = true;
+  }
+  if (!loses_keys) return;
+  if (!keeps_keys) return begin_again();
+  for (std::uint32_t slot = first; slot < end && slot <= position_.slot; ++slot) {
+    if (!moves(slot)) continue;
+    const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
+    const auto visit = [&](const Entry& entry) { on_change(store_.hash(entry.key(), database)); };
+    store_.scan({slot, 0}, std::numeric_limits<std::size_t>::max(), visit, slot + 1);
+  }
+}
+
+// There is nothing to walk: every key that comes from now on is a change.
+void SlotCopy::begin_again() {
+  packer_.clear();
+  in_parts_.reset();
+  followed_.clear();
+  skipped_.clear();
+  changed_.clear();
+  go_to_slot(kAllSlots);
+  packs_changed_ = false;
+  begins_again_ = true;
+}
+
+SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
+  Piece piece;
+  piece.begins_again = std::exchange(begins_again_, false);
+  while (!packer_.is_full() && !has_packed_all())
+    skipped_.empty() ? walk_some(log_time) : pack_skipped(log_time);
+  if (!packer_.is_full()) pack_changed(piece, log_time);
+  if (!packer_.empty()) piece.keys = packer_.take();
+  if (packer_.empty()) in_parts_.reset();
+  const std::size_t edit_bytes_max = limits::kMovePieceBytes * limits::kMoveEditPieces;
+  piece.edits = followed_.take(edit_bytes_max, in_parts_);
+  is_behind_edits_ = piece.edits.size() >= edit_bytes_max;
+  left_before_ = std::exchange(left_, changed_.size());
+  return piece;
+}
+
+void SlotCopy::pack(const Entry& entry, Database database, UnixMs log_time) {
+  packer_.add(entry, database, log_time);
+  if (packer_.has_parts()) in_parts_ = {database, std::string(entry.key())};
+  if (sends_edits_) followed_.follow(entry, database);
+}
+
+void SlotCopy::walk_some(UnixMs log_time) {
+  const std::uint32_t slot = position_.slot;
+  const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
+  const auto visit = [&](const Entry& entry) {
+    packer_.is_full() ? skipped_.push_back({database, std::string(entry.key())})
+                      : pack(entry, database, log_time);
+  };
+  position_ = store_.scan(position_, kStep, visit, slot + 1);
+  if (position_.slot != slot) go_to_slot(slot + 1);
+}
+
+// It was never sent, so it does not matter whether it has changed or gone.
+void SlotCopy::pack_skipped(UnixMs log_time) {
+  const NamedKey& key = skipped_.back();
+  changed_.erase(key);
+  if (const Entry* entry = peek(key); entry != nullptr) pack(*entry, key.database, log_time);
+  skipped_.pop_back();
+}
+
+void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
+  packs_changed_ = true;
+  std::size_t bytes = 0;
+  while (!packer_.is_full() && !changed_.empty() && bytes < limits::kMovePieceBytes) {
+    const NamedKey key = std::move(changed_.extract(changed_.begin()).value());
+    if (const Entry* entry = peek(key); entry != nullptr) {
+      pack(*entry, key.database, log_time);
+    } else {
+      bytes += key.name.size();
+      piece.gone.push_back(key);
+    }
+  }
+}
+
+bool SlotCopy::is_nearly_done() const {
+  if (!is_walked() || !packer_.empty() || changed_.size() > limits::kMoveChangedMax) return false;
+  std::uint64_t bytes = followed_.bytes();
+  for (const NamedKey& key : changed_) {
+    if (const Entry* entry = peek(key); entry != nullptr) bytes += entry->bytes();
+  }
+  return bytes <= limits::kMoveChangedBytesMax;
+}
+
+std::optional<std::size_t> SlotCopy::pieces_to_catch_up() const {
+  if (left_ <= limits::kMoveChangedMax) return 0;
+  if (left_ >= left_before_) return std::nullopt;
+  return (left_ - limits::kMoveChangedMax - 1) / (left_before_ - left_) + 1;
+}
+
+}  // namespace ringhold

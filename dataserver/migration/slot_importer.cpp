@@ -1,0 +1,91 @@
+#include "dataserver/migration/slot_importer.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "common/base/limits.h"
+#include "dataserver/node.h"
+#include "dataserver/replica/entry_codec.h"
+
+namespace ringhold {
+
+namespace {
+
+// Why a durable shard cannot append the request to its log, or empty if it can.
+std::string why_not_logged(const Node& node) {
+  if (!node.replica_leads() || !node.replica->leads_with_all())
+    return fmt::format("{} does not lead its shard, or not yet", node.self.text());
+  if (node.log_level() >= kLevelOfMoves) return {};
+  return fmt::format("not all replicas of the shard of {} know that slots can move: upgrade them",
+                     node.self.text());
+}
+
+}  // namespace
+
+std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
+  const std::string self = node_.self.text();
+  if (std::string why = node_.is_durable() ? why_not_logged(node_) : std::string(); !why.empty()) return why;
+  const TopologyPtr& topology = node_.moves()->topology();
+  if (node_.served_shard().is_none() || topology == nullptr || topology->version < arrival.version)
+    return fmt::format("{} has not heard of topology {} yet", self, arrival.version.text());
+  const Shard* from = topology->find_shard(arrival.from);
+  if (!node_.is_durable() && from != nullptr && from->is_durable()) {
+    return fmt::format(
+        "{} is a cache, and cannot take over keys that are kept on disk: start it with --data-dir", self);
+  }
+  if (arrival.step != Arrival::Step::kKeys) return {};
+  const std::uint64_t bytes = node_.store.live_bytes() + node_.moves()->hidden_bytes();
+  const bool is_full =
+      node_.options.max_memory != 0 && !node_.can_evict() && bytes > node_.options.max_memory;
+  return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
+}
+
+// Of several differences, the least contains the least time of a message's way.
+std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
+  const UnixMs ahead = node_.fresh_log_time() - open.log_time;
+  if (std::abs(ahead) <= limits::kSameClockMax.count()) {
+    comparisons_.erase(open.from);
+    return 0;
+  }
+  const auto [found, is_new] = comparisons_.try_emplace(open.from);
+  Comparison& comparison = found->second;
+  if (is_new || comparison.attempt != open.attempt) comparison = {open.attempt, 0, ahead};
+  comparison.least = std::min(comparison.least, ahead);
+  if (++comparison.times < limits::kClockComparisons) return std::nullopt;
+  const UnixMs least = comparison.least;
+  comparisons_.erase(found);
+  return least;
+}
+
+void SlotImporter::take(std::string_view payload, const Answer& answer) {
+  std::optional<Arrival> arrival = decode_arrival(payload);
+  if (!arrival) return answer(EditStatus::kRefused, "the request is malformed");
+  if (const std::string why = why_not_ready(*arrival); !why.empty())
+    return answer(EditStatus::kNotReady, why);
+  std::string entry(payload);
+  if (arrival->step == Arrival::Step::kOpen) {
+    const std::optional<UnixMs> ahead = time_ahead(*arrival);
+    if (!ahead) return answer(EditStatus::kNotReady, "the clocks of the two shards are being compared");
+    if (std::abs(*ahead) > limits::kClockSkewMax.count()) {
+      return answer(
+          EditStatus::kNotReady,
+          fmt::format("the clocks of the two shards are {} ms apart: set them right", std::abs(*ahead)));
+    }
+    arrival->log_time_here = arrival->log_time + *ahead;
+    entry = encode_payload(*arrival);
+  }
+  Arrival step;
+  step.from = arrival->from;
+  step.attempt = arrival->attempt;
+  step.place = arrival->place;
+  node_.log_move(std::move(entry), /*is_behind=*/false, [&node = node_, answer, step](bool is_applied) {
+    if (!is_applied) return answer(EditStatus::kNotReady, "its shard has changed its leader");
+    const bool has_it = node.moves()->has(step);
+    answer(has_it ? EditStatus::kApplied : EditStatus::kRefused,
+           has_it ? "" : "the other shard knows nothing of this attempt");
+  });
+}
+
+}  // namespace ringhold

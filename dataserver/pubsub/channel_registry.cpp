@@ -1,0 +1,203 @@
+#include "dataserver/pubsub/channel_registry.h"
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+#include "common/base/slot.h"
+#include "dataserver/node.h"
+
+namespace ringhold {
+
+namespace {
+
+// Whether messages about keys may come by it.
+bool may_be_of_keys(ChannelKind kind, std::string_view name) {
+  constexpr std::string_view kOfKeys = "__key";
+  const std::size_t plain = kind == ChannelKind::kPattern ? name.find_first_of("*?[\\") : name.size();
+  return kind != ChannelKind::kShard && name.substr(0, std::min(plain, kOfKeys.size())) ==
+                                            kOfKeys.substr(0, std::min(plain, kOfKeys.size()));
+}
+
+}  // namespace
+
+void ChannelRegistry::listen(std::span<const std::string_view> args, ListeningLink& link,
+                             std::uint64_t request) {
+  const auto kind = static_cast<ChannelKind>(args[2].empty() ? 'c' : args[2].front());
+  const ChannelName name{kind, std::string(args[1])};
+  Listeners& listeners = names_[name];
+  listeners.is_everywhere = find_command(args).row->id == CommandId::kListenEverywhere;
+  if (kind == ChannelKind::kPattern && listeners.pattern == nullptr) {
+    // One that is beyond all bounds matches nothing.
+    if (Result<Glob> glob = Glob::parse(name.text); glob.ok())
+      listeners.pattern = std::make_unique<Glob>(std::move(*glob));
+  }
+  auto group = std::find_if(listeners.groups.begin(), listeners.groups.end(),
+                            [&link](const Group& known) { return known.link == &link; });
+  if (group == listeners.groups.end()) group = listeners.groups.insert(group, {&link, {}});
+  group->requests.insert(request);
+  requests_[{&link, request}] = name;
+  if (!listeners.hears_of_keys && may_be_of_keys(name.kind, name.text)) {
+    listeners.hears_of_keys = true;
+    node_.key_events.set_wanted(++of_keys_ > 0);
+  }
+}
+
+void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
+  const auto& [who, name] = *request;
+  const auto listeners = names_.find(name);
+  std::vector<Group>& groups = listeners->second.groups;
+  const auto group = std::find_if(groups.begin(), groups.end(),
+                                  [&who = who](const Group& known) { return known.link == who.first; });
+  group->requests.erase(who.second);
+  if (group->requests.empty()) groups.erase(group);
+  if (groups.empty()) {
+    if (listeners->second.hears_of_keys) node_.key_events.set_wanted(--of_keys_ > 0);
+    names_.erase(listeners);
+  }
+  requests_.erase(request);
+}
+
+void ChannelRegistry::end(ListeningLink& link, std::uint64_t request) {
+  const auto found = requests_.find({&link, request});
+  if (found == requests_.end()) return;
+  remove(found);
+  link.on_listening_end(request, ReplyStatus::kDone);
+}
+
+void ChannelRegistry::forget(ListeningLink& link) {
+  for (auto next = requests_.lower_bound({&link, 0}); next != requests_.end() && next->first.first == &link;)
+    remove(next++);
+}
+
+std::size_t ChannelRegistry::tell(const Listeners& listeners, std::string_view channel,
+                                  std::string_view text) const {
+  std::size_t count = 0;
+  for (const Group& group : listeners.groups) {
+    count += group.requests.size();
+    group.link->on_message({group.requests.begin(), group.requests.end()}, channel, text);
+  }
+  return count;
+}
+
+std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, std::string_view text) {
+  std::size_t count = 0;
+  if (const auto found = names_.find({kind, std::string(channel)}); found != names_.end())
+    count = tell(found->second, channel, text);
+  if (kind == ChannelKind::kShard) return count;
+  for (auto next = names_.lower_bound({ChannelKind::kPattern, {}});
+       next != names_.end() && next->first.kind == ChannelKind::kPattern; ++next) {
+    const Listeners& listeners = next->second;
+    if (listeners.pattern != nullptr && listeners.pattern->matches(channel))
+      count += tell(listeners, channel, text);
+  }
+  return count;
+}
+
+// If all servers know the channel, only one of them sends the message.
+bool ChannelRegistry::is_told_here(const ChannelName& name, const Listeners& listeners) const {
+  return !listeners.is_everywhere || node_.ownership.owns(slot_of(name.text));
+}
+
+std::size_t ChannelRegistry::count(ChannelKind kind, std::string_view name) const {
+  const auto found = names_.find({kind, std::string(name)});
+  if (found == names_.end() || !is_told_here(found->first, found->second)) return 0;
+  std::size_t count = 0;
+  for (const Group& group : found->second.groups) count += group.requests.size();
+  return count;
+}
+
+void ChannelRegistry::list(ChannelKind kind, std::span<const std::string_view> pattern,
+                           ReplyWriter& reply) const {
+  const Result<Glob> glob = Glob::parse(pattern.empty() ? std::string_view("*") : pattern.front());
+  if (!glob) return reply.error(glob.error().message);
+  std::vector<std::string_view> found;
+  for (const auto& [name, listeners] : names_) {
+    if (name.kind == kind && is_told_here(name, listeners) && glob->matches(name.text))
+      found.emplace_back(name.text);
+  }
+  reply.array(found.size());
+  for (const std::string_view name : found) reply.bulk(name);
+}
+
+void ChannelRegistry::answer(const CommandRow& row, std::span<const std::string_view> args,
+                             ReplyWriter& reply) const {
+  const bool is_of_shards =
+      row.id == CommandId::kPubsubShardchannels || row.id == CommandId::kPubsubShardnumsub;
+  const ChannelKind kind = is_of_shards ? ChannelKind::kShard : ChannelKind::kChannel;
+  const auto own = args.subspan(2);
+  if (row.id == CommandId::kPubsubNumpat) {
+    const auto patterns = std::count_if(names_.begin(), names_.end(), [](const auto& entry) {
+      return entry.first.kind == ChannelKind::kPattern;
+    });
+    return reply.integer(patterns);
+  }
+  if (row.id == CommandId::kPubsubChannels || row.id == CommandId::kPubsubShardchannels)
+    return list(kind, own, reply);
+  reply.array(2 * own.size());
+  for (const std::string_view name : own) {
+    reply.bulk(name);
+    reply.integer(static_cast<std::int64_t>(count(kind, name)));
+  }
+}
+
+void ChannelRegistry::remove_own(const ChannelName& name) {
+  if (const auto found = own_.find(name); --found->second == 0) own_.erase(found);
+}
+
+std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
+  const auto found = names_.find(name);
+  if (found == names_.end() || !is_told_here(name, found->second)) return 0;
+  std::size_t count = 0;
+  for (const Group& group : found->second.groups)
+    count += group.link->is_of_data_server() ? 0 : group.requests.size();
+  return count;
+}
+
+void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::string_view> args,
+                                   ReplyWriter& reply) const {
+  if (row.id == CommandId::kPubsubNumpat) {
+    const auto is_pattern = [](const auto& entry) { return entry.first.kind == ChannelKind::kPattern; };
+    const auto at_proxies = std::count_if(names_.begin(), names_.end(), [&](const auto& entry) {
+      return is_pattern(entry) && !own_.contains(entry.first) && count_at_proxies(entry.first) > 0;
+    });
+    return reply.integer(at_proxies + std::count_if(own_.begin(), own_.end(), is_pattern));
+  }
+  const ChannelKind kind =
+      row.id == CommandId::kPubsubShardnumsub ? ChannelKind::kShard : ChannelKind::kChannel;
+  reply.array(2 * (args.size() - 2));
+  for (const std::string_view text : args.subspan(2)) {
+    const ChannelName name{kind, std::string(text)};
+    const auto own = own_.find(name);
+    reply.bulk(text);
+    reply.integer(static_cast<std::int64_t>(count_at_proxies(name) + (own == own_.end() ? 0 : own->second)));
+  }
+}
+
+// --- who is served here ---
+
+void ChannelRegistry::check_soon() {
+  if (std::exchange(checks_soon_, true)) return;
+  node_.world.scheduler.defer(guard_.wrap([this] {
+    checks_soon_ = false;
+    check();
+  }));
+}
+
+void ChannelRegistry::check() {
+  const bool leads = node_.leads();
+  const bool is_new = leads && (!has_led_ || served_since_ != node_.ownership.changed_at());
+  has_led_ = leads;
+  served_since_ = node_.ownership.changed_at();
+  if (is_new) settled_at_ = node_.world.clock.turn_time() + limits::kListenersReturn;
+  for (auto next = requests_.begin(); next != requests_.end();) {
+    const auto request = next++;
+    const bool is_here = names_.find(request->second)->second.is_everywhere ||
+                         node_.ownership.owns(slot_of(request->second.text));
+    if (leads && is_here) continue;
+    const Request who = request->first;
+    remove(request);
+    who.first->on_listening_end(who.second, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
+  }
+}
+
+}  // namespace ringhold

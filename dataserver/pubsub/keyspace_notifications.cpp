@@ -1,0 +1,131 @@
+#include "dataserver/pubsub/keyspace_notifications.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "common/base/log.h"
+#include "dataserver/node.h"
+
+namespace ringhold {
+
+namespace {
+
+// What a script has written is not in the log before it ends.
+constexpr auto kScriptPause = std::chrono::milliseconds(5);
+
+std::pair<std::string_view, KeyEventClass> described(KeyEvent event) {
+  switch (event) {
+    case KeyEvent::kDel:
+      return {"del", KeyEventClass::kGeneric};
+    case KeyEvent::kEvicted:
+      return {"evicted", KeyEventClass::kEvicted};
+    case KeyEvent::kExpired:
+      return {"expired", KeyEventClass::kExpired};
+    case KeyEvent::kSet:
+      return {"set", KeyEventClass::kString};
+    case KeyEvent::kNew:
+      return {"new", KeyEventClass::kNew};
+    case KeyEvent::kMiss:
+      return {"keymiss", KeyEventClass::kMiss};
+    case KeyEvent::kOverwritten:
+    case KeyEvent::kNone:
+      break;
+  }
+  return {};
+}
+
+// As the clients of a database know it.
+int shown_number(Database database) {
+  return database == kOneRedis ? 0 : database.number;
+}
+
+}  // namespace
+
+KeyspaceNotifications::KeyspaceNotifications(Node& node)
+    : node_(node), timer_(node.world.scheduler.make_timer([this] { tell(); })) {}
+
+KeyspaceNotifications::~KeyspaceNotifications() {
+  node_.store.tell_events(nullptr);
+}
+
+void KeyspaceNotifications::set_wanted(bool wanted) {
+  if (std::exchange(is_wanted_, wanted) != wanted) node_.store.tell_events(wanted ? this : nullptr);
+}
+
+void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
+  const bool overwrote = std::exchange(overwrites_, what == KeyEvent::kOverwritten);
+  if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
+  NamedKey name{database_of(key.slot), std::string(key.bytes)};
+  // A durable shard evicts by deleting.
+  const bool is_for_room = node_.replica != nullptr && node_.replica->is_evicting();
+  if (what == KeyEvent::kDel && (is_for_room || node_.logged_eviction.is_evicting(name)))
+    what = KeyEvent::kEvicted;
+  const auto [event, which] = described(what);
+  add(event, which, std::move(name), events_.size());
+}
+
+void KeyspaceNotifications::on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
+                                       std::size_t position) {
+  add(name, which, {database_of(key.slot), std::string(key.bytes)}, position);
+}
+
+void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, NamedKey key,
+                                std::size_t position) {
+  if (!tells_of(which)) return;
+  if (bytes_ > limits::kKeyEventsBytesMax) {
+    ++dropped_;
+    return;
+  }
+  bytes_ += sizeof(Event) + key.name.size();
+  const std::uint64_t ahead = node_.replica != nullptr ? node_.replica->batch_ahead() : 0;
+  if (std::exchange(ahead_, ahead) != ahead) committed_ = events_.size();
+  events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
+                 {name, which, std::move(key)});
+  if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
+}
+
+bool KeyspaceNotifications::tells_of(KeyEventClass which) const {
+  const bool is_in_all = which != KeyEventClass::kNew && which != KeyEventClass::kMiss;
+  return (is_in_all && classes_.find('A') != std::string::npos) ||
+         classes_.find(static_cast<char>(which)) != std::string::npos;
+}
+
+// A leader may be ahead of its log all the time, with one batch after the other.
+std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
+  std::vector<Event> events = std::exchange(events_, {});
+  if (ahead_ != 0 && node_.replica != nullptr && node_.replica->batch_ahead() == ahead_) {
+    const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_);
+    events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
+    events.erase(rest, events.end());
+    timer_->start(kScriptPause);
+  }
+  committed_ = 0;
+  for (const Event& event : events) bytes_ -= sizeof(Event) + event.key.name.size();
+  return events;
+}
+
+void KeyspaceNotifications::tell() {
+  // A command that has paused relies on the positions of events.
+  if (node_.replica != nullptr && node_.replica->is_ahead() && node_.work.is_busy())
+    return timer_->start(kScriptPause);
+  const std::vector<Event> events = take_committed();
+  const std::uint64_t dropped = std::exchange(dropped_, 0);
+  if (!node_.leads()) return;
+  if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
+  const bool by_key = classes_.find('K') != std::string::npos;
+  const bool by_event = classes_.find('E') != std::string::npos;
+  for (const auto& [event, which, key] : events) {
+    const int database = shown_number(key.database);
+    if (by_key)
+      node_.channels.send(ChannelKind::kChannel, fmt::format("__keyspace@{}__:{}", database, key.name),
+                          event);
+    if (by_event)
+      node_.channels.send(ChannelKind::kChannel, fmt::format("__keyevent@{}__:{}", database, event),
+                          key.name);
+  }
+}
+
+}  // namespace ringhold

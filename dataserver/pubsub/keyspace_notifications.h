@@ -1,0 +1,64 @@
+// KeyspaceNotifications: tells clients about changes of keys, by messages on the channels
+// `__keyspace@0__:KEY` and
+// `__keyevent@0__:EVENT`, in Redis's words.
+//
+// It costs nothing while there are no subscriptions. Only the leader of a shard sends events, once a change
+// is in the log; at a failover, an event may be lost or sent twice.
+//
+// Owned by the Node; on its loop.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/reactor/world.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+struct Node;
+
+class KeyspaceNotifications final : private KeyEventListener {
+ public:
+  explicit KeyspaceNotifications(Node& node);
+  ~KeyspaceNotifications() override;
+  KeyspaceNotifications(const KeyspaceNotifications&) = delete;
+  KeyspaceNotifications& operator=(const KeyspaceNotifications&) = delete;
+
+  void set_wanted(bool wanted);
+  // notify-keyspace-events: some of `AKEg$lshzxetmn`.
+  const std::string& classes() const { return classes_; }
+  void set_classes(std::string classes) { classes_ = std::move(classes); }
+
+ private:
+  struct Event {
+    std::string_view name;
+    KeyEventClass which;
+    NamedKey key;
+  };
+  void on_event(KeyEvent what, const HashedKey& key) override;
+  void on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
+                  std::size_t position) override;
+  std::size_t told() const override { return events_.size(); }
+  KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
+  void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
+  bool tells_of(KeyEventClass which) const;
+  std::vector<Event> take_committed();
+  void tell();
+
+  Node& node_;
+  std::vector<Event> events_;
+  std::size_t bytes_ = 0;      // of those
+  std::uint64_t dropped_ = 0;  // beyond limits::kKeyEventsBytesMax, and not logged yet
+  std::uint64_t ahead_ = 0;    // Replica::batch_ahead() at the last event
+  std::size_t committed_ = 0;  // the events before that batch
+  std::unique_ptr<Timer> timer_;
+  bool is_wanted_ = false;
+  bool overwrites_ = false;  // the next key that is created has just been removed for that
+  std::string classes_ = "AKE";
+};
+
+}  // namespace ringhold

@@ -1,0 +1,184 @@
+// DataSession: commands about this server, its backups, its shard and its cluster.
+#include "dataserver/session/data_session.h"
+
+#include "cluster/admin/cluster_commands.h"
+#include "cluster/admin/member_commands.h"
+#include "common/base/text.h"
+#include "common/process/metrics_text.h"
+#include "dataserver/membership/member_commands.h"
+#include "dataserver/session/server_info.h"
+
+namespace ringhold {
+
+// A command about its shard, which the leader has to execute.
+void DataSession::ask_leader(const CommandRow& row, Args args) {
+  const Shard* own = node_.own_shard();
+  const auto slot = own == nullptr ? std::nullopt : node_.router.topology()->first_slot(*own);
+  if (!slot) return answer_no_leader();
+  const Ticket ticket = defer();
+  channel().submit_to_slot({row, args, client().version, client().role}, *slot, *this, ticket);
+}
+
+void DataSession::execute_about_server(const CommandRow& row, Args args) {
+  if (row.id == CommandId::kShutdown) {
+    shut_down(args, node_.on_shutdown_request);
+  } else if (row.id == CommandId::kDebugSleep) {
+    sleep(args);
+  } else if (row.id == CommandId::kReady) {
+    answer_ready();
+  } else if (row.name.starts_with("cluster")) {
+    execute_cluster(row, args);
+  } else if (row.id == CommandId::kMemberList) {
+    ReplyWriter writer = reply();
+    write_member_list(writer, cluster_status(node_), args);
+  } else if (row.id == CommandId::kMemberAdd) {
+    invite(args);
+  } else if (row.id == CommandId::kMemberTransfer && node_.follows() && node_.can_forward()) {
+    ask_leader(row, args);
+  } else if (row.name.starts_with("member")) {
+    ReplyWriter writer = reply();
+    execute_member_command(node_, row, args, writer);
+  } else if (row.id == CommandId::kSave || row.id == CommandId::kBgsave || row.id == CommandId::kLastsave) {
+    execute_backup(row, args);
+  } else {
+    const bool metrics = row.id == CommandId::kMetrics;
+    const WorkerSnapshot workers =
+        host_.snapshot(metrics ? ServerNeeds{.stats = true} : server_command_needs(row));
+    const NodeFigures figures = node_figures(node_);
+    const ProcessSnapshot process{node_.facts,
+                                  workers,
+                                  figures.store,
+                                  figures.cluster,
+                                  *node_.options.probe,
+                                  row.id == CommandId::kTime ? key_time() : world().clock.wall_ms(),
+                                  world().clock.turn_time(),
+                                  figures.extra,
+                                  figures.backup,
+                                  figures.replication};
+    if (metrics) {
+      answer_metrics(process);
+      return;
+    }
+    ReplyWriter writer = reply();
+    ServerCommandContext context{
+        row, args, writer, mutable_client(), process, node_.config, environment().authenticator};
+    execute_server_command(context);
+    host_.apply(context.effects);
+  }
+}
+
+void DataSession::complete_with(Ticket ticket, const Result<void>& outcome) {
+  ByteBuffer text;
+  ReplyWriter writer(text, client().version);
+  outcome.ok() ? writer.ok() : writer.error("ERR " + outcome.error().message);
+  complete(ticket, text.view());
+}
+
+void DataSession::invite(Args args) {
+  const Result<Address> invitee = server_to_invite(node_, args);
+  if (!invitee) return error("ERR " + invitee.error().message);
+  node_.invite(*invitee, guard_.wrap([this, ticket = defer()](const Result<void>& outcome) {
+    complete_with(ticket, outcome);
+  }));
+}
+
+void DataSession::answer_metrics(const ProcessSnapshot& process) {
+  MetricsWriter metrics;
+  write_process_metrics(metrics, process);
+  write_store_metrics(metrics, process, node_.backup != nullptr);
+  metrics
+      .family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
+              "Commands that were forwarded to another server.")
+      .sample(static_cast<double>(node_.forwarded));
+  if (node_.replica != nullptr && node_.replica->core() != nullptr) write_replica_metrics(metrics, node_);
+  reply().verbatim(metrics.take());
+}
+
+void DataSession::answer_ready() {
+  if (node_.topology.remembered() != nullptr) {
+    error("NOTREADY the topology restored from the backup is not confirmed yet");
+  } else if (node_.is_misplaced) {
+    error("NOTREADY this server does not take part in the cluster: " + node_.leadership().trouble);
+  } else if (node_.ownership.count() == 0) {
+    error("NOTREADY this server has no slots: no topology lists it");
+  } else if (node_.is_durable() && node_.leadership().leader.empty()) {
+    error("NOTREADY this replica's shard has no leader at the moment");
+  } else {
+    reply().simple("READY");
+  }
+}
+
+// SAVE, BGSAVE [SCHEDULE] and LASTSAVE. Both kinds of saving go on beside everything else; SAVE answers at
+// the end.
+void DataSession::execute_backup(const CommandRow& row, Args args) {
+  if (node_.replica != nullptr) {
+    save_replica(row);
+    return;
+  }
+  if (node_.backup == nullptr) {
+    error("ERR this server makes no backups: start it with --backup FILE");
+    return;
+  }
+  BackupJob& backup = *node_.backup;
+  if (row.id == CommandId::kLastsave) {
+    reply().integer(backup.figures().last_success_s);
+  } else if (row.id == CommandId::kBgsave) {
+    if (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))) {
+      error("ERR syntax error");
+    } else if (backup.running()) {
+      error("ERR Background save already in progress");
+    } else {
+      backup.start(BackupJob::Pace::kGentle, {});
+      reply().simple("Background saving started");
+    }
+  } else {
+    wait_for_backup(defer(), node_.store.changes());
+  }
+}
+
+// All that was acknowledged is on the disk anyway; a snapshot shortens the log.
+void DataSession::save_replica(const CommandRow& row) {
+  if (row.id == CommandId::kLastsave) {
+    reply().integer(node_.replica->snapshot_figures().last_success_s);
+    return;
+  }
+  if (row.id == CommandId::kSave) {
+    return node_.replica->save(guard_.wrap(
+        [this, ticket = defer()](const Result<void>& outcome) { complete_with(ticket, outcome); }));
+  }
+  node_.replica->take_snapshot();
+  reply().simple("Background saving started");
+}
+
+// One that is under way may have passed the keys that this client has just changed: then another one follows.
+void DataSession::wait_for_backup(Ticket ticket, std::uint64_t changes) {
+  node_.backup->start(BackupJob::Pace::kHurry,
+                      guard_.wrap([this, ticket, changes](const Result<void>& outcome) {
+                        if (outcome.ok() && node_.backup->covered_changes() < changes) {
+                          wait_for_backup(ticket, changes);
+                          return;
+                        }
+                        complete_with(ticket, outcome);
+                      }));
+}
+
+void DataSession::execute_cluster(const CommandRow& row, Args args) {
+  const bool is_clustered = node_.topology.current() != nullptr;
+  // CLUSTER STATUS is specific to Ringhold, so a client that sends it may not know Redis Cluster. The same
+  // holds if there is no cluster.
+  if (row.id != CommandId::kClusterStatus && is_clustered) mutable_client().knows_cluster = true;
+  // A server that was restarted will be part of its cluster in a moment: a client that was told that there is
+  // none would give up.
+  if (!is_clustered && needs_topology(row) && awaits_topology()) return answer_no_topology();
+  const auto answer = [this, asked = &row](Args words, ReplyWriter& writer) {
+    ClusterCommandContext context = executor_.cluster_context(*asked, words, writer);
+    execute_cluster_command(context);
+  };
+  // These have no arguments.
+  if (is_clustered && is_about_leaders(row))
+    return answer_with_leaders([answer](ReplyWriter& writer) { answer({}, writer); });
+  ReplyWriter writer = reply();
+  answer(args, writer);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,38 @@
+#include "dataserver/shard/ownership.h"
+
+#include <algorithm>
+
+namespace ringhold {
+
+Ownership::Ownership(bool named) {
+  if (!named) owned_.set();
+  count_ = named ? 0 : kSlotCount;
+}
+
+void Ownership::wait_for_topology() {
+  owned_.reset();
+  count_ = 0;
+}
+
+void Ownership::serve_alone() {
+  owned_.set();
+  count_ = kSlotCount;
+}
+
+void Ownership::update(const Topology& topology, const Address& self, const SlotSet& ready) {
+  const Shard* shard = topology.find_shard_at(self);
+  // Only the first replica of a cache serves clients, because caches are not replicated.
+  if (shard != nullptr && !shard->is_durable() && shard->replicas.front() != self) shard = nullptr;
+  shard_ = shard == nullptr ? "" : shard->name;
+  known_ = topology.version;
+  const SlotSet ours = topology.units_of(shard);
+  if (ours != (owned_ | awaited_)) changed_ = known_;
+  // Without a topology, this server owned everything, so no command can have been sent elsewhere.
+  for_each_unit(ours & ready & ~owned_,
+                [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });
+  owned_ = ours & ready;
+  awaited_ = ours & ~ready;
+  count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());  // the databases are shifted out
+}
+
+}  // namespace ringhold
