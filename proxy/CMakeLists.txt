@@ -11,7 +11,7 @@ ringhold_library(rh_dashboard
 
 ringhold_library(rh_proxy
   SOURCES cluster_change.cpp control.cpp control_changes.cpp control_status.cpp key_use.cpp proxy.cpp
-    session.cpp worker.cpp
+    proxy_session.cpp worker.cpp
   LINKS rh_upstream rh_cluster_admin rh_session rh_reactor)
 
 add_executable(ringhold-proxy main.cpp)

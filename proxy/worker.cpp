@@ -5,7 +5,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/reactor/beat.h"
-#include "proxy/session.h"
+#include "proxy/proxy_session.h"
 
 namespace ringhold {
 

@@ -7,20 +7,20 @@
 
 namespace ringhold {
 
-class AbandonedWaits::Channel final : public ReplySink {
+class AbandonedWaits::Abandoned final : public ReplySink {
  public:
-  Channel(AbandonedWaits& all, std::unique_ptr<ClientChannel> channel, Database database,
-          std::function<void()> done)
-      : all_(all), channel_(std::move(channel)), database_(database), done_(std::move(done)) {}
+  Abandoned(AbandonedWaits& all, std::unique_ptr<ClientPipeline> pipeline, Database database,
+            std::function<void()> done)
+      : all_(all), pipeline_(std::move(pipeline)), database_(database), done_(std::move(done)) {}
 
-  // False if nothing waits, or other commands are under way, too.
+  // False if nothing waits, or other commands are in flight, too.
   bool take_waits() {
-    if (channel_ != nullptr) waits_ = channel_->leave_waits_to(*this);
+    if (pipeline_ != nullptr) waits_ = pipeline_->leave_waits_to(*this);
     open_ = waits_.size();
     return open_ > 0;
   }
   void end_waits() {
-    for (const std::uint64_t tag : waits_) channel_->end_wait(tag);
+    for (const std::uint64_t tag : waits_) pipeline_->end_wait(tag);
   }
 
  private:
@@ -38,14 +38,14 @@ class AbandonedWaits::Channel final : public ReplySink {
     if (command.empty()) return;
     const std::vector<std::string_view> args(command.begin(), command.end());
     ++open_;
-    channel_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
-                     kPutsBack);
+    pipeline_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
+                      kPutsBack);
   }
 
   static constexpr std::uint64_t kPutsBack = UINT64_MAX;
 
   AbandonedWaits& all_;
-  std::unique_ptr<ClientChannel> channel_;
+  std::unique_ptr<ClientPipeline> pipeline_;
   Database database_;
   std::function<void()> done_;
   std::vector<std::uint64_t> waits_;
@@ -54,11 +54,11 @@ class AbandonedWaits::Channel final : public ReplySink {
 
 AbandonedWaits::~AbandonedWaits() = default;
 
-void AbandonedWaits::take(std::unique_ptr<ClientChannel> channel, Database database,
+void AbandonedWaits::take(std::unique_ptr<ClientPipeline> pipeline, Database database,
                           const std::function<void()>& done) {
-  const auto taken = std::make_shared<Channel>(*this, std::move(channel), database, done);
+  const auto taken = std::make_shared<Abandoned>(*this, std::move(pipeline), database, done);
   if (taken->take_waits()) {
-    channels_.emplace(taken.get(), taken);
+    abandoned_.emplace(taken.get(), taken);
     taken->end_waits();
   } else if (done) {
     done();
@@ -66,10 +66,10 @@ void AbandonedWaits::take(std::unique_ptr<ClientChannel> channel, Database datab
 }
 
 // It may be on the stack.
-void AbandonedWaits::destroy(const Channel& channel) {
-  const auto found = channels_.find(&channel);
+void AbandonedWaits::destroy(const Abandoned& abandoned) {
+  const auto found = abandoned_.find(&abandoned);
   scheduler_.defer([over = std::move(found->second)] {});
-  channels_.erase(found);
+  abandoned_.erase(found);
 }
 
 std::vector<std::string> command_to_put_back(std::span<const std::string_view> args,

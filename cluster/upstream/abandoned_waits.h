@@ -12,7 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 #include "common/reactor/scheduler.h"
 
 namespace ringhold {
@@ -25,18 +25,18 @@ class AbandonedWaits {
   explicit AbandonedWaits(Scheduler& scheduler) : scheduler_(scheduler) {}
   ~AbandonedWaits();
 
-  // Ends what waits in the channel of a client that is gone, and destroys the channel, now or later.
+  // Ends what waits in the pipeline of a client that is gone, and destroys the pipeline, now or later.
   // `database`: the one that the client had selected. `done` is called at the end, perhaps before this
   // returns.
-  void take(std::unique_ptr<ClientChannel> channel, Database database,
+  void take(std::unique_ptr<ClientPipeline> pipeline, Database database,
             const std::function<void()>& done = nullptr);
 
  private:
-  class Channel;
-  void destroy(const Channel& channel);
+  class Abandoned;
+  void destroy(const Abandoned& abandoned);
 
   Scheduler& scheduler_;
-  std::unordered_map<const Channel*, std::shared_ptr<Channel>> channels_;
+  std::unordered_map<const Abandoned*, std::shared_ptr<Abandoned>> abandoned_;
 };
 
 // The command that puts back what this one has taken, at the same end of the list; empty if it has taken

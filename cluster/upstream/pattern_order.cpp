@@ -2,15 +2,15 @@
 
 #include <utility>
 
-#include "cluster/upstream/listening.h"
+#include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 
 namespace ringhold {
 
-PatternOrder::PatternOrder(Router& router, ClientChannel& channel, ListeningHandler& handler)
-    : router_(router), channel_(channel), handler_(handler), drained_(router.topology()) {}
+PatternOrder::PatternOrder(Router& router, ClientPipeline& pipeline, SubscriptionHandler& handler)
+    : router_(router), pipeline_(pipeline), handler_(handler), drained_(router.topology()) {}
 
 bool PatternOrder::is_needed() const {
   return drained_ != router_.topology();
@@ -18,7 +18,8 @@ bool PatternOrder::is_needed() const {
 
 void PatternOrder::take(std::uint64_t id, const std::string& shard, std::string_view channel,
                         std::string_view text) {
-  if (drained_->owner(slot_of(channel)).name == shard) return handler_.on_message_heard(id, channel, text);
+  if (drained_->owner(slot_of(channel)).name == shard)
+    return handler_.on_subscription_message(id, channel, text);
   held_.push_back({id, shard, std::string(channel), std::string(text), router_.topology()->version});
   bytes_ += held_.back().bytes();
   if (bytes_ > limits::kHeldMessageBytesMax) release(router_.topology()->version);
@@ -31,8 +32,8 @@ void PatternOrder::ask_shards() {
   const std::string_view question[] = {"cluster", "countkeysinslot", "0"};
   missing_ = topology->shards.size();
   for (const Shard& shard : topology->shards)
-    channel_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question}, shard.name, *this,
-                             0);
+    pipeline_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question}, shard.name, *this,
+                              0);
 }
 
 void PatternOrder::on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/,
@@ -45,7 +46,7 @@ void PatternOrder::on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/,
 void PatternOrder::release(TopologyVersion up_to) {
   bytes_ = 0;
   for (const Held& held : std::exchange(held_, {})) {
-    held.version <= up_to ? handler_.on_message_heard(held.id, held.channel, held.text)
+    held.version <= up_to ? handler_.on_subscription_message(held.id, held.channel, held.text)
                           : take(held.id, held.shard, held.channel, held.text);
   }
 }

@@ -4,7 +4,7 @@
 // the link from the old one. So they are held until each shard has answered a question on the same link as
 // its messages, which takes a round trip, or at most one deadline.
 //
-// Part of a Listening.
+// Part of a RemoteSubscriptions.
 #pragma once
 
 #include <cstddef>
@@ -13,16 +13,16 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 
 namespace ringhold {
 
-class ListeningHandler;
+class SubscriptionHandler;
 
 class PatternOrder final : private ReplySink {
  public:
-  // `channel` is that of the subscriptions. All three outlive it.
-  PatternOrder(Router& router, ClientChannel& channel, ListeningHandler& handler);
+  // `pipeline` is that of the subscriptions. All three outlive it.
+  PatternOrder(Router& router, ClientPipeline& pipeline, SubscriptionHandler& handler);
 
   // False: nothing has moved, and messages need not come by way of take().
   bool is_needed() const;
@@ -43,8 +43,8 @@ class PatternOrder final : private ReplySink {
   void release(TopologyVersion up_to);
 
   Router& router_;
-  ClientChannel& channel_;
-  ListeningHandler& handler_;
+  ClientPipeline& pipeline_;
+  SubscriptionHandler& handler_;
   TopologyPtr drained_;  // no message of an earlier owner than this one's is on its way
   TopologyPtr asked_;    // the same, once the missing answers have come
   std::size_t missing_ = 0;

@@ -19,7 +19,7 @@
 
 namespace ringhold {
 
-class ClientChannel;
+class ClientPipeline;
 class ShardUpstream;
 class Stamps;
 
@@ -45,12 +45,12 @@ class ReplySink {
 // Decodes the arguments that a ReplySink was given, into views.
 std::vector<std::string_view> sink_arguments(std::string_view arguments);
 
-// Owned by the Router, which reuses it. Its ClientChannel refers to it until it is done.
+// Owned by the Router, which reuses it. Its ClientPipeline refers to it until it is done.
 struct UpstreamRequest {
   enum class State : std::uint8_t {
     kFree,
     kRouting,   // being assigned to a link during the current call
-    kHeld,      // behind an earlier command of the same client, in its channel
+    kHeld,      // behind an earlier command of the same client, in its pipeline
     kParked,    // waits for its shard's link, or for a topology
     kInFlight,  // written to a link, not answered yet
     kWaiting,   // its server has accepted it, and will answer when there is an element
@@ -73,7 +73,7 @@ struct UpstreamRequest {
   TopologyVersion version;  // of a part that names a shard: the topology that says which slots it covers
   std::uint16_t shard_index = 0;  // of the shard that it was routed to, in the topology of that time
   bool many_slots = false;        // it has keys of several slots
-  bool is_in_line = false;        // it is held by ClientChannel::must_keep_place, and its time does not run
+  bool is_queued = false;         // it is held by ClientPipeline::must_keep_place, and its time does not run
   ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
   ByteBuffer arguments;               // encode_arguments
   MonoTime deadline{};
@@ -81,20 +81,20 @@ struct UpstreamRequest {
   // A waiting command whose time-out passes before this is still sent to its shard: see kFirstLookTime.
   MonoTime looks_until{};
   // For waiting commands: until this time the request is sent again if its shard is unreachable.
-  MonoTime patient_until{};
+  MonoTime retry_until{};
   bool is_ending = false;  // it should be answered now, even with nothing
   MonoTime sent_at{};      // when it was last written to a link
   // A write to a durable shard gets a stamp when it is first written to a link, and one deadline in that
   // shard's log time. So it can be sent again and still takes effect only once.
-  Stamp stamp;                // set by the client, its channel or `stamps`
+  Stamp stamp;                // set by the client, its pipeline or `stamps`
   Stamps* stamps = nullptr;   // where the stamp comes from; null: from elsewhere, or there is none yet
   bool was_late = false;      // its shard did not execute it for that reason, and it is to be sent again
   bool may_have_run = false;  // an earlier attempt may have been executed
-  ClientChannel* channel = nullptr;  // null: the client is gone, the reply is dropped
+  ClientPipeline* pipeline = nullptr;  // null: the client is gone, the reply is dropped
   ReplySink* sink = nullptr;
   std::uint64_t tag = 0;
-  std::uint64_t order = 0;              // within the channel
-  UpstreamRequest* previous = nullptr;  // of the same channel
+  std::uint64_t order = 0;              // within the pipeline
+  UpstreamRequest* previous = nullptr;  // of the same pipeline
   UpstreamRequest* next = nullptr;
   int retries = 0;
   ScriptAttempts script;  // only if runs_scripts(*row)

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "cluster/upstream/doubt.h"
+#include "cluster/upstream/outcome_check.h"
 #include "cluster/upstream/scatter.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
@@ -26,7 +26,7 @@ Router::Router(World world, RouterOptions options, TopologyHolder& topology)
       options_(std::move(options)),
       topology_(topology),
       deadline_timer_(world.scheduler.make_timer([this] { expire_requests(); })),
-      release_timer_(world.scheduler.make_timer([this] { release_channels(); })),
+      release_timer_(world.scheduler.make_timer([this] { release_pipelines(); })),
       lane_clients_(options_.conns) {
   sync_upstreams();
 }
@@ -59,7 +59,7 @@ void Router::on_topology_changed() {
     on_request_unparked(*request);
     route(*request);
   }
-  release_channels();
+  release_pipelines();
 }
 
 // One pool for each shard of the topology; pools of shards that left stay until their last reply.
@@ -206,14 +206,14 @@ UpstreamRequest& Router::allocate() {
   request.is_part = false;
   request.version = {};
   request.many_slots = false;
-  request.is_in_line = false;
+  request.is_queued = false;
   request.stamps = nullptr;
   request.was_late = request.may_have_run = false;
   request.retries = 0;
   request.script = {};
   request.is_ending = false;
   request.began_at = world_.clock.turn_time();
-  request.patient_until = request.began_at + limits::kWaitPatience;
+  request.retry_until = request.began_at + limits::kWaitPatience;
   request.deadline = request.began_at + options_.deadline;
   while (!deadlines_.empty() && deadlines_.front().request->id != deadlines_.front().id)
     deadlines_.pop_front();
@@ -229,8 +229,8 @@ void Router::advance_deadline(UpstreamRequest& request, MonoTime deadline) {
   arm_deadline_timer();
 }
 
-void Router::leave_line(UpstreamRequest& request) {
-  if (!std::exchange(request.is_in_line, false)) return;
+void Router::leave_queue(UpstreamRequest& request) {
+  if (!std::exchange(request.is_queued, false)) return;
   request.deadline = world_.clock.turn_time() + options_.deadline;
   add_deadline(request);
   allow_for_transfer(request);
@@ -263,7 +263,7 @@ void Router::free_request(UpstreamRequest& request) {
   if (request.stamps != nullptr) std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence);
   request.id = 0;
   request.state = UpstreamRequest::State::kFree;
-  request.channel = nullptr;
+  request.pipeline = nullptr;
   request.arguments.clear();
   if (request.arguments.capacity() > kKeptArgumentBytes) request.arguments.release_if_empty();
   free_.push_back(&request);
@@ -282,7 +282,7 @@ bool has_several_slots(std::span<const std::string_view> args, const CommandRow&
 }  // namespace
 
 void Router::route(UpstreamRequest& request) {
-  if (std::exchange(request.was_late, false) && request.channel->was_overtaken(request))
+  if (std::exchange(request.was_late, false) && request.pipeline->was_overtaken(request))
     return fail_as_late(request);
   if (topology() == nullptr) {
     request.state = UpstreamRequest::State::kParked;
@@ -306,7 +306,7 @@ void Router::route(UpstreamRequest& request) {
       fail(request, kCrossSlot);
     } else if (has_several_owners(args, *request.row)) {
       const bool is_in_doubt = request.may_have_run && request.stamps != nullptr;
-      is_in_doubt ? Doubt::settle(*this, request, shard_of(*request.stamps))
+      is_in_doubt ? OutcomeCheck::settle(*this, request, shard_of(*request.stamps))
                   : Scatter::split(*this, request, args);
     } else {
       route_to_owner(request);
@@ -350,22 +350,22 @@ void Router::fail_without_shard(UpstreamRequest& request) {
 }
 
 void Router::on_request_parked(UpstreamRequest& request) {
-  if (request.channel != nullptr) request.channel->on_parked();
+  if (request.pipeline != nullptr) request.pipeline->on_parked();
 }
 
 void Router::on_request_unparked(UpstreamRequest& request) {
   request.state = UpstreamRequest::State::kRouting;
-  if (request.channel != nullptr) request.channel->on_unparked();
+  if (request.pipeline != nullptr) request.pipeline->on_unparked();
 }
 
 void Router::complete(UpstreamRequest& request, std::string_view reply) {
-  ClientChannel* channel = request.channel;
+  ClientPipeline* pipeline = request.pipeline;
   ReplySink* sink = request.sink;
   const std::uint64_t tag = request.tag;
-  channel->on_done(request);
+  pipeline->on_done(request);
   sink->on_reply(tag, reply, request.arguments.view());
   free_request(request);
-  channel->release_if_clear();
+  pipeline->release_if_clear();
 }
 
 void Router::fail(UpstreamRequest& request, std::string_view error) {
@@ -379,35 +379,35 @@ void Router::fail(UpstreamRequest& request, std::string_view error) {
 
 // Precondition: sending it again cannot make it take effect twice.
 void Router::retry(UpstreamRequest& request, std::string_view reason) {
-  if (++request.retries > limits::kRetriesMax && !is_patient(request)) {
+  if (++request.retries > limits::kRetriesMax && !keeps_retrying(request)) {
     fail(request,
          not_executed(request, fmt::format("{}; given up after {} attempts", reason, limits::kRetriesMax)));
     return;
   }
   ++figures_.retries;
-  ClientChannel& channel = *request.channel;
+  ClientPipeline& pipeline = *request.pipeline;
   if (request.state == UpstreamRequest::State::kWaiting) resume_deadline(request);
-  channel.on_retry(request);
-  release_later(channel);
-  channel.release_if_clear();
+  pipeline.on_retry(request);
+  release_later(pipeline);
+  pipeline.release_if_clear();
 }
 
-void Router::release_later(ClientChannel& channel) {
-  if (std::find(to_release_.begin(), to_release_.end(), &channel) == to_release_.end()) {
-    to_release_.push_back(&channel);
+void Router::release_later(ClientPipeline& pipeline) {
+  if (std::find(to_release_.begin(), to_release_.end(), &pipeline) == to_release_.end()) {
+    to_release_.push_back(&pipeline);
   }
   if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
 }
 
-void Router::release_channels() {
-  for (ClientChannel* channel : std::exchange(to_release_, {})) {
-    channel->allow_retry();
-    channel->release_if_clear();
+void Router::release_pipelines() {
+  for (ClientPipeline* pipeline : std::exchange(to_release_, {})) {
+    pipeline->allow_retry();
+    pipeline->release_if_clear();
   }
 }
 
-void Router::forget_channel(ClientChannel& channel) {
-  std::erase(to_release_, &channel);
+void Router::forget_pipeline(ClientPipeline& pipeline) {
+  std::erase(to_release_, &pipeline);
 }
 
 void Router::cancel(UpstreamRequest& request) {

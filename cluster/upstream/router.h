@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "cluster/peer/topology_holder.h"
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/shard_upstream.h"
 
 namespace ringhold {
@@ -77,7 +77,7 @@ class Router final : private ShardUpstreamHandler {
   std::chrono::milliseconds deadline() const { return options_.deadline; }
   World world() const { return world_; }
 
-  // --- for ClientChannel and its parts, Scatter and Doubt ---
+  // --- for ClientPipeline and its parts, Scatter and OutcomeCheck ---
 
   // Chooses the lane for a new client: the first one with fewer than limits::kClientsPerLink clients, so that
   // few clients share few links and their commands share writes; if all are full, the one with the fewest
@@ -87,8 +87,8 @@ class Router final : private ShardUpstreamHandler {
   UpstreamRequest& allocate();
   // Extends the deadline of a large command by the time that the slowest supported network needs for it.
   void allow_for_transfer(UpstreamRequest& request);
-  // Starts the time of a request that has been in line (UpstreamRequest::is_in_line).
-  void leave_line(UpstreamRequest& request);
+  // Starts the time of a request that has been queued (UpstreamRequest::is_queued).
+  void leave_queue(UpstreamRequest& request);
   // Gives a part of a command the deadline of the whole command.
   void advance_deadline(UpstreamRequest& request, MonoTime deadline);
   void give_way_to_parts(UpstreamRequest& request);  // which are counted in its place
@@ -100,11 +100,11 @@ class Router final : private ShardUpstreamHandler {
   static std::string not_executed(const UpstreamRequest& request, const std::string& reason);
   // Fails a request to a shard that is no longer in the topology.
   void fail_without_shard(UpstreamRequest& request);
-  // See ClientChannel.
+  // See ClientPipeline.
   void end_wait(UpstreamRequest& request);
   // The client has gone: drops the reply, and frees the request when it is safe.
   void cancel(UpstreamRequest& request);
-  void forget_channel(ClientChannel& channel);
+  void forget_pipeline(ClientPipeline& pipeline);
   std::uint64_t route_changes() const { return route_changes_; }
   // Whether writes may be sent again after their link broke. Then a write must not be sent while an earlier
   // read of its slot is unanswered: if the read were sent again, it could see the write, which its client
@@ -114,8 +114,8 @@ class Router final : private ShardUpstreamHandler {
 
  private:
   void complete(UpstreamRequest& request, std::string_view reply);
-  // Lets a channel retry a little later, when nothing has changed that would allow it now.
-  void release_later(ClientChannel& channel);
+  // Lets a pipeline retry a little later, when nothing has changed that would allow it now.
+  void release_later(ClientPipeline& pipeline);
 
   void on_request_replied(UpstreamRequest& request, const ReplyMessage& message) override;
   void on_requests_returned(std::span<UpstreamRequest* const> requests) override;
@@ -141,7 +141,7 @@ class Router final : private ShardUpstreamHandler {
   // after a reply that it was not executed. False: the client has given the number.
   static bool forget_stamp(UpstreamRequest& request);
   // Whether the request is a waiting command that outlasts a temporary failure of its shard.
-  bool is_patient(const UpstreamRequest& request) const;
+  bool keeps_retrying(const UpstreamRequest& request) const;
   void free_request(UpstreamRequest& request);
   ShardUpstream& upstream_at(std::size_t index);
   std::unique_ptr<ShardUpstream> make_upstream(const Shard& shard, bool has_clients = false);
@@ -157,7 +157,7 @@ class Router final : private ShardUpstreamHandler {
   std::string expiry_error(const UpstreamRequest& request) const;
   Stamps& stamps_for(const std::string& shard);
   const std::string& shard_of(const Stamps& stamps) const;
-  void release_channels();
+  void release_pipelines();
 
   struct Deadline {
     MonoTime at;
@@ -185,8 +185,8 @@ class Router final : private ShardUpstreamHandler {
   std::unique_ptr<Timer> deadline_timer_;
   MonoTime looks_at_deadlines_at_;  // when the timer is due
   std::unique_ptr<Timer> release_timer_;
-  std::vector<ClientChannel*> to_release_;
-  std::vector<std::uint32_t> lane_clients_;   // channels by lane
+  std::vector<ClientPipeline*> to_release_;
+  std::vector<std::uint32_t> lane_clients_;   // pipelines by lane
   std::vector<std::uint32_t> key_positions_;  // scratch
   std::vector<std::string_view> args_;        // scratch
   std::uint64_t next_id_ = 1;

@@ -57,15 +57,15 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
 // sent again, unless a later command of its client takes effect meanwhile: see route().
 void Router::on_too_late(UpstreamRequest& request) {
   request.script = {};  // it has only waited
-  if (is_patient(request)) return retry(request, "its shard is slow");
+  if (keeps_retrying(request)) return retry(request, "its shard is slow");
   const MonoTime now = world_.clock.turn_time();
   if (request.may_have_run) return fail_as_late(request);
   if (request.is_ending) return complete(request, nothing(request.resp));
   if (request.deadline <= now || (!request.may_wait() && !forget_stamp(request)))
     return fail_as_late(request);
-  if (request.channel->postponed_until() > now) {
-    request.deadline = std::max(request.channel->postponed_until(), now + options_.deadline);
-    request.channel->postpone(request.deadline);
+  if (request.pipeline->postponed_until() > now) {
+    request.deadline = std::max(request.pipeline->postponed_until(), now + options_.deadline);
+    request.pipeline->postpone(request.deadline);
   }
   request.was_late = true;
   retry(request, "its shard is slow");
@@ -80,7 +80,7 @@ void Router::fail_as_late(UpstreamRequest& request) {
 // the read must not see it.
 void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
                               bool unexecuted, const std::string& reason) {
-  std::set<const ClientChannel*> wrote;
+  std::set<const ClientPipeline*> wrote;
   std::vector<bool> may_retry(requests.size());
   for (std::size_t i = requests.size(); i-- > 0;) {
     const UpstreamRequest& request = *requests[i];
@@ -88,12 +88,12 @@ void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamR
     const bool reads = request.row->is_read_only() || request.may_wait() || broken(Bug::kRetryNonIdempotent);
     // A message may have been heard already, and must not be heard twice.
     const bool is_sent = request.row->id == CommandId::kSendMessage && !broken(Bug::kMessageTwice);
-    may_retry[i] = unexecuted || (reads && !wrote.contains(request.channel)) ||
+    may_retry[i] = unexecuted || (reads && !wrote.contains(request.pipeline)) ||
                    (upstream.is_durable() && !is_sent && (reads || request.is_stamped()));
     if (request.state == UpstreamRequest::State::kWaiting &&
         broken(request.row->has(kPubSub) ? Bug::kEarsNotRenewed : Bug::kWaiterLostAtFailover))
       may_retry[i] = false;
-    if (!reads) wrote.insert(request.channel);
+    if (!reads) wrote.insert(request.pipeline);
   }
   // First what is to be sent again, so that commands which replies to the others bring in are held behind it.
   // Replying cannot touch the requests that are left: they belong to no pool now.
@@ -103,8 +103,8 @@ void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamR
     ++requests[i]->retries;
     requests[i]->may_have_run = requests[i]->may_have_run || (!unexecuted && requests[i]->is_stamped());
     if (requests[i]->state == UpstreamRequest::State::kWaiting) resume_deadline(*requests[i]);
-    requests[i]->channel->on_retry(*requests[i]);
-    release_later(*requests[i]->channel);
+    requests[i]->pipeline->on_retry(*requests[i]);
+    release_later(*requests[i]->pipeline);
   }
   for (std::size_t i = 0; i < requests.size(); ++i) {
     if (may_retry[i]) continue;
@@ -123,8 +123,8 @@ void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamR
 
 void Router::on_requests_returned(std::span<UpstreamRequest* const> requests) {
   for (UpstreamRequest* request : requests) {
-    request->channel->on_retry(*request);
-    release_later(*request->channel);
+    request->pipeline->on_retry(*request);
+    release_later(*request->pipeline);
   }
 }
 
@@ -149,20 +149,20 @@ void Router::on_script_held_back(const ShardUpstream& upstream, UpstreamRequest&
 void Router::on_request_waits(UpstreamRequest& request, std::string_view arguments) {
   request.retries = 0;
   request.may_have_run = true;
-  ClientChannel& channel = *request.channel;
-  channel.on_waits(request, broken(Bug::kEndAskedAnew) ? std::string_view() : arguments);
+  ClientPipeline& pipeline = *request.pipeline;
+  pipeline.on_waits(request, broken(Bug::kEndAskedAnew) ? std::string_view() : arguments);
   request.sink->on_waiting(request.tag);
   if (request.is_ending) request.upstream->end_wait(request);
-  channel.release_if_clear();
+  pipeline.release_if_clear();
 }
 
-bool Router::is_patient(const UpstreamRequest& request) const {
-  return request.may_wait() && !request.is_ending && world_.clock.turn_time() < request.patient_until;
+bool Router::keeps_retrying(const UpstreamRequest& request) const {
+  return request.may_wait() && !request.is_ending && world_.clock.turn_time() < request.retry_until;
 }
 
 void Router::resume_deadline(UpstreamRequest& request) {
   const MonoTime now = world_.clock.turn_time();
-  request.patient_until = request.row->has(kPubSub) ? MonoTime::max() : now + limits::kWaitPatience;
+  request.retry_until = request.row->has(kPubSub) ? MonoTime::max() : now + limits::kWaitPatience;
   request.deadline = now + options_.deadline;
   add_deadline(request);
   if (!deadline_timer_->active() || request.deadline < looks_at_deadlines_at_) arm_deadline_timer();
@@ -246,13 +246,13 @@ bool Router::is_being_served(const UpstreamRequest& request) const {
 // Gives more time to a request that is being served, and to one that waits behind such a request.
 bool Router::postpone(UpstreamRequest& request) {
   const MonoTime now = world_.clock.turn_time();
-  ClientChannel& channel = *request.channel;
+  ClientPipeline& pipeline = *request.pipeline;
   if (is_being_served(request)) {
     request.deadline = now + limits::kTransferPatience;
-    channel.postpone(request.deadline);
-  } else if (request.upstream == nullptr && channel.postponed_until() > now) {
+    pipeline.postpone(request.deadline);
+  } else if (request.upstream == nullptr && pipeline.postponed_until() > now) {
     // Just after the other one, whose fate decides its own.
-    request.deadline = channel.postponed_until() + std::chrono::microseconds(1);
+    request.deadline = pipeline.postponed_until() + std::chrono::microseconds(1);
   } else {
     return false;
   }
@@ -264,7 +264,7 @@ void Router::expire(UpstreamRequest& request) {
   const bool may_have_taken = request.state == UpstreamRequest::State::kInFlight && request.row->is_write();
   const bool has_nothing = request.is_ending && !request.may_have_run && !may_have_taken;
   if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;
-  if (is_patient(request) || (request.is_in_line && !request.is_ending)) {
+  if (keeps_retrying(request) || (request.is_queued && !request.is_ending)) {
     request.deadline = world_.clock.turn_time() + options_.deadline;
     add_deadline(request);
     return;

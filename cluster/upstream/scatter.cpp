@@ -65,7 +65,7 @@ Scatter::Scatter(Router& router, const UpstreamRequest& request)
     : router_(router),
       row_(*request.row),
       resp_(request.resp),
-      channel_(*request.channel),
+      pipeline_(*request.pipeline),
       sink_(*request.sink),
       tag_(request.tag),
       role_(request.role),
@@ -86,7 +86,7 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
   std::vector<std::uint32_t> positions;
   const Result<void> found = key_positions(*request.row, args, positions);
   INVARIANT(found.ok());
-  Scatter& scatter = request.channel->add_scatter(std::make_unique<Scatter>(router, request));
+  Scatter& scatter = request.pipeline->add_scatter(std::make_unique<Scatter>(router, request));
 
   // What belongs to a key: itself, and the arguments up to the next key (MSET's values).
   const auto stride = static_cast<std::size_t>(request.row->keys.step);
@@ -105,7 +105,7 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
   }
   std::vector<UpstreamRequest*> requests;
   for (std::size_t part = 0; part < part_args.size(); ++part) {
-    UpstreamRequest& made = request.channel->make_part(request, part_args[part], scatter, part);
+    UpstreamRequest& made = request.pipeline->make_part(request, part_args[part], scatter, part);
     made.slot = slot_of(part_args[part][1]);
     made.many_slots = part_args[part].size() > 1 + stride;
     requests.push_back(&made);
@@ -125,8 +125,8 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
   }
   if (shards.empty()) return router.fail_without_shard(request);
   const bool is_numbered = is_flush(*request.row) && !request.is_stamped();
-  if (is_numbered && !broken(Bug::kScatterOvertaken)) request.stamp = request.channel->next_flush_stamp();
-  Scatter& scatter = request.channel->add_scatter(std::make_unique<Scatter>(router, request));
+  if (is_numbered && !broken(Bug::kScatterOvertaken)) request.stamp = request.pipeline->next_flush_stamp();
+  Scatter& scatter = request.pipeline->add_scatter(std::make_unique<Scatter>(router, request));
   std::vector<std::string_view> part_args(args.begin(), args.end());
   std::string count;
   if (request.row->gather == Gather::kScan) part_args = scan_arguments(args, shards.size(), count);
@@ -139,7 +139,7 @@ bool Scatter::is_by_shard() const {
 
 Stamp Scatter::stamp_of_part(const std::string& shard) {
   Stamp stamp = stamp_;
-  if (stamp.sharing == StampSharing::kNumbered) stamp.sequence = channel_.next_flush_part();
+  if (stamp.sharing == StampSharing::kNumbered) stamp.sequence = pipeline_.next_flush_part();
   // Each shard has to execute it, although another one's records may have come along with slots.
   if (stamp.session != 0 && is_by_shard() && shard_.empty())
     stamp.session = XXH3_64bits_withSeed(shard.data(), shard.size(), stamp.session) | 1U;
@@ -150,7 +150,7 @@ void Scatter::send_to(UpstreamRequest& request, std::span<const std::string_view
                       std::vector<std::string> shards) {
   std::vector<UpstreamRequest*> requests;
   for (std::string& shard : shards) {
-    UpstreamRequest& made = channel_.make_part(request, args, *this, parts_.size());
+    UpstreamRequest& made = pipeline_.make_part(request, args, *this, parts_.size());
     made.stamp = stamp_of_part(shard);
     if (is_by_shard()) {
       asked_.push_back(shard);
@@ -167,13 +167,13 @@ void Scatter::send_to(UpstreamRequest& request, std::span<const std::string_view
 // The parts stand in the request's place, then it goes.
 void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests) {
   missing_ = requests.size();
-  ClientChannel& channel = channel_;
+  ClientPipeline& pipeline = pipeline_;
   Router& router = router_;
-  channel.on_done(request);
+  pipeline.on_done(request);
   if (request.arguments.size() <= kKeptArgumentBytes || row_.routing == Routing::kScatter)
     arguments_ = std::move(request.arguments);
   router.give_way_to_parts(request);
-  channel.route_parts(requests);
+  pipeline.route_parts(requests);
 }
 
 // Some shards may have the libraries by now.
@@ -188,13 +188,13 @@ void Scatter::replace_libraries(std::vector<std::string_view>& args) const {
 
 // The whole command once more, outstanding in its old place.
 UpstreamRequest& Scatter::make_whole(std::span<const std::string_view> args) {
-  UpstreamRequest& whole = channel_.make_request({row_, args, resp_, role_, stamp_, database_}, sink_, tag_);
+  UpstreamRequest& whole = pipeline_.make_request({row_, args, resp_, role_, stamp_, database_}, sink_, tag_);
   whole.shard = shard_;
   whole.order = order_;
   whole.retries = retries_;
   whole.may_have_run = may_have_run_;
   router_.advance_deadline(whole, deadline_);
-  ++channel_.outstanding_;
+  ++pipeline_.outstanding_;
   return whole;
 }
 
@@ -203,7 +203,7 @@ void Scatter::send_again() {
   replace_libraries(args);
   UpstreamRequest& whole = make_whole(args);
   Router& router = router_;
-  channel_.remove_scatter(*this);  // this object is gone from here on
+  pipeline_.remove_scatter(*this);  // this object is gone from here on
   router.retry(whole, "slots keep moving");
 }
 
@@ -258,7 +258,7 @@ void Scatter::on_reply(std::uint64_t tag, std::string_view reply, std::string_vi
   ReplySink& sink = sink_;
   const std::uint64_t client_tag = tag_;
   const ByteBuffer arguments = std::move(arguments_);
-  channel_.remove_scatter(*this);  // this object is gone from here on
+  pipeline_.remove_scatter(*this);  // this object is gone from here on
   sink.on_reply(client_tag, whole.view(), arguments.view());
 }
 

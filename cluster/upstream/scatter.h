@@ -12,11 +12,11 @@ namespace ringhold {
 
 class Router;
 
-// Owned by the client's channel, which destroys it when it has answered.
+// Owned by the client's pipeline, which destroys it when it has answered.
 class Scatter final : public ReplySink {
  public:
   // These replace `request`, which is freed: its parts are routed, and its sink gets the merged reply.
-  // Preconditions: the router has a topology; the request is outstanding in its channel, and not with any
+  // Preconditions: the router has a topology; the request is outstanding in its pipeline, and not with any
   // ShardUpstream.
   //
   // For a command whose keys belong to several shards (Routing::kSplit).
@@ -52,7 +52,7 @@ class Scatter final : public ReplySink {
   Router& router_;
   const CommandRow& row_;
   RespVersion resp_;
-  ClientChannel& channel_;
+  ClientPipeline& pipeline_;
   ReplySink& sink_;
   std::uint64_t tag_;
   // The whole command, in case it has to be sent again.

@@ -2,7 +2,7 @@
 //
 // A message is delivered by the leader of the shard that owns the channel's slot, so all subscribers see the
 // same order. Patterns and channels of key events are registered at every leader. Subscriptions are not in
-// the log: clients are registered again at each new leader (cluster/upstream/listening.h).
+// the log: clients are registered again at each new leader (cluster/upstream/remote_subscriptions.h).
 //
 // Owned by the Node; on its loop.
 #pragma once

@@ -9,7 +9,7 @@ void Publisher::send(const std::vector<SentMessage>& messages) {
   node_.reach_itself();
   if (!node_.can_forward())
     return log::warn("cannot publish a transaction's message: no topology is known yet");
-  if (channel_ == nullptr) channel_ = std::make_unique<ClientChannel>(node_.router, /*client=*/0);
+  if (channel_ == nullptr) channel_ = std::make_unique<ClientPipeline>(node_.router, /*client=*/0);
   const CommandRow& row = command_row(CommandId::kSendMessage);
   for (const SentMessage& message : messages) {
     const char kind[] = {static_cast<char>(message.kind), '\0'};

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 #include "dataserver/commands/sent_message.h"
 
 namespace ringhold {
@@ -21,7 +21,7 @@ class Publisher final : private ReplySink {
   void on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/, std::string_view /*arguments*/) override {}
 
   Node& node_;
-  std::unique_ptr<ClientChannel> channel_;  // created for the first message
+  std::unique_ptr<ClientPipeline> channel_;  // created for the first message
 };
 
 }  // namespace ringhold

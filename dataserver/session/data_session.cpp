@@ -33,8 +33,9 @@ DataSession::~DataSession() {
 void DataSession::listen(std::uint64_t id, ChannelKind kind, std::string_view name) {
   node_.reach_itself();
   if (!node_.can_forward()) return on_listening(id, "-CLUSTERDOWN no topology is known yet\r\n");
-  ListeningHandler& handler = *this;
-  if (listening_ == nullptr) listening_ = std::make_unique<Listening>(node_.router, client().id, handler);
+  SubscriptionHandler& handler = *this;
+  if (listening_ == nullptr)
+    listening_ = std::make_unique<RemoteSubscriptions>(node_.router, client().id, handler);
   node_.channels.add_own(subscribed_[id] = {kind, std::string(name)});
   listening_->begin(id, kind, name);
 }
@@ -55,10 +56,10 @@ void DataSession::wait_for_copies(Args args) {
   const Ticket ticket = defer();
   const auto answer = [this, ticket](std::uint64_t copies) {
     // It may be on the stack.
-    world().scheduler.defer([over = std::shared_ptr<CopyCount>(std::move(copies_))] {});
+    world().scheduler.defer([over = std::shared_ptr<WaitCommand>(std::move(copies_))] {});
     complete(ticket, fmt::format(":{}\r\n", copies));
   };
-  copies_ = std::make_unique<CopyCount>(node_.router, client().id, answer);
+  copies_ = std::make_unique<WaitCommand>(node_.router, client().id, answer);
   copies_->start(*wanted);
 }
 
@@ -303,8 +304,8 @@ bool DataSession::nothing_to_overtake() {
   return !own_in_channel_ && (channel_ == nullptr || channel_->settled());
 }
 
-ClientChannel& DataSession::channel() {
-  if (channel_ == nullptr) channel_ = std::make_unique<ClientChannel>(node_.router, client().id);
+ClientPipeline& DataSession::channel() {
+  if (channel_ == nullptr) channel_ = std::make_unique<ClientPipeline>(node_.router, client().id);
   return *channel_;
 }
 

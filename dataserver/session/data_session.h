@@ -10,9 +10,9 @@
 
 #include <map>
 
-#include "cluster/upstream/client_channel.h"
-#include "cluster/upstream/copy_count.h"
-#include "cluster/upstream/listening.h"
+#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/remote_subscriptions.h"
+#include "cluster/upstream/wait_command.h"
 #include "common/base/guard.h"
 #include "common/session/resp_session.h"
 #include "dataserver/dispatch/executor.h"
@@ -36,7 +36,7 @@ class DataSession final : public RespSession,
                           private ReplySink,
                           private BytesOwner,
                           private ReplicaClient,
-                          private ListeningHandler {
+                          private SubscriptionHandler {
  public:
   DataSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
               const SessionEnvironment& environment, Node& node, DataSessionHost& host);
@@ -63,8 +63,8 @@ class DataSession final : public RespSession,
   void listen(std::uint64_t id, ChannelKind kind, std::string_view name) override;
   void stop_listening(std::uint64_t id) override;
   void drop_subscriptions();
-  void on_heard(std::uint64_t id, std::string_view error) override { on_listening(id, error); }
-  void on_message_heard(std::uint64_t id, std::string_view channel, std::string_view text) override {
+  void on_subscription_changed(std::uint64_t id, std::string_view error) override { on_listening(id, error); }
+  void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override {
     on_message(id, channel, text);
   }
   bool is_spread(Database database) const override {
@@ -85,7 +85,7 @@ class DataSession final : public RespSession,
   ClientCommand command(const CommandRow& row, Args args, const Stamp& stamp) const;
   // Whether a follower may answer the command.
   bool may_answer_as_follower(const CommandRow& row) const;
-  ClientChannel& channel();
+  ClientPipeline& channel();
   bool nothing_to_overtake();
   bool may_leave_by_channel(const CommandRow& row);
   void forward(const CommandRow& row, Args args);
@@ -116,9 +116,9 @@ class DataSession final : public RespSession,
   Node& node_;
   DataSessionHost& host_;
   Executor executor_;
-  std::unique_ptr<ClientChannel> channel_;           // created when the first command is forwarded
-  std::unique_ptr<CopyCount> copies_;                // the current WAIT
-  std::unique_ptr<Listening> listening_;             // null until the first subscription
+  std::unique_ptr<ClientPipeline> channel_;          // created when the first command is forwarded
+  std::unique_ptr<WaitCommand> copies_;              // the current WAIT
+  std::unique_ptr<RemoteSubscriptions> listening_;   // null until the first subscription
   std::map<std::uint64_t, ChannelName> subscribed_;  // as ChannelRegistry::add_own was told
   bool own_in_channel_ = false;  // a command in the channel may concern this server's slots
   // The topology when the first of the commands in the channel was sent.

@@ -31,7 +31,7 @@ TEST_CASE("regression: a client that goes away while a bounced command of it wai
   RouterWorld w;
   auto gone = w.new_client();
   const auto stays = w.new_client();
-  for (ClientChannel* client : {gone.get(), stays.get()})
+  for (ClientPipeline* client : {gone.get(), stays.get()})
     w.submit(*client, {"SET", "k", "v"}, client == stays.get() ? 2 : 1);
   w.pass(milliseconds(2));
   REQUIRE(w.shard().commands.size() == 2);
@@ -195,7 +195,7 @@ struct LargeReply : RouterWorld {
 
   static constexpr std::size_t kBytes = 4 * limits::kMiB;
   const MonoTime began = sim.now();
-  std::unique_ptr<ClientChannel> client = new_client();
+  std::unique_ptr<ClientPipeline> client = new_client();
   std::string rest;
 };
 

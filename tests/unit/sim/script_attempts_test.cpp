@@ -53,7 +53,7 @@ struct ScriptAtLeader : RouterWorld {
            reply.find(why) != std::string::npos;
   }
 
-  std::unique_ptr<ClientChannel> client;
+  std::unique_ptr<ClientPipeline> client;
 };
 
 constexpr milliseconds kReportedAsLong = limits::kScriptLongAfter + 2 * limits::kPingInterval;

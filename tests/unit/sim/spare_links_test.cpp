@@ -34,7 +34,7 @@ struct AfterFailover : RouterWorld {
   }
   std::size_t links_to_new_leader() const { return peers.size() - kLanes; }
 
-  std::unique_ptr<ClientChannel> first = new_client();
+  std::unique_ptr<ClientPipeline> first = new_client();
 };
 
 TEST_CASE("spare links: the lane in use moves to a new leader at once, and the others in time") {
@@ -48,7 +48,7 @@ TEST_CASE("spare links: a request does not wait for the turn of its lane, nor fa
   AfterFailover w;
   w.pass(milliseconds(300));
   REQUIRE(w.links_to_new_leader() == 1);
-  std::vector<std::unique_ptr<ClientChannel>> more(limits::kClientsPerLink);
+  std::vector<std::unique_ptr<ClientPipeline>> more(limits::kClientsPerLink);
   for (auto& client : more) client = w.new_client();
   w.submit(*more.back(), {"GET", "on the second lane"}, 2);
   w.pass(kMoment);

@@ -151,16 +151,16 @@ struct RouterWorld : AcceptHandler {
   ScriptedPeer& shard() { return *peers.back(); }
   void pass(std::chrono::microseconds time) { sim.run_for(time); }
 
-  std::unique_ptr<ClientChannel> new_client() {
-    std::unique_ptr<ClientChannel> channel;
-    on_router([&] { channel = std::make_unique<ClientChannel>(*router, ++clients); });
-    return channel;
+  std::unique_ptr<ClientPipeline> new_client() {
+    std::unique_ptr<ClientPipeline> pipeline;
+    on_router([&] { pipeline = std::make_unique<ClientPipeline>(*router, ++clients); });
+    return pipeline;
   }
-  void submit(ClientChannel& channel, const std::vector<std::string_view>& args, std::uint64_t tag,
+  void submit(ClientPipeline& pipeline, const std::vector<std::string_view>& args, std::uint64_t tag,
               Role role = Role::kClient, const Stamp& stamp = {}) {
     const CommandLookup found = find_command(args);
     REQUIRE(found.row != nullptr);
-    on_router([&] { channel.submit({*found.row, args, RespVersion::k2, role, stamp}, replies, tag); });
+    on_router([&] { pipeline.submit({*found.row, args, RespVersion::k2, role, stamp}, replies, tag); });
   }
 
   // In this order: what stands later goes first.

@@ -1,12 +1,12 @@
-// Doubt: settles whether a write over several slots took effect, if it has to be sent again but its slots
-// have different owners by now.
+// OutcomeCheck: settles whether a write over several slots took effect, if it has to be sent again but its
+// slots have different owners by now.
 //
 // Its parts would be new commands, and could take effect a second time. So the first shard is asked by a
 // command without effect that has the write's stamp. If the write was executed, the shard returns its reply.
 // Otherwise that command uses up the stamp: the write can no longer be executed, even if it is still in
 // transit, and can be split.
 //
-// Owned by the client's channel, which sends nothing else meanwhile and destroys it when the question is
+// Owned by the client's pipeline, which sends nothing else meanwhile and destroys it when the question is
 // settled.
 #pragma once
 
@@ -21,13 +21,13 @@ namespace ringhold {
 
 class Router;
 
-class Doubt final : public ReplySink {
+class OutcomeCheck final : public ReplySink {
  public:
   // Replaces `request`, which is freed. Preconditions: one of the router's Stamps has stamped it for `shard`;
-  // it is outstanding in its channel, and not with any ShardUpstream.
+  // it is outstanding in its pipeline, and not with any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
-  Doubt(Router& router, UpstreamRequest& request);
+  OutcomeCheck(Router& router, UpstreamRequest& request);
 
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
@@ -39,7 +39,7 @@ class Doubt final : public ReplySink {
   const CommandRow& row_;
   RespVersion resp_;
   Role role_;
-  ClientChannel& channel_;
+  ClientPipeline& pipeline_;
   ReplySink& sink_;
   std::uint64_t tag_;
   std::uint64_t order_;

@@ -41,11 +41,11 @@ struct PartedWrite {
 
   RouterWorld w;
   TopologyPtr before = w.topology.current();  // connections refer to it
-  std::unique_ptr<ClientChannel> client;
+  std::unique_ptr<ClientPipeline> client;
   ScriptedPeer::Command first;
 };
 
-TEST_CASE("doubt: a write whose slots have parted is not split before its shard has said what became of it") {
+TEST_CASE("outcome check: a write whose slots have parted is not split before its outcome is known") {
   PartedWrite p;
   const auto& commands = p.w.shard().commands;
   // One command, without effect, under the write's own stamp.

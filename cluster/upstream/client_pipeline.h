@@ -1,9 +1,9 @@
-// ClientChannel: one client's ordered path into the cluster.
+// ClientPipeline: one client's ordered path into the cluster.
 //
 // It keeps the promise that commands of one client on one slot take effect in the order sent. While the
 // topology is unchanged that needs no work, because a client's commands for one shard share one link. But a
 // command that is refused and sent elsewhere could be overtaken by a later one. So as soon as a command must
-// be sent again, or the topology changes while commands are in flight, the channel holds back later commands
+// be sent again, or the topology changes while commands are in flight, the pipeline holds back later commands
 // until the earlier ones are settled, and then sends all of them in order. A command for all shards may be
 // sent again after other shards have executed it, so it travels alone, unless it and the others only read.
 //
@@ -26,7 +26,7 @@
 
 namespace ringhold {
 
-class Doubt;
+class OutcomeCheck;
 class Scatter;
 class Router;
 
@@ -37,17 +37,17 @@ struct ClientCommand {
   Role role = Role::kClient;
   Stamp stamp = {};  // set by the client (CLIENT STAMP)
   Database database = {};
-  bool is_patient = false;  // of a subscription: it has no time-out while its shard is away
+  bool keeps_retrying = false;  // for a subscription: no time-out while its shard is away
 };
 
-class ClientChannel {
+class ClientPipeline {
  public:
-  // `client` is unique within the process. `router` outlives the channel, and chooses the link that it uses
+  // `client` is unique within the process. `router` outlives the pipeline, and chooses the link that it uses
   // in every pool.
-  ClientChannel(Router& router, std::uint64_t client);
-  ~ClientChannel();
-  ClientChannel(const ClientChannel&) = delete;
-  ClientChannel& operator=(const ClientChannel&) = delete;
+  ClientPipeline(Router& router, std::uint64_t client);
+  ~ClientPipeline();
+  ClientPipeline(const ClientPipeline&) = delete;
+  ClientPipeline& operator=(const ClientPipeline&) = delete;
 
   // A command on keys (Routing::kKeys, kSplit) or on all shards (kScatter). Exactly one on_reply follows,
   // perhaps before this returns. `args` is copied.
@@ -62,7 +62,7 @@ class ClientChannel {
   void end_wait(std::uint64_t tag);
 
   // The client is gone: `sink` gets the replies to its commands that wait, whose tags are returned. None if
-  // others are under way.
+  // others are in flight.
   std::vector<std::uint64_t> leave_waits_to(ReplySink& sink);
 
   bool idle() const { return requests_ == 0; }
@@ -96,8 +96,8 @@ class ClientChannel {
   void on_unparked() { --parked_; }
 
  private:
-  // They are parts of it.
-  friend class Doubt;
+  // Both are parts of the pipeline.
+  friend class OutcomeCheck;
   friend class Scatter;
 
   // --- for Scatter ---
@@ -106,9 +106,9 @@ class ClientChannel {
   // The stamp of a new flush, without a sequence number; and the number of its next part.
   Stamp next_flush_stamp();
   std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }
-  // --- for Doubt ---
-  Doubt& add_doubt(std::unique_ptr<Doubt> doubt);
-  void remove_doubt(Doubt& doubt);
+  // --- for OutcomeCheck ---
+  OutcomeCheck& add_outcome_check(std::unique_ptr<OutcomeCheck> check);
+  void remove_outcome_check(OutcomeCheck& check);
 
   // Makes a part of `whole`, with the same place in the client's order; `sink` gets its reply under `tag`.
   UpstreamRequest& make_part(const UpstreamRequest& whole, std::span<const std::string_view> args,
@@ -129,7 +129,7 @@ class ClientChannel {
   bool must_follow_write(const UpstreamRequest& request) const;
   // Whether the request must wait for an earlier one, because one of the two is for all shards.
   bool must_keep_place(const UpstreamRequest& request) const;
-  // Whether any of the three holds. Sets UpstreamRequest::is_in_line.
+  // Whether any of the three holds. Sets UpstreamRequest::is_queued.
   bool must_wait(UpstreamRequest& request) const;
 
   Router& router_;
@@ -156,7 +156,7 @@ class ClientChannel {
   std::vector<UpstreamRequest*> retry_;
   std::vector<std::uint32_t> key_positions_;  // scratch
   std::vector<std::unique_ptr<Scatter>> scatters_;
-  std::vector<std::unique_ptr<Doubt>> doubts_;  // nothing else is sent until they are settled
+  std::vector<std::unique_ptr<OutcomeCheck>> outcome_checks_;  // nothing else is sent until they are settled
 };
 
 }  // namespace ringhold

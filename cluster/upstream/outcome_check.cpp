@@ -1,4 +1,4 @@
-#include "cluster/upstream/doubt.h"
+#include "cluster/upstream/outcome_check.h"
 
 #include <fmt/core.h>
 
@@ -33,32 +33,32 @@ std::optional<std::string> key_of(const Topology& topology, const std::string& s
 
 }  // namespace
 
-Doubt::Doubt(Router& router, UpstreamRequest& request)
+OutcomeCheck::OutcomeCheck(Router& router, UpstreamRequest& request)
     : router_(router),
       row_(*request.row),
       resp_(request.resp),
       role_(request.role),
-      channel_(*request.channel),
+      pipeline_(*request.pipeline),
       sink_(*request.sink),
       tag_(request.tag),
       order_(request.order),
       deadline_(request.deadline),
       retries_(request.retries) {}
 
-void Doubt::settle(Router& router, UpstreamRequest& request, const std::string& shard) {
+void OutcomeCheck::settle(Router& router, UpstreamRequest& request, const std::string& shard) {
   const std::optional<std::string> key = key_of(*router.topology(), shard);
   if (!key) {
     return router.fail(
         request, Router::not_executed(request, fmt::format("shard '{}' no longer has any slots", shard)));
   }
-  ClientChannel& channel = *request.channel;
-  channel.add_doubt(std::make_unique<Doubt>(router, request)).ask(request, shard, *key);
+  ClientPipeline& pipeline = *request.pipeline;
+  pipeline.add_outcome_check(std::make_unique<OutcomeCheck>(router, request)).ask(request, shard, *key);
 }
 
-void Doubt::ask(UpstreamRequest& request, const std::string& shard, std::string_view key) {
+void OutcomeCheck::ask(UpstreamRequest& request, const std::string& shard, std::string_view key) {
   const std::string_view args[] = {"spop", key, "-1"};
   UpstreamRequest& question =
-      channel_.make_request({*find_command(args).row, args, resp_, role_, request.stamp}, *this, 0);
+      pipeline_.make_request({*find_command(args).row, args, resp_, role_, request.stamp}, *this, 0);
   router_.advance_deadline(question, deadline_);
   question.stamps = std::exchange(request.stamps, nullptr);
   question.may_have_run = true;
@@ -67,27 +67,27 @@ void Doubt::ask(UpstreamRequest& request, const std::string& shard, std::string_
   question.slot = slot_of(key);
   question.order = order_;
   question.retries = retries_;
-  channel_.on_done(request);
+  pipeline_.on_done(request);
   arguments_ = std::move(request.arguments);
   router_.give_way_to_parts(request);
   UpstreamRequest* const one = &question;
-  channel_.route_parts({&one, 1});
+  pipeline_.route_parts({&one, 1});
 }
 
-void Doubt::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::string_view /*arguments*/) {
+void OutcomeCheck::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::string_view /*arguments*/) {
   if (reply.starts_with(kNoEffectReply)) return send_again();
   ReplySink& sink = sink_;
   const std::uint64_t tag = tag_;
   const ByteBuffer arguments = std::move(arguments_);
-  channel_.remove_doubt(*this);  // this object is gone from here on
+  pipeline_.remove_outcome_check(*this);  // this object is gone from here on
   sink.on_reply(tag, reply, arguments.view());
 }
 
 // As a new command, in the old one's place.
-void Doubt::send_again() {
+void OutcomeCheck::send_again() {
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(arguments_.view(), args));
-  UpstreamRequest& request = channel_.make_request({row_, args, resp_, role_}, sink_, tag_);
+  UpstreamRequest& request = pipeline_.make_request({row_, args, resp_, role_}, sink_, tag_);
   router_.advance_deadline(request, deadline_);
   std::vector<std::uint32_t> positions;
   INVARIANT(key_positions(row_, args, positions).ok());
@@ -95,10 +95,10 @@ void Doubt::send_again() {
   request.many_slots = true;
   request.order = order_;
   request.retries = retries_;
-  ClientChannel& channel = channel_;
-  channel.remove_doubt(*this);  // this object is gone from here on
+  ClientPipeline& pipeline = pipeline_;
+  pipeline.remove_outcome_check(*this);  // this object is gone from here on
   UpstreamRequest* const one = &request;
-  channel.route_parts({&one, 1});
+  pipeline.route_parts({&one, 1});
 }
 
 }  // namespace ringhold

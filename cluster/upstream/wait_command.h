@@ -1,4 +1,4 @@
-// CopyCount: carries out one WAIT. It asks every shard how many of its followers have everything that has
+// WaitCommand: carries out one WAIT. It asks every shard how many of its followers have everything that has
 // been written there so far, and reports the smallest answer.
 #pragma once
 
@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 
 namespace ringhold {
 
-class CopyCount final : private ReplySink {
+class WaitCommand final : private ReplySink {
  public:
   // `done` is called once, perhaps within start() or end(); it outlives the call.
   using Done = std::function<void(std::uint64_t copies)>;
-  CopyCount(Router& router, std::uint64_t client, Done done)
-      : router_(router), channel_(router, client), done_(std::move(done)) {}
+  WaitCommand(Router& router, std::uint64_t client, Done done)
+      : router_(router), pipeline_(router, client), done_(std::move(done)) {}
 
   // The shards answer when `wanted` followers have it. Without a topology the answer is 0, at once.
   void start(std::uint64_t wanted);
@@ -31,7 +31,7 @@ class CopyCount final : private ReplySink {
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
   Router& router_;
-  ClientChannel channel_;
+  ClientPipeline pipeline_;
   Done done_;
   std::uint64_t wanted_ = 0;
   bool is_ending_ = false;

@@ -1,4 +1,4 @@
-#include "cluster/upstream/copy_count.h"
+#include "cluster/upstream/wait_command.h"
 
 #include <algorithm>
 
@@ -8,14 +8,14 @@
 
 namespace ringhold {
 
-void CopyCount::start(std::uint64_t wanted) {
+void WaitCommand::start(std::uint64_t wanted) {
   if (router_.topology() == nullptr || router_.topology()->shards.empty()) return done_(0);
   wanted_ = wanted;
   ask_all_shards();
 }
 
 // All are listed before the first is asked, since that one may be answered at once.
-void CopyCount::ask_all_shards() {
+void WaitCommand::ask_all_shards() {
   const std::size_t first = asked_.size();
   for (const Shard& shard : router_.topology()->shards) {
     if (router_.topology()->serves(shard)) asked_.push_back(shard.name);
@@ -24,17 +24,17 @@ void CopyCount::ask_all_shards() {
   const std::string number = std::to_string(wanted_);
   const std::string_view args[] = {row.name, number};
   for (std::size_t i = first, end = asked_.size(); i < end; ++i)
-    channel_.submit_to_shard({row, args}, asked_[i], *this, i + 1);
+    pipeline_.submit_to_shard({row, args}, asked_[i], *this, i + 1);
 }
 
-void CopyCount::end() {
+void WaitCommand::end() {
   is_ending_ = true;
-  for (std::uint64_t tag = 1; tag <= asked_.size(); ++tag) channel_.end_wait(tag);
+  for (std::uint64_t tag = 1; tag <= asked_.size(); ++tag) pipeline_.end_wait(tag);
 }
 
 // If a shard does not answer, no copy counts. But one that has left the cluster has given its keys to the
 // others, perhaps after they answered: they are asked again.
-void CopyCount::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+void WaitCommand::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
   const bool is_number = reply.starts_with(':') && reply.ends_with("\r\n");
   const auto copies = is_number ? parse_uint64(reply.substr(1, reply.size() - 3)) : std::nullopt;
   if (!copies && !is_ending_ && router_.topology()->find_shard(asked_[tag - 1]) == nullptr) {

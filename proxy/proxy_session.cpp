@@ -1,4 +1,4 @@
-#include "proxy/session.h"
+#include "proxy/proxy_session.h"
 
 #include <fmt/core.h>
 
@@ -87,7 +87,7 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
                            const SessionEnvironment& environment, Worker& worker)
     : RespSession(id, local, std::move(stream), environment),
       worker_(worker),
-      channel_(std::make_unique<ClientChannel>(worker.router(), id)) {}
+      channel_(std::make_unique<ClientPipeline>(worker.router(), id)) {}
 
 void ProxySession::wait_for_copies(Args args) {
   const auto wanted = copies_wanted(args);
@@ -95,10 +95,10 @@ void ProxySession::wait_for_copies(Args args) {
   const Ticket ticket = defer();
   const auto answer = [this, ticket](std::uint64_t copies) {
     // It is on the stack.
-    world().scheduler.defer([over = std::shared_ptr<CopyCount>(std::move(copies_))] {});
+    world().scheduler.defer([over = std::shared_ptr<WaitCommand>(std::move(copies_))] {});
     complete(ticket, fmt::format(":{}\r\n", copies));
   };
-  copies_ = std::make_unique<CopyCount>(worker_.router(), client().id, answer);
+  copies_ = std::make_unique<WaitCommand>(worker_.router(), client().id, answer);
   copies_->start(*wanted);
 }
 
@@ -114,8 +114,9 @@ void ProxySession::on_gone() {
 }
 
 void ProxySession::listen(std::uint64_t id, ChannelKind kind, std::string_view name) {
-  ListeningHandler& handler = *this;
-  if (listening_ == nullptr) listening_ = std::make_unique<Listening>(worker_.router(), client().id, handler);
+  SubscriptionHandler& handler = *this;
+  if (listening_ == nullptr)
+    listening_ = std::make_unique<RemoteSubscriptions>(worker_.router(), client().id, handler);
   listening_->begin(id, kind, name);
 }
 

@@ -1,10 +1,10 @@
-#include "cluster/upstream/client_channel.h"
+#include "cluster/upstream/client_pipeline.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "cluster/upstream/doubt.h"
+#include "cluster/upstream/outcome_check.h"
 #include "cluster/upstream/router.h"
 #include "cluster/upstream/scatter.h"
 #include "common/base/bug.h"
@@ -33,11 +33,11 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   return args;
 }
 
-ClientChannel::ClientChannel(Router& router, std::uint64_t client)
+ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
     : router_(router), client_(client), lane_(router.take_lane()) {}
 
-ClientChannel::~ClientChannel() {
-  router_.forget_channel(*this);
+ClientPipeline::~ClientPipeline() {
+  router_.forget_pipeline(*this);
   while (first_ != nullptr) {
     UpstreamRequest& request = *first_;
     unlink(request);
@@ -46,7 +46,7 @@ ClientChannel::~ClientChannel() {
   router_.return_lane(lane_);
 }
 
-void ClientChannel::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
   if (command.row.routing == Routing::kScatter) {
     start(make_request(command, sink, tag));
     return;
@@ -62,32 +62,32 @@ void ClientChannel::submit(const ClientCommand& command, ReplySink& sink, std::u
   const bool one_slot = std::all_of(positions.begin() + 1, positions.end(), [&](std::uint32_t at) {
     return slot_of(command.args[at], database) == slot;
   });
-  const bool is_spread = !router_.is_alone() && !database.is_whole();
-  if (!one_slot && command.row.routing != Routing::kSplit && is_spread) {
+  const bool is_sharded = !router_.is_alone() && !database.is_whole();
+  if (!one_slot && command.row.routing != Routing::kSplit && is_sharded) {
     answer_error(command, sink, tag, kCrossSlot);
     return;
   }
   UpstreamRequest& request = make_request(command, sink, tag);
   request.slot = slot;
-  request.many_slots = !one_slot || (command.row.keys.patterns && !is_spread);
+  request.many_slots = !one_slot || (command.row.keys.patterns && !is_sharded);
   start(request);
 }
 
-void ClientChannel::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
-                                   std::uint64_t tag) {
+void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
+                                    std::uint64_t tag) {
   UpstreamRequest& request = make_request(command, sink, tag);
   request.slot = slot;
   start(request);
 }
 
-void ClientChannel::submit_to_shard(const ClientCommand& command, const std::string& shard, ReplySink& sink,
-                                    std::uint64_t tag) {
+void ClientPipeline::submit_to_shard(const ClientCommand& command, const std::string& shard, ReplySink& sink,
+                                     std::uint64_t tag) {
   UpstreamRequest& request = make_request(command, sink, tag);
   request.shard = shard;
   start(request);
 }
 
-void ClientChannel::link(UpstreamRequest& request) {
+void ClientPipeline::link(UpstreamRequest& request) {
   request.previous = nullptr;
   request.next = first_;
   if (first_ != nullptr) first_->previous = &request;
@@ -97,7 +97,7 @@ void ClientChannel::link(UpstreamRequest& request) {
   if (request.may_wait()) waits_[request.tag] = &request;
 }
 
-void ClientChannel::unlink(UpstreamRequest& request) {
+void ClientPipeline::unlink(UpstreamRequest& request) {
   (request.previous == nullptr ? first_ : request.previous->next) = request.next;
   if (request.next != nullptr) request.next->previous = request.previous;
   if (request.row->is_read_only()) --reads_;
@@ -105,8 +105,8 @@ void ClientChannel::unlink(UpstreamRequest& request) {
   if (request.may_wait()) waits_.erase(request.tag);
 }
 
-UpstreamRequest& ClientChannel::make_request(const ClientCommand& command, ReplySink& sink,
-                                             std::uint64_t tag) {
+UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, ReplySink& sink,
+                                              std::uint64_t tag) {
   UpstreamRequest& request = router_.allocate();
   request.client = client_;
   request.lane = lane_;
@@ -122,9 +122,9 @@ UpstreamRequest& ClientChannel::make_request(const ClientCommand& command, Reply
     request.looks_until = has_keys ? request.began_at + limits::kFirstLookTime : MonoTime{};
   }
   if (request.row->has(kPubSub))
-    request.patient_until = command.is_patient ? MonoTime::max() : request.began_at;
+    request.retry_until = command.keeps_retrying ? MonoTime::max() : request.began_at;
   request.database = command.database;
-  request.channel = this;
+  request.pipeline = this;
   request.sink = &sink;
   request.tag = tag;
   request.order = next_order_++;
@@ -136,25 +136,25 @@ UpstreamRequest& ClientChannel::make_request(const ClientCommand& command, Reply
   return request;
 }
 
-Stamp ClientChannel::next_wait_stamp() {
+Stamp ClientPipeline::next_wait_stamp() {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   return wait_stamp_;
 }
 
 // The one before is finished: see must_keep_place.
-Stamp ClientChannel::next_flush_stamp() {
+Stamp ClientPipeline::next_flush_stamp() {
   if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
 }
 
-void ClientChannel::end_wait(std::uint64_t tag) {
+void ClientPipeline::end_wait(std::uint64_t tag) {
   if (const auto found = waits_.find(tag); found != waits_.end()) router_.end_wait(*found->second);
 }
 
-std::vector<std::uint64_t> ClientChannel::leave_waits_to(ReplySink& sink) {
+std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
   std::vector<std::uint64_t> tags;
-  if (requests_ != waits_.size() || !scatters_.empty() || !doubts_.empty()) return tags;
+  if (requests_ != waits_.size() || !scatters_.empty() || !outcome_checks_.empty()) return tags;
   for (const auto& [tag, request] : waits_) {
     request->sink = &sink;
     request->looks_until = {};
@@ -163,15 +163,15 @@ std::vector<std::uint64_t> ClientChannel::leave_waits_to(ReplySink& sink) {
   return tags;
 }
 
-bool ClientChannel::settled() const {
-  return !routing_ && held_.empty() && retry_.empty() && doubts_.empty() &&
+bool ClientPipeline::settled() const {
+  return !routing_ && held_.empty() && retry_.empty() && outcome_checks_.empty() &&
          (outstanding_ == 0 || route_changes_ == router_.route_changes());
 }
 
 namespace {
 
 // Sent to its shard or about to be, and not answered yet.
-bool is_under_way(const UpstreamRequest& request) {
+bool is_in_flight(const UpstreamRequest& request) {
   return request.state == UpstreamRequest::State::kInFlight ||
          request.state == UpstreamRequest::State::kParked;
 }
@@ -187,26 +187,26 @@ bool share_slot(const UpstreamRequest& a, const UpstreamRequest& b) {
 }  // namespace
 
 // A client that hears a message can read all that its sender wrote before it, on any shard.
-bool ClientChannel::must_follow_write(const UpstreamRequest& request) const {
+bool ClientPipeline::must_follow_write(const UpstreamRequest& request) const {
   // Nor does it wait for what it has written itself: XREAD … $.
   const bool follows = request.row->id == CommandId::kSendMessage || request.row->id == CommandId::kXreadWait;
   if (!follows || broken(Bug::kMessageOvertakesWrite)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_under_way(*other) && other->row->is_write()) return true;
+    if (is_in_flight(*other) && other->row->is_write()) return true;
   }
   return false;
 }
 
-bool ClientChannel::must_follow_read(const UpstreamRequest& request) const {
+bool ClientPipeline::must_follow_read(const UpstreamRequest& request) const {
   if (reads_ == 0 || request.row->is_read_only() || !router_.retries_writes()) return false;
   if (broken(Bug::kWriteOvertakesRead)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_under_way(*other) && other->row->is_read_only() && share_slot(request, *other)) return true;
+    if (is_in_flight(*other) && other->row->is_read_only() && share_slot(request, *other)) return true;
   }
   return false;
 }
 
-bool ClientChannel::must_keep_place(const UpstreamRequest& request) const {
+bool ClientPipeline::must_keep_place(const UpstreamRequest& request) const {
   if (scattered_ == 0 || broken(Bug::kScatterOvertaken)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
     if (other->order >= request.order || other->state == UpstreamRequest::State::kWaiting) continue;
@@ -219,13 +219,13 @@ bool ClientChannel::must_keep_place(const UpstreamRequest& request) const {
   return false;
 }
 
-bool ClientChannel::must_wait(UpstreamRequest& request) const {
+bool ClientPipeline::must_wait(UpstreamRequest& request) const {
   if (!must_keep_place(request)) return must_follow_read(request) || must_follow_write(request);
-  request.is_in_line = true;
+  request.is_queued = true;
   return true;
 }
 
-void ClientChannel::start(UpstreamRequest& request) {
+void ClientPipeline::start(UpstreamRequest& request) {
   if (must_wait(request) || !settled()) {
     request.state = UpstreamRequest::State::kHeld;
     held_.push_back(&request);
@@ -237,12 +237,12 @@ void ClientChannel::start(UpstreamRequest& request) {
   route_all({&one, 1});
 }
 
-void ClientChannel::record_passed(const UpstreamRequest& request) {
+void ClientPipeline::record_passed(const UpstreamRequest& request) {
   std::uint64_t& highest = passed_[request.shard_index % passed_.size()];
   highest = std::max(highest, request.order);
 }
 
-void ClientChannel::on_done(UpstreamRequest& request) {
+void ClientPipeline::on_done(UpstreamRequest& request) {
   if (request.state == UpstreamRequest::State::kInFlight) record_passed(request);
   unlink(request);
   --requests_;
@@ -262,7 +262,7 @@ void ClientChannel::on_done(UpstreamRequest& request) {
   }
 }
 
-void ClientChannel::on_waits(UpstreamRequest& request, std::string_view arguments) {
+void ClientPipeline::on_waits(UpstreamRequest& request, std::string_view arguments) {
   if (!arguments.empty()) {
     argument_bytes_ -= request.arguments.size();
     request.arguments.clear();
@@ -274,7 +274,7 @@ void ClientChannel::on_waits(UpstreamRequest& request, std::string_view argument
   request.state = UpstreamRequest::State::kWaiting;
 }
 
-void ClientChannel::on_retry(UpstreamRequest& request) {
+void ClientPipeline::on_retry(UpstreamRequest& request) {
   if (request.may_have_run) record_passed(request);
   if (request.state != UpstreamRequest::State::kWaiting) --outstanding_;
   request.state = UpstreamRequest::State::kRetry;
@@ -283,7 +283,7 @@ void ClientChannel::on_retry(UpstreamRequest& request) {
 
 // If no command of this client is in flight, sends all held ones in order. Routing may fail a request at
 // once, and its reply may cause new commands; those are held, and sent in a further round.
-void ClientChannel::release_if_clear() {
+void ClientPipeline::release_if_clear() {
   if (routing_) return;
   while (outstanding_ == 0 && (!held_.empty() || !retry_.empty())) {
     const bool bounced_just_now = !retry_.empty() && route_changes_ == router_.route_changes() && !may_retry_;
@@ -300,9 +300,9 @@ void ClientChannel::release_if_clear() {
     routing_ = true;
     auto next = ready.begin();
     while (next != ready.end() && !must_wait(**next)) {
-      router_.leave_line(**next);
+      router_.leave_queue(**next);
       router_.route(**next++);
-      if (!doubts_.empty()) break;
+      if (!outcome_checks_.empty()) break;
     }
     // The rest waits for another round.
     outstanding_ -= static_cast<std::size_t>(ready.end() - next);
@@ -312,7 +312,7 @@ void ClientChannel::release_if_clear() {
   }
 }
 
-void ClientChannel::route_all(std::span<UpstreamRequest* const> requests) {
+void ClientPipeline::route_all(std::span<UpstreamRequest* const> requests) {
   const bool outermost = !std::exchange(routing_, true);
   for (UpstreamRequest* request : requests) router_.route(*request);
   if (!outermost) return;
@@ -320,9 +320,9 @@ void ClientChannel::route_all(std::span<UpstreamRequest* const> requests) {
   release_if_clear();
 }
 
-UpstreamRequest& ClientChannel::make_part(const UpstreamRequest& whole,
-                                          std::span<const std::string_view> args, ReplySink& sink,
-                                          std::uint64_t tag) {
+UpstreamRequest& ClientPipeline::make_part(const UpstreamRequest& whole,
+                                           std::span<const std::string_view> args, ReplySink& sink,
+                                           std::uint64_t tag) {
   const Stamp given = whole.stamps == nullptr ? whole.stamp : Stamp();
   UpstreamRequest& part =
       make_request({*whole.row, args, whole.resp, whole.role, given, whole.database}, sink, tag);
@@ -334,30 +334,31 @@ UpstreamRequest& ClientChannel::make_part(const UpstreamRequest& whole,
   return part;
 }
 
-void ClientChannel::route_parts(std::span<UpstreamRequest* const> parts) {
+void ClientPipeline::route_parts(std::span<UpstreamRequest* const> parts) {
   outstanding_ += parts.size();
   route_all(parts);
 }
 
-bool ClientChannel::overloaded() const {
+bool ClientPipeline::overloaded() const {
   return argument_bytes_ > limits::kInFlightBytesMax || parked_ > 0 || !held_.empty() || !retry_.empty();
 }
 
-Doubt& ClientChannel::add_doubt(std::unique_ptr<Doubt> doubt) {
-  doubts_.push_back(std::move(doubt));
-  return *doubts_.back();
+OutcomeCheck& ClientPipeline::add_outcome_check(std::unique_ptr<OutcomeCheck> check) {
+  outcome_checks_.push_back(std::move(check));
+  return *outcome_checks_.back();
 }
 
-void ClientChannel::remove_doubt(Doubt& doubt) {
-  std::erase_if(doubts_, [&doubt](const std::unique_ptr<Doubt>& held) { return held.get() == &doubt; });
+void ClientPipeline::remove_outcome_check(OutcomeCheck& check) {
+  std::erase_if(outcome_checks_,
+                [&check](const std::unique_ptr<OutcomeCheck>& held) { return held.get() == &check; });
 }
 
-Scatter& ClientChannel::add_scatter(std::unique_ptr<Scatter> scatter) {
+Scatter& ClientPipeline::add_scatter(std::unique_ptr<Scatter> scatter) {
   scatters_.push_back(std::move(scatter));
   return *scatters_.back();
 }
 
-void ClientChannel::remove_scatter(Scatter& scatter) {
+void ClientPipeline::remove_scatter(Scatter& scatter) {
   const auto found =
       std::find_if(scatters_.begin(), scatters_.end(),
                    [&scatter](const std::unique_ptr<Scatter>& held) { return held.get() == &scatter; });

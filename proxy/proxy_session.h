@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "cluster/admin/cluster_status.h"
-#include "cluster/upstream/client_channel.h"
-#include "cluster/upstream/copy_count.h"
-#include "cluster/upstream/listening.h"
+#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/remote_subscriptions.h"
+#include "cluster/upstream/wait_command.h"
 #include "common/process/server_commands.h"
 #include "common/session/resp_session.h"
 #include "proxy/cluster_change.h"
@@ -20,7 +20,7 @@ class Worker;
 struct UpstreamReport;
 struct WorkerReport;
 
-class ProxySession final : public RespSession, private ReplySink, private ListeningHandler {
+class ProxySession final : public RespSession, private ReplySink, private SubscriptionHandler {
  public:
   ProxySession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
                const SessionEnvironment& environment, Worker& worker);
@@ -36,8 +36,8 @@ class ProxySession final : public RespSession, private ReplySink, private Listen
   void wait_for_copies(Args args);
   void listen(std::uint64_t id, ChannelKind kind, std::string_view name) override;
   void stop_listening(std::uint64_t id) override { listening_->end(id); }
-  void on_heard(std::uint64_t id, std::string_view error) override { on_listening(id, error); }
-  void on_message_heard(std::uint64_t id, std::string_view channel, std::string_view text) override {
+  void on_subscription_changed(std::uint64_t id, std::string_view error) override { on_listening(id, error); }
+  void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override {
     on_message(id, channel, text);
   }
   bool is_spread(Database database) const override { return !database.is_whole(); }
@@ -85,9 +85,9 @@ class ProxySession final : public RespSession, private ReplySink, private Listen
   void error(std::string_view text) { reply().error(text); }
 
   Worker& worker_;
-  std::unique_ptr<ClientChannel> channel_;
-  std::unique_ptr<CopyCount> copies_;     // the current WAIT
-  std::unique_ptr<Listening> listening_;  // null until the first subscription
+  std::unique_ptr<ClientPipeline> channel_;
+  std::unique_ptr<WaitCommand> copies_;             // the current WAIT
+  std::unique_ptr<RemoteSubscriptions> listening_;  // null until the first subscription
 };
 
 }  // namespace ringhold
