@@ -107,7 +107,7 @@ void offer_names(std::string_view begun, std::vector<std::string>& words) {
 }
 void offer_groups(std::string_view begun, std::vector<std::string>& words) {
   for (const CommandRow& row : command_rows()) {
-    const std::string group = "@" + std::string(row.group);
+    const std::string group = "@" + std::string(group_name(row.group));
     if (begins_with(group, begun)) words.push_back(group);
   }
 }

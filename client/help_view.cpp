@@ -16,7 +16,7 @@ namespace {
 
 std::string intro(int columns) {
   std::set<std::string_view> groups;
-  for (const CommandRow& row : command_rows()) groups.insert(row.group);
+  for (const CommandRow& row : command_rows()) groups.insert(group_name(row.group));
   const std::string lines[] = {
       fmt::format("\"help @GROUP\" lists the commands of a group: @{}", fmt::join(groups, " @")),
       "\"help COMMAND\" explains a command; TAB completes names",
@@ -49,7 +49,7 @@ std::string explain(const CommandRow& row, const HelpStyle& style) {
   line("summary:", row.summary);
   line("complexity:", row.complexity);
   line("since:", row.since);
-  line("group:", row.group);
+  line("group:", group_name(row.group));
   line("short for:", row.rewrite);
   return out;
 }
@@ -68,7 +68,8 @@ std::string render_help(std::span<const std::string> topic, const HelpStyle& sty
   std::string out;
   for (const CommandRow& row : command_rows()) {
     if (row.has(kInternal)) continue;
-    const bool of_group = wanted.starts_with('@') && row.group == std::string_view(wanted).substr(1);
+    const bool of_group =
+        wanted.starts_with('@') && group_name(row.group) == std::string_view(wanted).substr(1);
     if (of_group || belongs_to(row, wanted)) out += explain(row, style);
   }
   if (out.empty())

@@ -237,7 +237,7 @@ bool Node::memory_is_over() const {
 namespace {
 
 bool is_about_keys(const CommandRow& row) {
-  return row.routing != Routing::kServer && row.routing != Routing::kConnection;
+  return row.is_for_shards();
 }
 
 }  // namespace

@@ -129,7 +129,7 @@ bool ProxySession::awaits_script() const {
 std::string_view ProxySession::why_not_queued(const CommandRow& row, Args /*args*/) {
   if (!client().database.is_whole()) return {};
   const Refusals refused = worker_.router().refusals(client().database);
-  const bool needs_keys = row.routing != Routing::kServer && row.routing != Routing::kConnection;
+  const bool needs_keys = row.is_for_shards();
   if (refused.keys && (needs_keys || row.id == CommandId::kPing)) return kBusy;
   return refused.data && row.has(kDenyOom) ? kOutOfMemory : std::string_view();
 }
@@ -137,7 +137,7 @@ std::string_view ProxySession::why_not_queued(const CommandRow& row, Args /*args
 void ProxySession::execute(const CommandRow& row, Args args) {
   if (row.id == CommandId::kPing) return error(kBusy);
   if (row.id == CommandId::kWait) return wait_for_copies(args);
-  if (row.routing == Routing::kServer) {
+  if (row.is_for_process()) {
     execute_about_proxy(row, args);
     return;
   }
@@ -218,7 +218,7 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
     default:
       break;
   }
-  if (row.name.starts_with("cluster")) {
+  if (row.routing == Routing::kCluster) {
     execute_cluster(row, args);
   } else if (shows_keys(row, args)) {
     ask_for_status(question(row, args));

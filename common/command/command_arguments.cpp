@@ -32,8 +32,9 @@ Error script_count_error(const CommandRow& row, BadCount bad) {
 }
 
 Error count_error(const CommandRow& row, BadCount bad) {
-  if (row.group == "scripting") return script_count_error(row, bad);
-  const bool combines_zsets = row.group == "sorted-set" && row.name != "zmpop" && row.name != "bzmpop";
+  if (row.group == CommandGroup::kScripting) return script_count_error(row, bad);
+  const bool combines_zsets =
+      row.group == CommandGroup::kSortedSet && row.name != "zmpop" && row.name != "bzmpop";
   if (bad == BadCount::kTooMany) {
     if (row.name == "sintercard") return Error{"ERR Number of keys can't be greater than number of args"};
     return Error{"ERR syntax error"};
@@ -69,7 +70,8 @@ void add_store(const CommandRow& row, std::span<const std::string_view> args,
   };
   constexpr Option kOfSort[] = {{"limit", 2}, {"get", 1}, {"by", 1}, {"store", 1}};
   constexpr Option kOfGeo[] = {{"store", 1}, {"storedist", 1}};
-  const std::span<const Option> options = row.group == "geo" ? std::span<const Option>(kOfGeo) : kOfSort;
+  const std::span<const Option> options =
+      row.group == CommandGroup::kGeo ? std::span<const Option>(kOfGeo) : kOfSort;
   std::size_t store = 0;
   for (auto i = static_cast<std::size_t>(row.keys.store_from); i < args.size(); ++i) {
     const auto option = std::find_if(options.begin(), options.end(), [&](const Option& known) {

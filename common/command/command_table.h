@@ -16,6 +16,7 @@
 #include "common/base/ids.h"
 #include "common/base/release_level.h"
 #include "common/base/result.h"
+#include "common/command/command_group.h"
 #include "common/command/command_id.h"
 
 namespace ringhold {
@@ -23,7 +24,9 @@ namespace ringhold {
 // Which component answers a command, and how the proxy routes it.
 enum class Routing : std::uint8_t {
   kConnection,  // by the client's session (PING, HELLO, CLIENT, COMMAND); common/session
-  kServer,      // by the process the client is connected to, about itself (INFO, CONFIG, SLOWLOG, CLUSTER)
+  kProcess,     // by the process the client is connected to, about itself (INFO, CONFIG, SLOWLOG)
+  kCluster,     // by that process, about the cluster (CLUSTER)
+  kMember,      // by that process, about a shard's replicas (MEMBER)
   kKeys,        // by the shard that owns the slot of its keys, all in one slot
   kSplit,       // like kKeys, but its keys may be of several slots: split by shard and gathered
   kScatter,     // by every shard, and merged (DBSIZE, KEYS, FLUSHALL, SCAN, RANDOMKEY)
@@ -125,12 +128,12 @@ struct CommandRow {
   std::int16_t arity = 0;
   std::uint32_t flags = 0;  // CommandFlag
   KeySpec keys;
-  Routing routing = Routing::kServer;
+  Routing routing = Routing::kProcess;
   Gather gather = Gather::kNone;
   Role role = Role::kClient;  // the least role that may use it
   // A short form that shares its arity with the full command: counts only if this argument is a bare number.
   std::uint8_t number_at = 0;
-  std::string_view group;    // "string", "generic", "connection", "server", "cluster", ...
+  CommandGroup group = CommandGroup::kNone;
   std::string_view since;    // Redis version, or "ringhold 0.1.0" for our own
   std::string_view syntax;   // for HELP and hints, in the grammar of syntax.h: "key value [NX | XX] [GET]"
   std::string_view summary;  // one line
@@ -147,6 +150,13 @@ struct CommandRow {
   // Whether a shard executes it while a script is running: SCRIPT KILL, for instance.
   bool passes_scripts() const { return (flags & kAllowBusy) != 0 && (flags & kNotOnKeys) != 0; }
   bool is_read_only() const { return (flags & (kReadOnly | kNotOnKeys)) != 0; }
+  // Every command is for shards, for the process that the client is connected to, or for its connection.
+  bool is_for_shards() const {
+    return routing == Routing::kKeys || routing == Routing::kSplit || routing == Routing::kScatter;
+  }
+  bool is_for_process() const {
+    return routing == Routing::kProcess || routing == Routing::kCluster || routing == Routing::kMember;
+  }
   bool is_short_form() const { return !rewrite.empty(); }
   bool is_subcommand() const { return name.find('|') != std::string_view::npos; }
   bool has(CommandFlag flag) const { return (flags & flag) != 0; }

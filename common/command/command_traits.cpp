@@ -52,27 +52,27 @@ bool is_pure_container(const CommandRow& row) {
 
 bool concerns_keyspace(const CommandRow& row) {
   if (row.keys.patterns || row.has(kNotOnKeys)) return false;
-  return row.group == "generic" || (row.routing == Routing::kScatter && !row.has(kAdminFlag));
+  return row.group == CommandGroup::kGeneric || (row.routing == Routing::kScatter && !row.has(kAdminFlag));
 }
 
 bool concerns_connection(const CommandRow& row) {
-  if (row.group == "connection") return true;
-  if (row.group == "cluster") return row.routing == Routing::kConnection && !row.is_subcommand();
+  if (row.group == CommandGroup::kConnection) return true;
+  if (row.group == CommandGroup::kCluster) return row.routing == Routing::kConnection && !row.is_subcommand();
   return row.name.substr(0, row.name.find('|')) == "command";
 }
 
 // Redis's names of the groups' own categories, where they differ from the group.
 std::string_view group_category(const CommandRow& row) {
-  if (row.group == "string") return "@string";
-  if (row.group == "hash") return "@hash";
-  if (row.group == "set") return "@set";
-  if (row.group == "list") return "@list";
-  if (row.group == "bitmap") return "@bitmap";
-  if (row.group == "sorted-set") return "@sortedset";
-  if (row.group == "scripting") return "@scripting";
-  if (row.group == "hyperloglog") return "@hyperloglog";
-  if (row.group == "geo") return "@geo";
-  if (row.group == "stream") return "@stream";
+  if (row.group == CommandGroup::kString) return "@string";
+  if (row.group == CommandGroup::kHash) return "@hash";
+  if (row.group == CommandGroup::kSet) return "@set";
+  if (row.group == CommandGroup::kList) return "@list";
+  if (row.group == CommandGroup::kBitmap) return "@bitmap";
+  if (row.group == CommandGroup::kSortedSet) return "@sortedset";
+  if (row.group == CommandGroup::kScripting) return "@scripting";
+  if (row.group == CommandGroup::kHyperloglog) return "@hyperloglog";
+  if (row.group == CommandGroup::kGeo) return "@geo";
+  if (row.group == CommandGroup::kStream) return "@stream";
   return {};
 }
 
@@ -100,13 +100,13 @@ Names acl_categories(const CommandRow& row) {
   if (row.has(kBlocking) || row.has(kMayBlock)) names.emplace_back("@blocking");
   if (row.has(kAdminFlag) || row.has(kDangerous)) names.emplace_back("@dangerous");
   if (!container && concerns_connection(row)) names.emplace_back("@connection");
-  if (row.group == "transactions") names.emplace_back("@transaction");
+  if (row.group == CommandGroup::kTransactions) names.emplace_back("@transaction");
   return names;
 }
 
 Names command_tips(const CommandRow& row) {
   Names tips;
-  if (row.group == "pubsub") return tips;
+  if (row.group == CommandGroup::kPubsub) return tips;
   if (row.has(kRandomOutput)) tips.emplace_back("nondeterministic_output");
   if (row.routing == Routing::kSplit) tips.emplace_back("request_policy:multi_shard");
   if (row.routing == Routing::kScatter) {

@@ -11,7 +11,7 @@ inline bool is_flush(const CommandRow& row) {
 
 // Every shard has all libraries of functions.
 inline bool changes_functions(const CommandRow& row) {
-  return row.routing == Routing::kScatter && row.group == "scripting" && row.is_write();
+  return row.routing == Routing::kScatter && row.group == CommandGroup::kScripting && row.is_write();
 }
 
 // Whether it changes something that goes along with slots, and so must wait while they are handed over.

@@ -57,7 +57,7 @@ struct ClientState {
   // The database in which a command is executed. FLUSHALL clears more than the selected one.
   Database database_of(const CommandRow& row) const {
     // Channels are the same for all databases.
-    if (row.group == "pubsub") return {};
+    if (row.group == CommandGroup::kPubsub) return {};
     return row.id == CommandId::kFlushall ? first_database : database;
   }
 };

@@ -86,7 +86,7 @@ void write_commands(MetricsWriter& out, const ServerStats& stats) {
   std::map<std::string_view, GroupFigures> groups;
   for (const CommandRow& row : command_rows()) {
     const CommandFigures& figures = stats.command(row.id);
-    GroupFigures& group = groups[row.group];
+    GroupFigures& group = groups[group_name(row.group)];
     const bool only_watches = is_monitoring(row.id);
     if (only_watches && !group.monitoring) group.monitoring.emplace();
     if (figures.calls == 0 && figures.rejected_calls == 0) continue;

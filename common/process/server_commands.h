@@ -1,4 +1,4 @@
-// The commands about a process, which data server and proxy answer in the same way (Routing::kServer): INFO,
+// The commands about a process, which data server and proxy answer in the same way (Routing::kProcess): INFO,
 // CONFIG GET, SET, RESETSTAT; ROLE; TIME; SLOWLOG GET, LEN, RESET; MEMORY STATS, DOCTOR; DEBUG ERROR and
 // PROTOCOL; CLIENT LIST and KILL; BUSYKEYS.
 //
@@ -171,7 +171,7 @@ struct ServerCommandContext {
   ServerEffects effects = {};
 };
 
-// Precondition: row.routing == Routing::kServer and the row is one of those named above; arity and role were
+// Precondition: row.is_for_process() and the row is one of those named above; arity and role were
 // checked. Writes exactly one reply; a row that is not among those gets an error.
 void execute_server_command(ServerCommandContext& context);
 

@@ -17,7 +17,7 @@ inline bool sees_standalone(const ClientState& client) {
 
 // Ringhold's own commands about the cluster still work, so that `ringhold status` does.
 inline bool is_refused_as_standalone(const ClientState& client, const CommandRow& row) {
-  return sees_standalone(client) && row.group == "cluster" && row.since != rows::kOurs;
+  return sees_standalone(client) && row.group == CommandGroup::kCluster && row.since != rows::kOurs;
 }
 
 }  // namespace ringhold

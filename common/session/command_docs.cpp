@@ -99,7 +99,7 @@ void write_docs(ReplyWriter& reply, const CommandRow& row) {
   const Field fields[] = {
       {"summary", row.summary},
       {"since", row.since},
-      {"group", row.group},
+      {"group", group_name(row.group)},
       {"complexity", row.complexity},
       {"deprecated_since", row.deprecated_since},
       {"replaced_by", row.replaced_by},

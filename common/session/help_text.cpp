@@ -45,7 +45,8 @@ Lines describe(const CommandRow& row) {
   if (row.id == CommandId::kCommand || lines.empty()) {
     Lines own = {usage(row), std::string("    ").append(row.summary)};
     if (!row.complexity.empty()) own.push_back(std::string("    Costs ").append(row.complexity));
-    own.push_back(std::string("    Since ").append(row.since).append("; group ").append(row.group));
+    own.push_back(
+        std::string("    Since ").append(row.since).append("; group ").append(group_name(row.group)));
     if (!row.replaced_by.empty()) own.push_back(std::string("    Better: ").append(row.replaced_by));
     if (row.role == Role::kAdmin) own.emplace_back("    Needs the role admin");
     lines.insert(lines.begin(), own.begin(), own.end());
@@ -68,13 +69,13 @@ Lines overview() {
   for (const CommandRow* row : listed_commands()) {
     bool known = false;
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (groups[i] != row->group) continue;
+      if (groups[i] != group_name(row->group)) continue;
       known = true;
       lines[i + 1].append(" ").append(to_upper(row->name));
     }
     if (known) continue;
-    groups.push_back(row->group);
-    lines.push_back(std::string(row->group).append(": ").append(to_upper(row->name)));
+    groups.push_back(group_name(row->group));
+    lines.push_back(std::string(group_name(row->group)).append(": ").append(to_upper(row->name)));
   }
   return lines;
 }

@@ -393,7 +393,7 @@ void RespSession::sample_keys(const CommandRow& row, Args args) {
 void RespSession::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {
   client_.last_command = &shown;
   if (monitors_ || is_monitoring(row.id)) note_monitoring(row);
-  if (row.routing == Routing::kServer) timer_.settle();  // it may tell about the others
+  if (row.is_for_process()) timer_.settle();  // it may tell about the others
   if (row.routing == Routing::kConnection && !is_busy_ping(row)) {
     answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
@@ -425,8 +425,8 @@ bool RespSession::is_busy_ping(const CommandRow& row) const {
 }
 
 void RespSession::answer_about_connection(const CommandRow& row, Args args) {
-  if (row.group == "transactions") return answer_transaction_command(row);
-  if (row.group == "pubsub" && !row.is_subcommand()) return answer_about_messages(row, args);
+  if (row.group == CommandGroup::kTransactions) return answer_transaction_command(row);
+  if (row.group == CommandGroup::kPubsub && !row.is_subcommand()) return answer_about_messages(row, args);
   if (row.id == CommandId::kClientInfo) measure_buffers();
   ReplyWriter writer = reply();
   if (row.id == CommandId::kPing && only_listens()) {

@@ -25,7 +25,7 @@ bool has_keys(const CommandRow& row) {
 }
 
 bool is_about_scripts(const CommandRow& row) {
-  return row.group == "scripting" && row.routing == Routing::kScatter && !row.is_write();
+  return row.group == CommandGroup::kScripting && row.routing == Routing::kScatter && !row.is_write();
 }
 
 // What a shard, too, answers without looking at a key.
@@ -50,8 +50,8 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
     default:
       break;
   }
-  if (row.has(kNoMulti) || row.group == "transactions") return false;
-  return row.has(kPubSub) || row.routing == Routing::kConnection || row.routing == Routing::kServer;
+  if (row.has(kNoMulti) || row.group == CommandGroup::kTransactions) return false;
+  return row.has(kPubSub) || !row.is_for_shards();
 }
 
 }  // namespace

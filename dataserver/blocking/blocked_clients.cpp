@@ -55,7 +55,7 @@ void BlockedClients::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
   for (const std::uint32_t at : keys) {
     if (!named.insert(args[at]).second) continue;
     LineName line = line_for(row, args, {waiter.wait.database, std::string(args[at])});
-    if (row.group == "stream") waiter.behind.push_back(waits_behind(args, at));
+    if (row.group == CommandGroup::kStream) waiter.behind.push_back(waits_behind(args, at));
     waiter.lines.push_back(std::move(line));
   }
   by_tag_[{&client, tag}] = id;

@@ -14,8 +14,9 @@ using Visit = std::function<void(std::string_view key, std::size_t count)>;
 // A key that it makes, or adds to.
 void visit_keys_made(const CommandRow& row, Words args, const Visit& visit) {
   constexpr std::uint16_t kMakes = kKeyInsert | kKeyOw;
-  const bool is_of_elements = row.group == "list" || row.group == "sorted-set" || row.group == "geo" ||
-                              row.group == "generic" || row.group == "stream" || row.group == "scripting";
+  const bool is_of_elements = row.group == CommandGroup::kList || row.group == CommandGroup::kSortedSet ||
+                              row.group == CommandGroup::kGeo || row.group == CommandGroup::kGeneric ||
+                              row.group == CommandGroup::kStream || row.group == CommandGroup::kScripting;
   std::vector<std::uint32_t> keys;
   if (!row.is_write() || !is_of_elements || !key_positions(row, args, keys)) return;
   for (std::size_t i = 0; i < keys.size(); ++i) {

@@ -70,8 +70,8 @@ bool BlockedClients::is_of_type(const Place& place, const LineName& line) const 
 
 BlockedClients::LineName BlockedClients::line_for(const CommandRow& row,
                                                   std::span<const std::string_view> args, NamedKey key) {
-  if (row.group == "list") return {std::move(key), For::kItems, {}};
-  if (row.group == "sorted-set") return {std::move(key), For::kMembers, {}};
+  if (row.group == CommandGroup::kList) return {std::move(key), For::kItems, {}};
+  if (row.group == CommandGroup::kSortedSet) return {std::move(key), For::kMembers, {}};
   const auto group = waiting_group(row, args);
   if (!group) return {std::move(key), For::kEntries, {}};
   return {std::move(key), For::kEntriesOfGroup, std::string(*group)};

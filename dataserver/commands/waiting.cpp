@@ -14,7 +14,7 @@ namespace {
 // Only the type that it waits for counts. What has come of another one is nothing to it, unlike when it began
 // to wait.
 bool has_something(CommandContext& context, const CommandRow& row, std::string_view key) {
-  const ValueType wanted = row.group == "list" ? ValueType::kList : ValueType::kZset;
+  const ValueType wanted = row.group == CommandGroup::kList ? ValueType::kList : ValueType::kZset;
   const Place place = find(context, key, Use::kInspect);
   return place && (place.entry->type() == wanted || broken(Bug::kReadyForTheWrongType));
 }
@@ -30,7 +30,7 @@ void take_turn(CommandContext& context) {
   // Where an element goes is no place that it comes from.
   if (row->keys.second_flags != 0) keys.resize(1);
   // It looks at all its streams together.
-  if (row->group == "stream") {
+  if (row->group == CommandGroup::kStream) {
     context.args = own;
     run_handler(*row, context);
     context.args = args;

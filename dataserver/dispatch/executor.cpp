@@ -76,7 +76,7 @@ ReleaseLevel level_of(const Call& call) {
 
 // Which scripts a server knows, and its parameters, are its own business, not its shard's.
 bool is_about_server(const CommandRow& row) {
-  return (row.routing == Routing::kScatter && row.group == "scripting" && !row.is_write()) ||
+  return (row.routing == Routing::kScatter && row.group == CommandGroup::kScripting && !row.is_write()) ||
          row.id == CommandId::kSetParameters;
 }
 

@@ -88,8 +88,8 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
   if (row.has(kMayBlock) && asks_to_wait(args))
     return row.is_write() ? "ERR xreadgroup command is not allowed with BLOCK option from scripts"
                           : "ERR xread command is not allowed with BLOCK option from scripts";
-  const bool is_about_keys = row.routing != Routing::kConnection && row.routing != Routing::kServer;
-  if (!is_at_home_ && is_about_keys && row.group != "scripting") return kForeignDatabase;
+  const bool is_about_keys = row.is_for_shards();
+  if (!is_at_home_ && is_about_keys && row.group != CommandGroup::kScripting) return kForeignDatabase;
   // It would clear what others have on this shard.
   if (row.id == CommandId::kFlushall && database_.is_whole()) return kNotAllowed;
   if (!rights_.may_write && (row.is_write() || is_message(row))) return kReadOnlyScript;

@@ -26,7 +26,7 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
     sleep(args);
   } else if (row.id == CommandId::kReady) {
     answer_ready();
-  } else if (row.name.starts_with("cluster")) {
+  } else if (row.routing == Routing::kCluster) {
     execute_cluster(row, args);
   } else if (row.id == CommandId::kMemberList) {
     ReplyWriter writer = reply();
@@ -35,7 +35,7 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
     invite(args);
   } else if (row.id == CommandId::kMemberTransfer && node_.follows() && node_.can_forward()) {
     ask_leader(row, args);
-  } else if (row.name.starts_with("member")) {
+  } else if (row.routing == Routing::kMember) {
     ReplyWriter writer = reply();
     execute_member_command(node_, row, args, writer);
   } else if (row.id == CommandId::kSave || row.id == CommandId::kBgsave || row.id == CommandId::kLastsave) {

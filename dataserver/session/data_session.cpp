@@ -100,7 +100,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (row.routing == Routing::kScatter) {
     if (changes_what_moves(row) && node_.awaits_hand_over()) return true;
     // These are answered, or checked, without the log.
-    if (submitted_ > 0 && row.group == "scripting" && !row.passes_scripts()) return true;
+    if (submitted_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
   }
   // Commands that the replica returns are sent to another leader with the client's present settings, so these
   // must not change before.
@@ -111,8 +111,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || channel_is_busy))
     return true;
   if (row.routing == Routing::kScatter && channel_is_busy && !nothing_to_overtake()) return true;
-  if (node_.replica == nullptr || row.routing == Routing::kServer || row.routing == Routing::kConnection)
-    return false;
+  if (node_.replica == nullptr || !row.is_for_shards()) return false;
   if (submitted_ > 0 && may_leave_by_channel(row)) return true;
   if (!node_.replica_leads() || !row.is_read_only()) return false;
   const bool may_be_old = node_.options.reads == Reads::kLocal && node_.replica->is_current(fresh_time());
@@ -146,7 +145,9 @@ void DataSession::execute(const CommandRow& row, Args args) {
     case Routing::kScatter:
       execute_on_keyspace(row, args);
       return;
-    case Routing::kServer:
+    case Routing::kProcess:
+    case Routing::kCluster:
+    case Routing::kMember:
       execute_about_server(row, args);
       return;
     case Routing::kConnection:
@@ -159,7 +160,8 @@ void DataSession::execute(const CommandRow& row, Args args) {
 // channel: because another leads now, because earlier ones are in there, or because its keys are of several
 // shards.
 bool DataSession::may_leave_by_channel(const CommandRow& row) {
-  return !node_.replica_leads() || !nothing_to_overtake() || row.has(kBlocking) || row.group == "pubsub" ||
+  return !node_.replica_leads() || !nothing_to_overtake() || row.has(kBlocking) ||
+         row.group == CommandGroup::kPubsub ||
          (row.routing == Routing::kSplit && node_.ownership.count() < kSlotCount);
 }
 

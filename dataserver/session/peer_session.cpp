@@ -199,7 +199,7 @@ bool PeerSession::handle_command(std::string_view body) {
   }
   Verdict verdict = judge(message);
   if (verdict.call && node_.replica != nullptr && !verdict.call->row->is_read_only() &&
-      verdict.call->row->id != CommandId::kSendMessage && verdict.call->row->routing != Routing::kServer) {
+      verdict.call->row->id != CommandId::kSendMessage && !verdict.call->row->is_for_process()) {
     std::string why = executor_.refused(*verdict.call, message.arguments.size(), stamp_of(message));
     if (!why.empty()) verdict = Verdict::refuse(std::move(why));
   }
@@ -336,7 +336,7 @@ bool PeerSession::submit(const Call& call, const CommandMessage& message) {
   const CommandRow& row = *call.row;
   const bool is_for_store =
       row.routing == Routing::kKeys || row.routing == Routing::kSplit || row.routing == Routing::kScatter;
-  if (node_.replica == nullptr || !is_for_store || row.group == "pubsub") return false;
+  if (node_.replica == nullptr || !is_for_store || row.group == CommandGroup::kPubsub) return false;
   const std::uint64_t sender = link_ ^ message.client;
   if (!executor_.goes_by_log(call, sender)) return false;
   // Of a write this is known already.
@@ -405,14 +405,14 @@ void PeerSession::run(const Call& call, ReplyWriter& reply, const Stamp* shared_
   if (row.id == CommandId::kClusterCountkeysinslot || row.id == CommandId::kClusterGetkeysinslot) {
     ClusterCommandContext context = executor_.cluster_context(row, args_, reply);
     execute_cluster_command(context);
-  } else if (row.group == "pubsub") {
+  } else if (row.group == CommandGroup::kPubsub) {
     node_.channels.answer(row, args_, reply);
   } else if (row.id == CommandId::kMemberTransfer) {
     execute_member_command(node_, row, args_, reply);
   } else if (row.id == CommandId::kSetParameters) {
     const Result<void> outcome = node_.config.set(std::span<const std::string_view>(args_).subspan(1));
     outcome ? reply.ok() : reply.error(outcome.error().message);
-  } else if (row.routing == Routing::kServer || row.routing == Routing::kConnection) {
+  } else if (!row.is_for_shards()) {
     reply.error(fmt::format("ERR '{}' cannot be sent by another process", row.name));
   } else if (row.gather == Gather::kScan) {
     executor_.run_scan_with_positions(call, reply);

@@ -68,8 +68,9 @@ Entrance entrance_of(const CommandRow& row) {
       break;
   }
   if (is_script(row)) return Entrance::kScript;
-  if (row.group == "scripting") return row.is_write() ? Entrance::kLibrary : Entrance::kChatter;
-  if (row.group == "pubsub") return row.has(kNoScript) ? Entrance::kSubscription : Entrance::kChatter;
+  if (row.group == CommandGroup::kScripting) return row.is_write() ? Entrance::kLibrary : Entrance::kChatter;
+  if (row.group == CommandGroup::kPubsub)
+    return row.has(kNoScript) ? Entrance::kSubscription : Entrance::kChatter;
   const bool has_handler = row.is_short_form() || store_handler(row.id) != nullptr;
   if (!has_handler || row.role != Role::kClient) return Entrance::kChatter;
   return row.routing == Routing::kScatter && row.is_write() ? Entrance::kFlush : Entrance::kOnKeys;

@@ -80,8 +80,9 @@ void CallDraw::choose_rows() {
     return std::find(types_.begin(), types_.end(), type) != types_.end();
   };
   for (const CommandRow* row : rows_of(Entrance::kOnKeys)) {
-    const bool is_typed = std::find(key_types().begin(), key_types().end(), row->group) != key_types().end();
-    if (is_typed ? !is_chosen(row->group) : rng_.one_in(2)) continue;
+    const std::string_view type = group_name(row->group);
+    const bool is_typed = std::find(key_types().begin(), key_types().end(), type) != key_types().end();
+    if (is_typed ? !is_chosen(type) : rng_.one_in(2)) continue;
     const std::size_t weight = std::size_t{is_typed ? 2U : 1U} * (row->has(kDenyOom) ? 2U : 1U);
     on_keys_.insert(on_keys_.end(), rng_.one_in(12) ? 8 * weight : weight, row);
   }
@@ -128,7 +129,7 @@ void CallDraw::use_group(const KeyGroup& group) {
 bool CallDraw::suits(const CommandRow& row, Inside inside) const {
   const bool is_in_script = inside == Inside::kScript || inside == Inside::kReadOnlyScript;
   if (is_in_script && row.has(kNoScript)) return false;
-  if (!options_.writes_sets && row.group == "set" && row.is_write()) return false;
+  if (!options_.writes_sets && row.group == CommandGroup::kSet && row.is_write()) return false;
   if (inside == Inside::kReadOnlyScript && !row.is_read_only()) return false;
   if (inside == Inside::kTransaction && shows_layout(row) && !options_.reads_layout_in_transactions)
     return false;

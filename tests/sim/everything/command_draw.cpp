@@ -39,8 +39,9 @@ const std::vector<std::string_view>& key_types() {
     std::vector<std::string_view> found;
     for (const CommandRow& row : command_rows()) {
       const bool adds = entrance_of(row) == Entrance::kOnKeys && row.has(kDenyOom);
-      if (adds && row.group != "generic" && std::find(found.begin(), found.end(), row.group) == found.end())
-        found.push_back(row.group);
+      if (adds && row.group != CommandGroup::kGeneric &&
+          std::find(found.begin(), found.end(), group_name(row.group)) == found.end())
+        found.push_back(group_name(row.group));
     }
     return found;
   }();
@@ -56,8 +57,8 @@ std::string CommandDraw::key(const KeyGroup& group, std::string_view type) {
 Call CommandDraw::draw(const CommandRow& row, const Wish& wish) {
   constexpr int kAttemptsMax = 1000;
   wish_ = wish;
-  if (std::find(key_types().begin(), key_types().end(), row.group) != key_types().end())
-    wish_.type = row.group;
+  if (std::find(key_types().begin(), key_types().end(), group_name(row.group)) != key_types().end())
+    wish_.type = group_name(row.group);
   for (int attempts = 0;; ++attempts) {
     INVARIANT(attempts < kAttemptsMax);
     Words words = attempt(row);

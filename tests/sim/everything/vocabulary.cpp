@@ -35,7 +35,7 @@ void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
   has_near_date_ = false;
   has_integers_ = rng_.one_in(3);
   const auto is_named = [&row](std::string_view part) { return row.name.find(part) != std::string::npos; };
-  if (row.group == "stream") {
+  if (row.group == CommandGroup::kStream) {
     range_ = Range::kId;
   } else if (row.syntax.find("BYLEX") != std::string::npos) {
     range_ = rng_.pick(std::array{Range::kRank, Range::kScore, Range::kLex});
@@ -48,7 +48,7 @@ void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
 
 std::string Vocabulary::draw(const Spot& spot) {
   const std::string_view name = spot.name;
-  const bool is_bits = spot.row.group == "bitmap";
+  const bool is_bits = spot.row.group == CommandGroup::kBitmap;
   if (name == "bit" || (name == "value" && spot.row.id == CommandId::kSetbit))
     return number_between(rng_, 0, 1);
   if (is_one_of(name, {"value", "comparison-value", "message"}))
@@ -136,14 +136,14 @@ std::string Vocabulary::stream_id() {
 
 std::string Vocabulary::offset(const Spot& spot) {
   if (spot.previous == "LIMIT") return number_between(rng_, 0, 3);
-  const std::uint64_t unit = spot.row.group == "bitmap" ? 8 : 1;
+  const std::uint64_t unit = spot.row.group == CommandGroup::kBitmap ? 8 : 1;
   if (options_.large_bytes > 0 && rng_.one_in(2)) return std::to_string(options_.large_bytes * unit);
   return std::to_string(rng_.below(unit * (rng_.one_in(6) ? 1100 : 20)));
 }
 
 // Those of SORT lead to other keys of the group.
 std::string Vocabulary::pattern(const Spot& spot) {
-  if (spot.row.group == "pubsub") return any_of_these(rng_, {"*", "n*", "__key*"});
+  if (spot.row.group == CommandGroup::kPubsub) return any_of_these(rng_, {"*", "n*", "__key*"});
   if (!spot.row.keys.patterns) return rng_.one_in(2) ? "*" : any_of_these(rng_, {"*1", "m?", "*[02]"});
   if (rng_.one_in(2)) return spot.previous == "GET" ? "#" : "nosort";
   return std::string(spot.prefix) + any_of_these(rng_, {"string*", "hash*->m1"});
@@ -180,9 +180,10 @@ std::string Vocabulary::time(const Spot& spot) {
   if (name == "timeout") return fmt::format("0.{:03}", rng_.between(1, 20));
   const bool is_date = name.starts_with("unix-time");
   // An entry of a stream has been idle for a moment or for weeks.
-  if (spot.row.group == "stream" && name == "min-idle-time")
+  if (spot.row.group == CommandGroup::kStream && name == "min-idle-time")
     return std::to_string(rng_.one_in(4) ? 7 * kDayMs : 0);
-  if (spot.row.group == "stream") return std::to_string(is_date ? now_ - 20 * kDayMs : 20 * kDayMs);
+  if (spot.row.group == CommandGroup::kStream)
+    return std::to_string(is_date ? now_ - 20 * kDayMs : 20 * kDayMs);
   if (name == "ttl" && rng_.one_in(2)) return "0";
   const std::int64_t unit = name.ends_with("milliseconds") || name == "ttl" ? 1 : 1000;
   if (is_date && rng_.one_in(6))

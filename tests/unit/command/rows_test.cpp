@@ -51,7 +51,7 @@ TEST_CASE("every row says all that it must") {
     CHECK(row.name == to_lower(row.name));
     CHECK(row.name.find(' ') == std::string_view::npos);
     CHECK(row.arity != 0);
-    CHECK(!row.group.empty());
+    CHECK(row.group != CommandGroup::kNone);
     CHECK(!row.since.empty());
     CHECK(!row.summary.empty());
     CHECK((row.summary.back() == '.' || row.summary.find('.') == std::string_view::npos));

@@ -39,7 +39,7 @@ std::string run(Store& store, const std::vector<std::string>& words, RespVersion
 }
 
 bool is_store_command(const CommandRow& row) {
-  return row.rewrite.empty() && row.group != "pubsub" && row.id != CommandId::kSetParameters &&
+  return row.rewrite.empty() && row.group != CommandGroup::kPubsub && row.id != CommandId::kSetParameters &&
          (row.routing == Routing::kKeys || row.routing == Routing::kSplit ||
           row.routing == Routing::kScatter);
 }

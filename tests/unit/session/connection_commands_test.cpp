@@ -199,8 +199,8 @@ TEST_CASE("every command that the connection answers has a handler, and answers 
       CAPTURE(row.name);
       const bool container = !subcommands_of(row).empty() && row.id != CommandId::kCommand;
       // MULTI, SUBSCRIBE and their kin are their session's.
-      const bool is_of_session =
-          row.group == "transactions" || (row.group == "pubsub" && !row.is_subcommand());
+      const bool is_of_session = row.group == CommandGroup::kTransactions ||
+                                 (row.group == CommandGroup::kPubsub && !row.is_subcommand());
       if (row.routing != Routing::kConnection || container || is_of_session) continue;
       Connection connection;
       connection.client.version = version;
