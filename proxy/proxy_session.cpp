@@ -95,7 +95,7 @@ void ProxySession::wait_for_copies(Args args) {
   const Ticket ticket = defer();
   const auto answer = [this, ticket](std::uint64_t copies) {
     // It is on the stack.
-    world().scheduler.defer([over = std::shared_ptr<WaitCommand>(std::move(copies_))] {});
+    world().scheduler.destroy_later(std::move(copies_));
     complete(ticket, fmt::format(":{}\r\n", copies));
   };
   copies_ = std::make_unique<WaitCommand>(worker_.router(), client().id, answer);

@@ -81,7 +81,7 @@ void Driver::end_refill(bool is_refilled) {
   if (refill_ == nullptr) return;
   // It may be on the stack.
   refill_->stop();
-  world_.scheduler.defer([refill = std::shared_ptr<Refill>(std::move(refill_))] {});
+  world_.scheduler.destroy_later(std::move(refill_));
   if (!is_refilled)
     return log::error("this replica cannot be refilled: those that outvoted it are no members any more");
   ++refills_;

@@ -28,7 +28,7 @@ Driver::Driver(const World& world, DriverOptions options, StateMachine& machine,
 // May be called from one of the log's callbacks.
 Driver::~Driver() {
   guard_.end();
-  if (log_ != nullptr) world_.scheduler.defer([log = std::shared_ptr<LogStore>(std::move(log_))] {});
+  if (log_ != nullptr) world_.scheduler.destroy_later(std::move(log_));
 }
 
 void Driver::start(Started done) {

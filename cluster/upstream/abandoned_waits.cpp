@@ -68,7 +68,7 @@ void AbandonedWaits::take(std::unique_ptr<ClientPipeline> pipeline, Database dat
 // It may be on the stack.
 void AbandonedWaits::destroy(const Abandoned& abandoned) {
   const auto found = abandoned_.find(&abandoned);
-  scheduler_.defer([over = std::move(found->second)] {});
+  scheduler_.destroy_later(std::move(found->second));
   abandoned_.erase(found);
 }
 

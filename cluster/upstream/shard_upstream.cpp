@@ -77,7 +77,7 @@ void ShardUpstream::note_use(Lane& lane) {
 // It may be on the stack.
 void ShardUpstream::retire(std::unique_ptr<PeerLink> link) {
   link->retire();
-  world_.scheduler.defer([gone = std::shared_ptr<PeerLink>(std::move(link))] {});
+  world_.scheduler.destroy_later(std::move(link));
 }
 
 std::string ShardUpstream::describe() const {

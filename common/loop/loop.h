@@ -60,7 +60,7 @@ class Loop final : public Clock, public Scheduler {
   static Loop& of(const uv_loop_t* uv) { return *static_cast<Loop*>(uv->data); }
   uv_loop_t* uv() { return &uv_; }
   // Keeps `object` alive until the current callbacks have returned.
-  void destroy_later(std::shared_ptr<void> object) { to_destroy_.push_back(std::move(object)); }
+  void destroy_after_tasks(std::shared_ptr<void> object) { to_destroy_.push_back(std::move(object)); }
   void set_flush_hook(std::function<void()> hook) { flush_hook_ = std::move(hook); }
   // Makes the next wait for events return at once, because there is more to do.
   void want_turn();

@@ -14,7 +14,7 @@
 //
 // Owned by its UvStream, or by the listener until its handshake is complete. Its libuv handles are separate
 // objects on the heap that free themselves, so it can be destroyed whenever none of its functions is on the
-// stack (Loop::destroy_later ensures that).
+// stack (Loop::destroy_after_tasks ensures that).
 #pragma once
 
 #include <uv.h>

@@ -98,7 +98,7 @@ UvListener::~UvListener() {
   close_and_free(socket_);
   for (auto& [core, owner] : handshaking_) {
     core->orphan();
-    network_.hub().loop().destroy_later(std::move(owner));
+    network_.hub().loop().destroy_after_tasks(std::move(owner));
   }
 }
 
@@ -176,7 +176,7 @@ void UvListener::on_left(StreamCore& core, const Error& why) {
 void UvListener::on_gone(StreamCore& core) {
   const auto entry = handshaking_.extract(&core);
   INVARIANT(!entry.empty());
-  network_.hub().loop().destroy_later(entry.mapped());
+  network_.hub().loop().destroy_after_tasks(entry.mapped());
 }
 
 }  // namespace ringhold

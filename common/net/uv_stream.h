@@ -16,7 +16,7 @@ class UvStream final : public Stream {
   }
   ~UvStream() override {
     core_->orphan();
-    hub_.loop().destroy_later(std::move(core_));  // one of its functions may be on the stack
+    hub_.loop().destroy_after_tasks(std::move(core_));  // one of its functions may be on the stack
   }
 
   void set_handler(StreamHandler* handler) override { core_->set_handler(handler); }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <utility>
 
 namespace ringhold {
 
@@ -22,8 +23,13 @@ class Scheduler {
   virtual ~Scheduler() = default;
   virtual std::unique_ptr<Timer> make_timer(std::function<void()> on_fire) = 0;
   // Runs `task` later in this loop turn, when the current callback has returned and before streams are
-  // flushed. Use it to destroy objects whose functions may be on the stack. Loop thread only.
+  // flushed. Loop thread only.
   virtual void defer(std::function<void()> task) = 0;
+  // Destroys `object` with the deferred tasks: for an object one of whose functions may be on the stack.
+  // Takes a unique_ptr, too; the pointer is shared because a task must be copyable.
+  void destroy_later(std::shared_ptr<void> object) {
+    defer([doomed = std::move(object)] {});
+  }
   // Runs `task` when all input of this turn has been handled, and before streams are flushed, so that input
   // of many connections can be processed together. Loop thread only.
   virtual void at_turn_end(std::function<void()> task) = 0;

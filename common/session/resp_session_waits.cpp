@@ -46,7 +46,7 @@ bool RespSession::on_goodbye() {
 std::string_view RespSession::end_of_wait(std::string_view reply) {
   // Its timer may be on the stack.
   const std::unique_ptr<LongWait> wait = std::exchange(long_wait_, nullptr);
-  world().scheduler.defer([timer = std::shared_ptr<Timer>(std::move(wait->timer))] {});
+  world().scheduler.destroy_later(std::move(wait->timer));
   client_.is_waiting = false;
   --holds_;
   if (!is_nothing(reply)) return reply;
