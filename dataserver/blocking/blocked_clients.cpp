@@ -27,7 +27,7 @@ std::string_view nothing(RespVersion resp) {
 }  // namespace
 
 BlockedClients::~BlockedClients() {
-  node_.store.listen_to_news(nullptr);
+  node_.store.stop_observing(*this);
 }
 
 // --- who waits ---

@@ -61,7 +61,7 @@ struct Wait {
   UnixMs since = 0;
 };
 
-class BlockedClients final : private KeyNews, private ReplicaClient {
+class BlockedClients final : private KeyObserver, private ReplicaClient {
  public:
   explicit BlockedClients(Node& node) : node_(node) {}
   ~BlockedClients() override;
@@ -124,7 +124,7 @@ class BlockedClients final : private KeyNews, private ReplicaClient {
     std::string reply;
   };
 
-  void on_news(const HashedKey& key) override;
+  void on_ready(const HashedKey& key) override;
   void on_flush() override;
   void on_end(std::uint64_t id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 

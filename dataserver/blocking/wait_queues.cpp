@@ -28,7 +28,7 @@ void BlockedClients::leave_lines(std::uint64_t id, const Waiter& waiter) {
 }
 
 void BlockedClients::listen() {
-  node_.store.listen_to_news(lines_.empty() ? nullptr : this);
+  node_.store.observe(*this, lines_.empty() ? Topics{} : Topics{kReadyKeys});
 }
 
 // Some key that it names holds something else: that is an error, if it comes before the first element.
@@ -105,7 +105,7 @@ std::size_t BlockedClients::elements_of(const LineName& line) {
 
 // --- turns ---
 
-void BlockedClients::on_news(const HashedKey& key) {
+void BlockedClients::on_ready(const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   const auto line = lines_.lower_bound({name, For::kItems, {}});
   if (line == lines_.end() || line->first.key != name) return;
@@ -121,7 +121,7 @@ void BlockedClients::on_news(const HashedKey& key) {
 // Of a stream that is no more, those who read for a group hear.
 void BlockedClients::on_flush() {
   for (const auto& [name, line] : lines_) {
-    if (name.what == For::kEntriesOfGroup) on_news(node_.store.hash(name.key.name, name.key.database));
+    if (name.what == For::kEntriesOfGroup) on_ready(node_.store.hash(name.key.name, name.key.database));
   }
 }
 

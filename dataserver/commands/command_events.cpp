@@ -131,7 +131,7 @@ class Teller {
         context_(context),
         args_(context.args),
         changes_before_(context.store.changes()),
-        told_before_(context.store.event_listener()->told()),
+        told_before_(context.store.event_queue()->size()),
         reply_start_(context.reply.out().size()),
         target_had_it_(row.id == CommandId::kSmove && has_member(args_[2], args_[3])),
         had_deadline_(row.id == CommandId::kGetex && has_deadline(args_[1])) {}
@@ -139,7 +139,7 @@ class Teller {
   // Call it after the command.
   void tell() {
     // Subscribers may have gone while a script was paused.
-    if (context_.store.event_listener() == nullptr) return;
+    if (context_.store.event_queue() == nullptr) return;
     reply_ = context_.reply.out().view().substr(reply_start_);
     if (reply_.starts_with('-')) return;
     // Redis reports LTRIM of a list even if it removes nothing.
@@ -223,7 +223,7 @@ class Teller {
   // Behind the command's first events, as far as they are of these classes.
   std::size_t position_after(std::initializer_list<KeyEventClass> classes) {
     std::size_t position = told_before_;
-    while (position < listener().told() &&
+    while (position < listener().size() &&
            std::find(classes.begin(), classes.end(), listener().class_at(position)) != classes.end())
       ++position;
     return position;
@@ -231,11 +231,11 @@ class Teller {
   void before(const EventName& event, std::string_view key) {
     tell(event, key, position_after({KeyEventClass::kExpired, KeyEventClass::kMiss, KeyEventClass::kNew}));
   }
-  void after(const EventName& event, std::string_view key) { tell(event, key, listener().told()); }
+  void after(const EventName& event, std::string_view key) { tell(event, key, listener().size()); }
   void tell(const EventName& event, std::string_view key, std::size_t position) {
-    listener().on_command(event.name, event.which, context_.store.hash(key), position);
+    listener().insert(event.name, event.which, context_.store.hash(key), position);
   }
-  KeyEventListener& listener() { return *context_.store.event_listener(); }
+  KeyEventQueue& listener() { return *context_.store.event_queue(); }
 
   void tell_plain() {
     const auto* plain = std::find_if(std::begin(kPlainEvents), std::end(kPlainEvents),
@@ -292,7 +292,7 @@ void run_handler(const CommandRow& row, CommandContext& context) {
   INVARIANT(handler != nullptr);
   if (CommandCost::is_negligible(row)) return handler(context);
   const CommandCost cost(row, context);
-  if (context.store.event_listener() == nullptr || !row.is_write()) [[likely]]
+  if (context.store.event_queue() == nullptr || !row.is_write()) [[likely]]
     return handler(context);
   Teller teller(row, context);
   handler(context);
@@ -301,8 +301,8 @@ void run_handler(const CommandRow& row, CommandContext& context) {
 
 void tell_key_event(CommandContext& context, std::string_view name, KeyEventClass which,
                     std::string_view key) {
-  KeyEventListener* listener = context.store.event_listener();
-  if (listener != nullptr) listener->on_command(name, which, context.store.hash(key), listener->told());
+  KeyEventQueue* listener = context.store.event_queue();
+  if (listener != nullptr) listener->insert(name, which, context.store.hash(key), listener->size());
 }
 
 }  // namespace ringhold

@@ -26,7 +26,7 @@ void SlotCopy::Piece::put_into(Arrival& arrival) const {
 
 SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(slots) {
   go_to_slot(0);
-  store_.watch(this);
+  store_.observe(*this, kChanges);
 }
 
 void SlotCopy::set_target_level(ReleaseLevel level) {
@@ -42,17 +42,17 @@ void SlotCopy::go_to_slot(std::uint32_t from) {
   position_ = {from, 0};
 }
 
-void SlotCopy::on_change(const HashedKey& key) {
+void SlotCopy::before_change(const HashedKey& key) {
   if (!has_passed(key)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   followed_.forget(name);
   changed_.insert(std::move(name));
 }
 
-ValueEdits* SlotCopy::on_edit(const HashedKey& key) {
+ValueEdits* SlotCopy::before_edit(const HashedKey& key) {
   if (!has_passed(key)) return nullptr;
   ValueEdits* edits = followed_.edits_of({database_of(key.slot), std::string(key.bytes)});
-  if (edits == nullptr) on_change(key);
+  if (edits == nullptr) before_change(key);
   return edits;
 }
 
@@ -70,7 +70,7 @@ void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
   for (std::uint32_t slot = first; slot < end && slot <= position_.slot; ++slot) {
     if (!moves(slot)) continue;
     const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
-    const auto visit = [&](const Entry& entry) { on_change(store_.hash(entry.key(), database)); };
+    const auto visit = [&](const Entry& entry) { before_change(store_.hash(entry.key(), database)); };
     store_.scan({slot, 0}, std::numeric_limits<std::size_t>::max(), visit, slot + 1);
   }
 }

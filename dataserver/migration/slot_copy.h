@@ -20,11 +20,11 @@
 
 namespace ringhold {
 
-class SlotCopy final : private KeyWatcher {
+class SlotCopy final : private KeyObserver {
  public:
-  // `store` outlives it, and has no other watcher.
+  // `store` outlives it.
   SlotCopy(Store& store, const SlotSet& slots);
-  ~SlotCopy() override { store_.watch(nullptr); }
+  ~SlotCopy() override { store_.stop_observing(*this); }
   SlotCopy(const SlotCopy&) = delete;
   SlotCopy& operator=(const SlotCopy&) = delete;
 
@@ -56,8 +56,8 @@ class SlotCopy final : private KeyWatcher {
   std::optional<std::size_t> pieces_to_catch_up() const;
 
  private:
-  void on_change(const HashedKey& key) override;
-  ValueEdits* on_edit(const HashedKey& key) override;
+  void before_change(const HashedKey& key) override;
+  ValueEdits* before_edit(const HashedKey& key) override;
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void begin_again();
   bool moves(std::uint32_t slot) const { return slots_[unit_of(Slot{static_cast<std::uint16_t>(slot)})]; }

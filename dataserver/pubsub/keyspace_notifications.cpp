@@ -48,11 +48,11 @@ KeyspaceNotifications::KeyspaceNotifications(Node& node)
     : node_(node), timer_(node.world.scheduler.make_timer([this] { tell(); })) {}
 
 KeyspaceNotifications::~KeyspaceNotifications() {
-  node_.store.tell_events(nullptr);
+  node_.store.set_event_queue(nullptr);
 }
 
 void KeyspaceNotifications::set_wanted(bool wanted) {
-  if (std::exchange(is_wanted_, wanted) != wanted) node_.store.tell_events(wanted ? this : nullptr);
+  if (std::exchange(is_wanted_, wanted) != wanted) node_.store.set_event_queue(wanted ? this : nullptr);
 }
 
 void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
@@ -67,8 +67,8 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   add(event, which, std::move(name), events_.size());
 }
 
-void KeyspaceNotifications::on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
-                                       std::size_t position) {
+void KeyspaceNotifications::insert(std::string_view name, KeyEventClass which, const HashedKey& key,
+                                   std::size_t position) {
   add(name, which, {database_of(key.slot), std::string(key.bytes)}, position);
 }
 

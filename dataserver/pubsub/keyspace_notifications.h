@@ -21,7 +21,7 @@ namespace ringhold {
 
 struct Node;
 
-class KeyspaceNotifications final : private KeyEventListener {
+class KeyspaceNotifications final : private KeyEventQueue {
  public:
   explicit KeyspaceNotifications(Node& node);
   ~KeyspaceNotifications() override;
@@ -40,9 +40,9 @@ class KeyspaceNotifications final : private KeyEventListener {
     NamedKey key;
   };
   void on_event(KeyEvent what, const HashedKey& key) override;
-  void on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
-                  std::size_t position) override;
-  std::size_t told() const override { return events_.size(); }
+  void insert(std::string_view name, KeyEventClass which, const HashedKey& key,
+              std::size_t position) override;
+  std::size_t size() const override { return events_.size(); }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
   bool tells_of(KeyEventClass which) const;

@@ -142,8 +142,8 @@ void flush_except(CommandContext& context, const SlotSet& spared) {
     return;
   }
   // A flush sends no key events.
-  KeyEventListener* const listener = store.event_listener();
-  store.tell_events(nullptr);
+  KeyEventQueue* const queue = store.event_queue();
+  store.set_event_queue(nullptr);
   for (const Slot slot : slots) {
     const std::vector<std::string_view> stored = store.keys_in_slot(slot, store.slot_size(slot));
     std::vector<std::string> keys(stored.begin(), stored.end());
@@ -153,7 +153,7 @@ void flush_except(CommandContext& context, const SlotSet& spared) {
       run_instead(command_row(CommandId::kDel), context, del);
     }
   }
-  store.tell_events(listener);
+  store.set_event_queue(queue);
 }
 
 void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed) {

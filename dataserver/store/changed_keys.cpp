@@ -23,21 +23,21 @@ bool ChangedKeys::is_full() const {
   return changed_.size() >= limits::kChangedKeysMax;
 }
 
-void ChangedKeys::on_change(const HashedKey& key) {
+void ChangedKeys::on_write(const HashedKey& key) {
   if (!is_full() || broken(Bug::kChangedKeysUnbounded)) changed_[id_of(key)] = command_;
 }
 
 void ChangedKeys::end() {
   era_ = 0;
   changed_ = {};
-  store_.listen(nullptr);
+  store_.stop_observing(*this);
 }
 
 void ChangedKeys::watch(std::uint64_t random, UnixMs now) {
   if (era_ == 0) {
     era_ = std::max<std::uint64_t>(random, 1);
     command_ = known_since_ = 0;
-    store_.listen(this);
+    store_.observe(*this, kWrites);
   }
   until_ = now + limits::kWatchTime.count();
 }

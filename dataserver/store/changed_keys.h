@@ -20,7 +20,7 @@
 
 namespace ringhold {
 
-class ChangedKeys final : private ChangeListener {
+class ChangedKeys final : private KeyObserver {
  public:
   explicit ChangedKeys(Store& store) : store_(store) {}
   ~ChangedKeys() override { end(); }
@@ -57,11 +57,11 @@ class ChangedKeys final : private ChangeListener {
   // False if it is not that. Changes are noted again from go_on() on, once the keys are restored.
   bool read(WireReader& in);
   void go_on() {
-    if (era_ != 0) store_.listen(this);
+    if (era_ != 0) store_.observe(*this, kWrites);
   }
 
  private:
-  void on_change(const HashedKey& key) override;
+  void on_write(const HashedKey& key) override;
   // If so, changes may be missing; the next command forgets them all.
   bool is_full() const;
   static std::uint64_t id_of(const HashedKey& key) {

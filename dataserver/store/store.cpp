@@ -40,7 +40,7 @@ const Entry* Store::peek(const HashedKey& key) const {
 Place Store::miss(std::string_view key, Slot slot, Use use) {
   if (use == Use::kWrite) return {};
   ++stats_.misses;
-  if (use != Use::kInspect) tell(KeyEvent::kMiss, {key, slot, {}});
+  if (use != Use::kInspect) notify_event(KeyEvent::kMiss, {key, slot, {}});
   return {};
 }
 
@@ -75,20 +75,18 @@ void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
 // Puts place.entry into its table.
 void Store::insert(const HashedKey& key, Place& place) {
   ++changes_;
-  if (observer_ != nullptr && walk_.is_before(key)) place.entry->set_marked(true);
-  if (watcher_ != nullptr) watcher_->on_change(key);
-  note_changed(key);
-  tell_of(key);
-  tell(KeyEvent::kNew, key);
+  if (observed_ != 0) [[unlikely]]
+    report_creation(key, *place.entry);
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
   change_deadline(key.slot, kNoDeadline, place.entry->deadline());
 }
 
 // Removes the entry from its table; the caller has it then.
-Entry* Store::take_out(const HashedKey& key, Place place) {
-  before_removal(key, *place.entry);
-  if (type_row(place.entry->type()).wakes_on_removal) tell_of(key);
+Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
+  ++changes_;
+  if (observed_ != 0) [[unlikely]]
+    report_removal(key, *place.entry, event);
   slots_[key.slot.value].table.erase(heap_, place.bucket);
   --size_;
   change_deadline(key.slot, place.entry->deadline(), kNoDeadline);
@@ -148,7 +146,7 @@ char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size,
   // made.
   INVARIANT(size <= limits::kStringBytesMax);
   if (!place) set_string(key, place, StringValue::raw(""), kNoDeadline, now);
-  const bool gets_shorter = watcher_ != nullptr && size < place.entry->text_size();
+  const bool gets_shorter = is_observed(KeyObserver::kChanges) && size < place.entry->text_size();
   if (ValueEdits* edits = before_edit(key, !gets_shorter)) edits->add_write(part.first, part.count);
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
   place.entry = Entry::resize_string(heap_, place.entry, static_cast<std::uint32_t>(size));
@@ -167,9 +165,8 @@ void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
 }
 
 void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
-  tell(event, key);
   const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
-  Entry* entry = take_out(key, place);
+  Entry* entry = take_out(key, place, event);
   if (entry->is_being_read()) {
     free_queue_.add(heap_, entry);
   } else if (entry->heap_bytes() >= limits::kFreeLaterBytesMin) {
@@ -200,7 +197,7 @@ void Store::rename(const HashedKey& from, const HashedKey& to, UnixMs now) {
   Entry* entry = nullptr;
   {
     const GrowthCount bytes(heap_, slots_[from.slot.value].bytes);
-    entry = take_out(from, source);
+    entry = take_out(from, source, KeyEvent::kNone);
     // The value leaves this slot's count here and enters the other's below.
     slots_[from.slot.value].bytes -= entry->bytes();
   }

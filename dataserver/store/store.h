@@ -40,6 +40,7 @@
 #include "dataserver/store/eviction.h"
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
+#include "dataserver/store/key_observer.h"
 #include "dataserver/store/scan_position.h"
 #include "dataserver/store/value_edits.h"
 
@@ -103,77 +104,6 @@ class BackupObserver {
   virtual void set_aside(const Entry& entry, Database database) = 0;
   // All keys have gone, or all of a database. The backup still sees them, unless end_backup() follows.
   virtual void on_flush() = 0;
-};
-
-// Copies keys elsewhere while they keep changing.
-class KeyWatcher {
- public:
-  virtual ~KeyWatcher() = default;
-  // The key is about to change, to come or to go.
-  virtual void on_change(const HashedKey& key) = 0;
-  // In the place of on_change, for a change that can be described. Returns where to describe it; null if the
-  // watcher does not care how the value changes.
-  virtual ValueEdits* on_edit(const HashedKey& key) = 0;
-  // All keys of the slots from `first` up to `end` are about to go.
-  virtual void before_flush(std::uint32_t first, std::uint32_t end) = 0;
-};
-
-// Notified when a key is created or gets another value or deadline, but not when it is removed.
-class ChangeListener {
- public:
-  virtual ~ChangeListener() = default;
-  virtual void on_change(const HashedKey& key) = 0;
-};
-
-// Notified of changes to keys on behalf of clients that wait for them.
-class KeyNews {
- public:
-  virtual ~KeyNews() = default;
-  // The key was created, or it is a stream that got an entry or is being removed. Called in the middle of the
-  // command that does so.
-  virtual void on_news(const HashedKey& key) = 0;
-  // All keys have gone, or all of a database.
-  virtual void on_flush() = 0;
-};
-
-// What clients may want to know of a key (key events).
-enum class KeyEvent : std::uint8_t {
-  kNone,
-  kDel,
-  kEvicted,
-  kExpired,
-  kSet,
-  kNew,
-  kMiss,
-  kOverwritten,  // the key is removed only to get another value at once: for clients, it is not new then
-};
-// By which clients choose them: the letters of notify-keyspace-events.
-enum class KeyEventClass : char {
-  kGeneric = 'g',
-  kString = '$',
-  kList = 'l',
-  kSet = 's',
-  kHash = 'h',
-  kZset = 'z',
-  kExpired = 'x',
-  kEvicted = 'e',
-  kStream = 't',
-  kNew = 'n',
-  kMiss = 'm',
-};
-class KeyEventListener {
- public:
-  virtual ~KeyEventListener() = default;
-  // In the middle of the command, or the like, by which it happens.
-  virtual void on_event(KeyEvent event, const HashedKey& key) = 0;
-  // A command has done something to the key that has a name of its own, which stays valid. `position`: what
-  // was told() when that happened.
-  virtual void on_command(std::string_view name, KeyEventClass which, const HashedKey& key,
-                          std::size_t position) = 0;
-  // How many events are waiting to be sent: grows during a command.
-  virtual std::size_t told() const = 0;
-  // The class of a waiting event. Precondition: position < told()
-  virtual KeyEventClass class_at(std::size_t position) const = 0;
 };
 
 // A key by its name.
@@ -261,7 +191,7 @@ class Store {
   // Changes the collection of a key: `edit(heap)` does, with this heap. What it returns is returned.
   template <typename Edit>
   auto edit(const HashedKey& key, Edit&& edit);
-  // The same, and `describe(ValueEdits&)` says beforehand all that it does, if a KeyWatcher wants to know.
+  // The same, and `describe(ValueEdits&)` says beforehand all that it does, if a KeyObserver wants to know.
   template <typename Describe, typename Edit>
   auto edit(const HashedKey& key, Describe&& describe, Edit&& edit);
   // Frees what an edit has cut off the key's collection, in slices if it is much.
@@ -336,7 +266,7 @@ class Store {
   // rather than writing it down at once. Precondition: !backup_running(). An earlier one that was ended has
   // to be cleared first: while (!backup_cleared()) clear_backup_slice().
   void begin_backup(BackupObserver& observer);
-  bool backup_running() const { return observer_ != nullptr; }
+  bool backup_running() const { return backup_ != nullptr; }
   // Visits about `count` entries (const Entry&, Database) in hash order, or fewer: until `visit` says that it
   // has enough. False once none is left.
   template <typename Visit>
@@ -345,23 +275,19 @@ class Store {
   bool backup_cleared() const { return walk_.at_end(); }
   void clear_backup_slice(std::size_t count);
 
-  // From now on `watcher` hears of each change, until it is replaced; null: nobody does.
-  void watch(KeyWatcher* watcher) { watcher_ = watcher; }
-
-  // Likewise, apart from that.
-  void listen(ChangeListener* listener) { listener_ = listener; }
-
-  // Likewise, for those who wait.
-  void listen_to_news(KeyNews* listener) { news_ = listener; }
-  void tell_of(const HashedKey& key) {
-    if (news_ != nullptr) news_->on_news(key);
-  }
-
-  void tell_events(KeyEventListener* listener) { events_ = listener; }
-  KeyEventListener* event_listener() const { return events_; }
-  void tell(KeyEvent event, const HashedKey& key) {
-    if (events_ != nullptr && event != KeyEvent::kNone) [[unlikely]]
-      events_->on_event(event, key);
+  // Reports `topics` to the observer from now on, in place of its earlier ones. Observers of one topic are
+  // called in the order in which they subscribed. An observer stops observing before it is destroyed.
+  void observe(KeyObserver& observer, KeyObserver::Topics topics);
+  void stop_observing(KeyObserver& observer) { observe(observer, 0); }
+  // Subscribes `queue` to kEvents in place of the previous one, and shows it to commands. Null: there is
+  // none.
+  void set_event_queue(KeyEventQueue* queue);
+  KeyEventQueue* event_queue() const { return event_queue_; }
+  // For what the store cannot see for itself: a stream's new entry, and the event of SET.
+  void notify_ready(const HashedKey& key) { notify<&KeyObserver::on_ready>(KeyObserver::kReadyKeys, key); }
+  void notify_event(KeyEvent event, const HashedKey& key) {
+    if (is_observed(KeyObserver::kEvents)) [[unlikely]]
+      report_event(event, key);
   }
 
   // The slot has the keys that `from` has in it, at once, whatever their size, and not its own. Precondition:
@@ -428,22 +354,41 @@ class Store {
     }
   };
 
-  // Everything that changes an entry, or removes it, says so before.
+  struct Subscription {
+    KeyObserver* observer = nullptr;
+    KeyObserver::Topics topics = 0;
+  };
+  // A running backup has a bit beside the observers' topics, so that a change tests for all of them at once.
+  static constexpr KeyObserver::Topics kBackupTopic = 1U << 8U;
+  static constexpr KeyObserver::Topics kValueTopics =
+      kBackupTopic | KeyObserver::kChanges | KeyObserver::kWrites;
+
+  bool is_observed(KeyObserver::Topics topics) const { return (observed_ & topics) != 0; }
+  template <auto kFunction, typename... Arguments>
+  void notify(KeyObserver::Topic topic, const Arguments&... arguments) {
+    if (!is_observed(topic)) return;
+    for (const Subscription& one : subscriptions_) {
+      if ((one.topics & topic) != 0) (one.observer->*kFunction)(arguments...);
+    }
+  }
+  // Every change of an existing entry calls one of these two first.
   void before_change(const HashedKey& key, Entry& entry) {
-    before_removal(key, entry);
-    note_changed(key);
-  }
-  void note_changed(const HashedKey& key) {
-    if (listener_ != nullptr) [[unlikely]]
-      listener_->on_change(key);
-  }
-  void before_removal(const HashedKey& key, Entry& entry) {
     ++changes_;
-    if (observer_ != nullptr) [[unlikely]]
-      set_aside(key, entry);
-    if (watcher_ != nullptr) [[unlikely]]
-      watcher_->on_change(key);
+    if (is_observed(kValueTopics)) [[unlikely]]
+      report_change(key, entry);
   }
+  // Returns where to describe the edit, if it can be described and an observer asks for that.
+  ValueEdits* before_edit(const HashedKey& key, bool can_be_described) {
+    ++changes_;
+    if (is_observed(kValueTopics)) [[unlikely]]
+      return report_edit(key, can_be_described);
+    return nullptr;
+  }
+  [[gnu::noinline]] void report_creation(const HashedKey& key, Entry& entry);
+  [[gnu::noinline]] void report_change(const HashedKey& key, Entry& entry);
+  [[gnu::noinline]] ValueEdits* report_edit(const HashedKey& key, bool can_be_described);
+  [[gnu::noinline]] void report_removal(const HashedKey& key, Entry& entry, KeyEvent event);
+  [[gnu::noinline]] void report_event(KeyEvent event, const HashedKey& key);
   // Whole databases have tables from when they are first used.
   bool has(Slot slot) const { return slot.value < slots_.size(); }
   void make_whole_databases();
@@ -452,8 +397,6 @@ class Store {
     return {key, slot, HashOrder::of(key, seed(slot))};
   }
   [[gnu::noinline]] void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
-  // Returns where to describe the edit, if it can be described and somebody wants that.
-  ValueEdits* before_edit(const HashedKey& key, bool can_be_described);
   bool is_kept(Slot slot) const { return kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]; }
   [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
@@ -465,7 +408,7 @@ class Store {
   // By value, so that find's own may stay in registers.
   [[gnu::noinline]] Place remove_due(HashedKey key, Place place, Use use);
   void insert(const HashedKey& key, Place& place);
-  Entry* take_out(const HashedKey& key, Place place);
+  Entry* take_out(const HashedKey& key, Place place, KeyEvent event);
   void change_deadline(Slot slot, UnixMs before, UnixMs after) {
     if (before != after) count_deadline(slot, before, after);
   }
@@ -500,11 +443,10 @@ class Store {
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
   EvictionPool eviction_;
-  BackupObserver* observer_ = nullptr;
-  KeyWatcher* watcher_ = nullptr;
-  ChangeListener* listener_ = nullptr;
-  KeyNews* news_ = nullptr;
-  KeyEventListener* events_ = nullptr;
+  BackupObserver* backup_ = nullptr;
+  std::vector<Subscription> subscriptions_;
+  KeyObserver::Topics observed_ = 0;  // the topics of all subscriptions, and kBackupTopic
+  KeyEventQueue* event_queue_ = nullptr;
   bool has_streams_ = false;
   Walk walk_;
   std::uint64_t changes_ = 0;

@@ -159,7 +159,7 @@ void Store::take_slot(Slot slot, Store& from) {
   all_deadlines_.count += deadlines.count;
   all_deadlines_.sum += deadlines.sum;
   all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadlines.earliest);
-  if (observer_ == nullptr) return;
+  if (backup_ == nullptr) return;
   // They have come after the moment that the backup shows.
   for_each_key(keys.table, slot, seed(slot), [this](const HashedKey& key, Entry& entry) {
     if (walk_.is_before(key)) entry.set_marked(true);
@@ -175,7 +175,7 @@ void Store::clear_slot(Slot slot) {
   all_deadlines_.count -= deadlines.count;
   all_deadlines_.sum -= deadlines.sum;
   deadlines = {};
-  if (observer_ != nullptr && walk_.slot <= slot.value) {
+  if (backup_ != nullptr && walk_.slot <= slot.value) {
     const HashOrder unseen{walk_.slot == slot.value ? walk_.order : 0};
     const EntryTable::Bucket* first = keys.table.first_from(unseen, seed(slot));
     dropped_.add(std::exchange(keys.table, {}), first, keys.bytes, database_of(slot));
@@ -195,45 +195,33 @@ void Store::flush(Database database) {
 
 void Store::clear_slots(std::uint32_t first, std::uint32_t end) {
   ++changes_;
-  if (watcher_ != nullptr) watcher_->before_flush(first, end);
+  notify<&KeyObserver::before_flush>(KeyObserver::kChanges, first, end);
   end = std::min(end, static_cast<std::uint32_t>(slots_.size()));
   for (std::uint32_t slot = first; slot < end; ++slot) clear_slot(Slot{static_cast<std::uint16_t>(slot)});
-  if (observer_ != nullptr) observer_->on_flush();
-  if (news_ != nullptr) news_->on_flush();
+  if (backup_ != nullptr) backup_->on_flush();
+  notify<&KeyObserver::on_flush>(KeyObserver::kReadyKeys);
 }
 
 // --- backups ---
 
 void Store::begin_backup(BackupObserver& observer) {
   INVARIANT(!backup_running() && backup_cleared());
-  observer_ = &observer;
+  backup_ = &observer;
+  observed_ |= kBackupTopic;
   walk_ = {0, 0};
 }
 
 void Store::end_backup() {
-  observer_ = nullptr;
+  backup_ = nullptr;
+  observed_ &= ~kBackupTopic;
   dropped_.give_all_to(free_queue_);
 }
 
 void Store::set_aside(const HashedKey& key, Entry& entry) {
   if (!walk_.is_before(key) || entry.marked() || broken(Bug::kChangeNotSetAside)) return;
   if (broken(Bug::kSnapshotOfTwoMoments) && database_of(key.slot).is_whole()) return;
-  observer_->set_aside(entry, database_of(key.slot));
+  backup_->set_aside(entry, database_of(key.slot));
   entry.set_marked(true);
-}
-
-// A value is changed in its place: its entry has to be looked for.
-ValueEdits* Store::before_edit(const HashedKey& key, bool can_be_described) {
-  ++changes_;
-  note_changed(key);
-  if (observer_ != nullptr && walk_.is_before(key)) {
-    auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
-    if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
-  }
-  if (watcher_ == nullptr) return nullptr;
-  if (can_be_described) return watcher_->on_edit(key);
-  watcher_->on_change(key);
-  return nullptr;
 }
 
 // An abandoned backup has left marks from its place on.

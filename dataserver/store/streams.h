@@ -40,7 +40,7 @@ class Stream {
   // Takes the first entries away.
   void cut(std::size_t count);
   // Those who wait for entries may have to hear of it.
-  void tell_waiting() { store_.tell_of(key_); }
+  void tell_waiting() { store_.notify_ready(key_); }
 
  private:
   Store& store_;

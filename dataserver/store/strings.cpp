@@ -106,12 +106,12 @@ Status set(Store& store, std::string_view key, std::string_view value, const Set
   if (value.size() >= limits::kLargeBytesMin && options.owner != nullptr) {
     if (LargeBytes taken = options.owner->take(value); !taken.empty()) {
       store.set_large_string(hashed, place, std::move(taken), deadline, now);
-      store.tell(KeyEvent::kSet, hashed);
+      store.notify_event(KeyEvent::kSet, hashed);
       return Status::kOk;
     }
   }
   store.set_string(hashed, place, StringValue::encode(value), deadline, now);
-  store.tell(KeyEvent::kSet, hashed);
+  store.notify_event(KeyEvent::kSet, hashed);
   return Status::kOk;
 }
 

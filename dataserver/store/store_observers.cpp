@@ -1,0 +1,73 @@
+// What a Store does for a change only while a backup runs or somebody observes it.
+#include <algorithm>
+
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+void Store::observe(KeyObserver& observer, KeyObserver::Topics topics) {
+  const auto known = std::find_if(subscriptions_.begin(), subscriptions_.end(),
+                                  [&observer](const Subscription& one) { return one.observer == &observer; });
+  if (known == subscriptions_.end()) {
+    if (topics != 0) subscriptions_.push_back({&observer, topics});
+  } else if (topics != 0) {
+    known->topics = topics;
+  } else {
+    subscriptions_.erase(known);
+  }
+  observed_ &= kBackupTopic;
+  for (const Subscription& one : subscriptions_) observed_ |= one.topics;
+}
+
+void Store::set_event_queue(KeyEventQueue* queue) {
+  if (event_queue_ != nullptr) stop_observing(*event_queue_);
+  event_queue_ = queue;
+  if (queue != nullptr) observe(*queue, KeyObserver::kEvents);
+}
+
+void Store::report_event(KeyEvent event, const HashedKey& key) {
+  if (event != KeyEvent::kNone) notify<&KeyObserver::on_event>(KeyObserver::kEvents, event, key);
+}
+
+void Store::report_creation(const HashedKey& key, Entry& entry) {
+  if (backup_running() && walk_.is_before(key)) entry.set_marked(true);
+  notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
+  notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
+  notify_ready(key);
+  report_event(KeyEvent::kNew, key);
+}
+
+void Store::report_change(const HashedKey& key, Entry& entry) {
+  if (backup_running()) set_aside(key, entry);
+  notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
+  notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
+}
+
+// The value is changed in its place, so a backup has to look its entry up.
+ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
+  notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
+  if (backup_running() && walk_.is_before(key)) {
+    auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
+    if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
+  }
+  // The first observer that asks for the description gets it. All others see a change of the whole value.
+  ValueEdits* edits = nullptr;
+  for (const Subscription& one : subscriptions_) {
+    if ((one.topics & KeyObserver::kChanges) == 0) continue;
+    if (can_be_described && edits == nullptr) {
+      edits = one.observer->before_edit(key);
+    } else {
+      one.observer->before_change(key);
+    }
+  }
+  return edits;
+}
+
+void Store::report_removal(const HashedKey& key, Entry& entry, KeyEvent event) {
+  report_event(event, key);
+  if (backup_running()) set_aside(key, entry);
+  notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
+  if (type_row(entry.type()).wakes_on_removal) notify_ready(key);
+}
+
+}  // namespace ringhold
