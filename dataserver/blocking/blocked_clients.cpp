@@ -20,8 +20,21 @@ namespace {
 constexpr std::string_view kReplyNotKept =
     "-UNCERTAIN an element was taken for this client, but the reply was lost and is too large to be kept\r\n";
 
-std::string_view nothing(RespVersion resp) {
+std::string_view timeout_reply(RespVersion resp) {
   return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+}
+
+QueueName queue_for(const CommandRow& row, std::span<const std::string_view> args, NamedKey key) {
+  if (row.group == CommandGroup::kList) return {std::move(key), QueueKind::kList, {}};
+  if (row.group == CommandGroup::kSortedSet) return {std::move(key), QueueKind::kSortedSet, {}};
+  const auto group = waiting_group(row, args);
+  if (!group) return {std::move(key), QueueKind::kStream, {}};
+  return {std::move(key), QueueKind::kStreamGroup, std::string(*group)};
+}
+
+ValueType awaited_type(QueueKind kind) {
+  if (kind == QueueKind::kList) return ValueType::kList;
+  return kind == QueueKind::kSortedSet ? ValueType::kZset : ValueType::kStream;
 }
 
 }  // namespace
@@ -30,206 +43,241 @@ BlockedClients::~BlockedClients() {
   node_.store.stop_observing(*this);
 }
 
-// --- who waits ---
+void BlockedClients::observe_store() {
+  node_.store.observe(*this, queues_.empty() ? Topics{} : Topics{kReadyKeys});
+}
 
-void BlockedClients::add(Wait wait, WaitingClient& client, std::uint64_t tag) {
+// --- the beginning of a wait ---
+
+void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
   std::vector<std::string_view> args;
-  INVARIANT(decode_arguments(wait.arguments, args));
+  INVARIANT(decode_arguments(held.encoded, args));
   const CommandRow& row = *find_command(args).row;
   std::vector<std::uint32_t> keys;
-  // Invalid commands get an error like any other.
+  // An invalid command is executed as sent, and gets its error that way.
   if (!key_positions(row, args, keys)) keys.clear();
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
-  const std::uint64_t session = wait.stamp.session;
-  if (session != 0) {
-    // The client asks again before its old connection was found to be broken.
-    if (const auto had = by_session_.find(session); had != by_session_.end()) {
-      const auto old = waiters_.find(had->second);
-      old->second.is_called ? record_lost_turn(old->second.wait.stamp)
-                            : finish(old, ReplyStatus::kNotLeader, {});
-    }
+  // The client may ask again before its old connection is found to be broken.
+  if (const auto old = by_session_.find(held.stamp.session); old != by_session_.end()) {
+    queues_.is_woken(old->second) ? record_lost_wakeup(clients_.at(old->second).stamp)
+                                  : finish(old->second, ReplyStatus::kNotLeader, {});
   }
-  const std::uint64_t id = next_id_++;
-  Waiter waiter{std::move(wait), &client, tag, {}};
+  const Id id = next_id_++;
+  Client& client = clients_[id] = {
+      &handler, request, std::string(held.encoded), held.resp, held.database, held.stamp, held.sender, {}};
+  std::vector<QueueName> names;
   std::set<std::string_view> named;
   for (const std::uint32_t at : keys) {
     if (!named.insert(args[at]).second) continue;
-    LineName line = line_for(row, args, {waiter.wait.database, std::string(args[at])});
-    if (row.group == CommandGroup::kStream) waiter.behind.push_back(waits_behind(args, at));
-    waiter.lines.push_back(std::move(line));
+    names.push_back(queue_for(row, args, {held.database, std::string(args[at])}));
+    if (row.group == CommandGroup::kStream) client.after.push_back(reads_after(args, at));
   }
-  by_tag_[{&client, tag}] = id;
-  if (session != 0) by_session_[session] = id;
-  const auto added = waiters_.emplace(id, std::move(waiter)).first;
-  stand_in_line(id, added->second);
-  listen();
-  Waiter& own = added->second;
-  own.is_plain = keys.empty() || follows_own_write(own) || row.is_read_only() || is_of_another_type(own) ||
-                 is_refused(own, row, args);
-  if (own.is_plain || may_have_got(own.wait)) {
-    call(added);
+  by_request_[{&handler, request}] = id;
+  if (held.stamp.session != 0) by_session_[held.stamp.session] = id;
+  queues_.add(id, held.since, names);
+  observe_store();
+  client.runs_as_sent = keys.empty() || follows_own_write(id) || row.is_read_only() || has_wrong_type(id) ||
+                        replies_at_once(id, row, args);
+  if (client.runs_as_sent || may_be_retry(held.stamp)) {
+    queues_.wake(id);
   } else {
-    // What is there may be for those who came before.
-    const std::vector<LineName> lines = own.lines;
-    for (const LineName& line : lines) serve(line);
+    // The elements that are there may go to clients that came earlier.
+    for (const QueueName& name : names) serve_queue(name);
   }
-  run_calls();
+  run_wakeups();
 }
 
-// A turn is on its way through the log, and its client will not hear of the result here.
-void BlockedClients::record_lost_turn(const Stamp& stamp) {
-  if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
-  const MonoTime now = node_.world.clock.turn_time();
-  for (; !lost_turns_by_age_.empty() && now - lost_turns_by_age_.front().first > limits::kTurnKnownFor;
-       lost_turns_by_age_.pop_front())
-    lost_turns_.erase(lost_turns_.find(lost_turns_by_age_.front().second));
-  lost_turns_by_age_.emplace_back(now, *lost_turns_.emplace(stamp.session, stamp.sequence));
+// The store does not show yet what the client has written just before. So the command follows that write
+// through the log, unless it would overtake others that wait.
+bool BlockedClients::follows_own_write(Id id) {
+  if (node_.replica == nullptr || broken(Bug::kTimeoutBeforeLook)) return false;
+  const auto is_written = [&](const QueueName& name) {
+    return node_.replica->reads_by_log(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
+  };
+  const auto is_first = [this](const QueueName& name) { return queues_.waiting(name).size() == 1; };
+  const std::vector<QueueName>& names = queues_.queues_of(id);
+  return std::any_of(names.begin(), names.end(), is_written) &&
+         std::all_of(names.begin(), names.end(), is_first);
+}
+
+// A key of another type is an error if it comes before the first key with an element.
+bool BlockedClients::has_wrong_type(Id id) {
+  const UnixMs now = node_.log_time();
+  const std::vector<QueueName>& names = queues_.queues_of(id);
+  return std::any_of(names.begin(), names.end(), [&](const QueueName& name) {
+    const Place place =
+        node_.store.find(node_.store.hash(name.key.name, name.key.database), now, Use::kInspect);
+    return place && place.entry->type() != awaited_type(name.kind);
+  });
+}
+
+// Without elements, the command changes nothing, so a trial run shows whether its arguments are valid.
+bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<const std::string_view> args) {
+  const Client& client = clients_.at(id);
+  // A consumer's pending entries are returned at once, and count as delivered again.
+  if (client.after != std::vector<StreamId>(client.after.size(), kLastStreamId)) return true;
+  const std::vector<QueueName>& names = queues_.queues_of(id);
+  const auto has_elements = [this](const QueueName& name) { return count_elements(name) > 0; };
+  if (std::any_of(names.begin(), names.end(), has_elements)) return false;
+  Executor executor(node_);
+  const Result<Call> call = executor.read(row, args, client.database);
+  if (!call) return true;
+  ByteBuffer reply;
+  ReplyWriter writer(reply, client.resp);
+  executor.run(*call, writer, {});
+  return !is_nothing(reply.view());
 }
 
 // Whether the client may be asking again for an element that was taken for it, or is about to be. Then it
-// begins with a turn: that follows the earlier one in the log, and has the same stamp and so the same reply.
-bool BlockedClients::may_have_got(const Wait& wait) {
-  if (node_.replica == nullptr || wait.stamp.session == 0) return false;
-  return lost_turns_.contains({wait.stamp.session, wait.stamp.sequence}) ||
-         node_.replica->has_executed(wait.stamp);
+// begins with a wake-up, which follows the earlier one in the log, has the same stamp and so the same reply.
+bool BlockedClients::may_be_retry(const Stamp& stamp) {
+  if (node_.replica == nullptr || stamp.session == 0) return false;
+  return lost_wakeups_.contains({stamp.session, stamp.sequence}) || node_.replica->has_executed(stamp);
 }
 
-void BlockedClients::end(const WaitingClient& client, std::uint64_t tag) {
-  const auto found = by_tag_.find({&client, tag});
-  if (found == by_tag_.end() || broken(Bug::kPoppedForTheGone)) return;
-  const auto waiter = waiters_.find(found->second);
-  if (waiter->second.is_called) {
-    waiter->second.is_ending = true;
-  } else {
-    finish(waiter, ReplyStatus::kDone, nothing(waiter->second.wait.resp));
-  }
+// A wake-up is in flight, and its client will not get the result from here.
+void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
+  if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
+  const MonoTime now = node_.world.clock.turn_time();
+  for (; !lost_wakeups_by_age_.empty() && now - lost_wakeups_by_age_.front().first > limits::kTurnKnownFor;
+       lost_wakeups_by_age_.pop_front())
+    lost_wakeups_.erase(lost_wakeups_.find(lost_wakeups_by_age_.front().second));
+  lost_wakeups_by_age_.emplace_back(now, *lost_wakeups_.emplace(stamp.session, stamp.sequence));
 }
 
-std::size_t BlockedClients::release(const WaitingClient& client) {
-  std::size_t called = 0;
-  for (auto tag = by_tag_.lower_bound({&client, 0}); tag != by_tag_.end() && tag->first.first == &client;) {
-    const auto waiter = waiters_.find((tag++)->second);
-    if (waiter->second.is_called) {
-      ++called;
-    } else {
-      finish(waiter, ReplyStatus::kNotLeader, {});
+// --- whom to wake ---
+
+void BlockedClients::on_ready(const HashedKey& key) {
+  NamedKey name{database_of(key.slot), std::string(key.bytes)};
+  if (!queues_.has_key(name)) return;
+  ready_keys_.push_back(std::move(name));
+  // A cache calls serve() after each command, but keys also expire and are evicted without one.
+  if (std::exchange(serves_soon_, true)) return;
+  node_.world.scheduler.defer(guard_.wrap([this] {
+    serves_soon_ = false;
+    if (node_.is_durable() || !node_.work.is_busy()) serve_ready_keys();
+  }));
+}
+
+// Wakes XREADGROUP clients whose stream was flushed.
+void BlockedClients::on_flush() {
+  for (const NamedKey& key : queues_.keys_of(QueueKind::kStreamGroup))
+    on_ready(node_.store.hash(key.name, key.database));
+}
+
+std::size_t BlockedClients::count_elements(const QueueName& name) {
+  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
+  const UnixMs now = node_.log_time();
+  if (name.kind == QueueKind::kStreamGroup) return group_backlog(node_.store, key, name.group, now).entries;
+  const Place place = node_.store.find(key, now, Use::kInspect);
+  if (!place || place.entry->type() != awaited_type(name.kind)) return 0;
+  return name.kind == QueueKind::kList ? lists::size_of(*place.entry) : ZsetView(*place.entry).size();
+}
+
+void BlockedClients::serve_ready_keys() {
+  is_serving_ = true;
+  while (!ready_keys_.empty()) {
+    for (const NamedKey& key : std::exchange(ready_keys_, {})) {
+      for (const QueueName& name : queues_.queues_at(key))
+        name.kind == QueueKind::kStreamGroup ? serve_group(name) : serve_queue(name);
     }
+    run_wakeups();
   }
-  std::erase_if(outcomes_, [&client](const Outcome& outcome) {
-    return outcome.client == &client && outcome.status != ReplyStatus::kDone;
-  });
-  const auto to_tell = std::count_if(outcomes_.begin(), outcomes_.end(),
-                                     [&client](const Outcome& outcome) { return outcome.client == &client; });
-  return called + static_cast<std::size_t>(to_tell);
+  is_serving_ = false;
 }
 
-void BlockedClients::forget(const WaitingClient& client) {
-  release(client);
-  for (auto tag = by_tag_.lower_bound({&client, 0}); tag != by_tag_.end() && tag->first.first == &client;) {
-    Waiter& called = waiters_.find(tag->second)->second;
-    called.client = nullptr;
-    record_lost_turn(called.wait.stamp);
-    tag = by_tag_.erase(tag);
-  }
-  std::erase_if(outcomes_, [&client](const Outcome& outcome) { return outcome.client == &client; });
+void BlockedClients::serve_queue(const QueueName& name) {
+  if (broken(Bug::kWakeupLost) || queues_.waiting(name).empty()) return;
+  name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
-void BlockedClients::finish(ById::iterator waiter, ReplyStatus status, std::string_view reply) {
-  const auto& [id, gone] = *waiter;
-  if (!gone.is_called) leave_lines(id, gone);
-  if (gone.client != nullptr) {
-    by_tag_.erase({gone.client, gone.tag});
-    outcomes_.push_back({gone.client, gone.tag, status, std::string(reply)});
-    tell_soon();
+// Wakes each XREAD client for which the stream has new entries.
+void BlockedClients::serve_readers(const QueueName& name) {
+  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
+  std::vector<Id> readers;
+  for (const auto& [place, at] : queues_.waiting(name)) {
+    const Id id = place.second;
+    if (entries_after(node_.store, key, clients_.at(id).after[at], node_.log_time()) > 0)
+      readers.push_back(id);
   }
-  if (const auto session = by_session_.find(gone.wait.stamp.session);
-      session != by_session_.end() && session->second == id)
-    by_session_.erase(session);
-  waiters_.erase(waiter);
-  listen();
+  for (const Id id : readers) {
+    clients_.at(id).runs_as_sent = true;
+    queues_.wake(id);
+  }
 }
 
-void BlockedClients::tell_soon() {
-  if (outcomes_.size() > 1) return;
-  node_.world.scheduler.defer([this, life = guard_.watch()] {
-    if (life.expired()) return;
-    // They may ask again, or go.
-    while (!outcomes_.empty()) {
-      const Outcome outcome = std::move(outcomes_.front());
-      outcomes_.pop_front();
-      outcome.client->on_turn(outcome.tag, outcome.status, outcome.reply);
-      if (life.expired()) return;
+// If the group or its stream is gone, all of its clients get an error.
+void BlockedClients::serve_group(const QueueName& name) {
+  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
+  const std::string_view error = group_backlog(node_.store, key, name.group, node_.log_time()).error;
+  if (error.empty()) return serve_queue(name);
+  while (!queues_.waiting(name).empty())
+    finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
+}
+
+void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
+                                Database database) {
+  if (broken(Bug::kWakeupLost)) return;
+  visit_pushed_keys(row, args, [this, database](std::string_view key, std::size_t count) {
+    for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
+      // XREAD removes nothing, so its clients can wait until the entry is in the store.
+      if (name.kind != QueueKind::kStream) queues_.wake_first(name, count);
     }
   });
+  run_wakeups();
 }
 
-// --- turns ---
+// --- wake-ups ---
 
-void BlockedClients::call(ById::iterator waiter) {
-  auto& [id, called] = *waiter;
-  called.is_called = true;
-  for (const LineName& name : called.lines) {
-    Line& line = lines_.find(name)->second;
-    line.waiting.erase({called.wait.since, id});
-    ++line.called;
-  }
-  called_.push_back(id);
-}
-
-// One turn may bring another: BLMOVE.
-void BlockedClients::run_calls() {
+// One wake-up may cause another: BLMOVE.
+void BlockedClients::run_wakeups() {
   if (std::exchange(is_running_, true)) return;
-  while (!called_.empty()) {
-    const std::uint64_t id = called_.front();
-    called_.pop_front();
-    const auto found = waiters_.find(id);
-    Waiter& waiter = found->second;
+  while (const std::optional<Id> id = queues_.next_woken()) {
+    Client& client = clients_.at(*id);
     // Nothing is taken for a client that may be gone.
-    const bool is_gone = waiter.client == nullptr || !waiter.client->is_heard();
-    if (is_gone || !node_.leads()) {
-      on_end(id, CommandEnd::kMoved, {}, {});
+    if (client.handler == nullptr || !client.handler->is_alive() || !node_.leads()) {
+      on_end(*id, CommandEnd::kMoved, {}, {});
       continue;
     }
-    const std::string arguments = waiter.wait.arguments;
+    const std::string arguments = client.arguments;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(arguments, args));
-    if (!std::exchange(waiter.is_plain, false)) {
-      const std::string_view turn[] = {command_row(CommandId::kTakeTurn).name, waiter.lines.front().key.name};
-      args.insert(args.begin(), std::begin(turn), std::end(turn));
-    }
-    execute(id, args);
+    if (!std::exchange(client.runs_as_sent, false))
+      args.insert(args.begin(),
+                  {command_row(CommandId::kTakeTurn).name, queues_.queues_of(*id).front().key.name});
+    execute(*id, args);
   }
   is_running_ = false;
 }
 
-void BlockedClients::execute(std::uint64_t id, const std::vector<std::string_view>& args) {
-  const Wait& wait = waiters_.find(id)->second.wait;
+void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
+  const Client& client = clients_.at(id);
   const CommandRow& row = *find_command(args).row;
-  const Database database = wait.database;
+  const Database database = client.database;
   Executor executor(node_);
   const Result<Call> call = executor.read(row, args, database);
   if (!call) {
     ByteBuffer error;
-    ReplyWriter(error, wait.resp).error(call.error().message);
+    ReplyWriter(error, client.resp).error(call.error().message);
     return on_end(id, CommandEnd::kDone, error.view(), {});
   }
-  if (!node_.is_durable() || (row.is_read_only() && reads_here(*call, wait.sender))) {
+  if (!node_.is_durable() || (row.is_read_only() && reads_here(*call, client.sender))) {
     ByteBuffer reply;
-    ReplyWriter writer(reply, wait.resp);
+    ReplyWriter writer(reply, client.resp);
     executor.run(*call, writer, {});
     return on_end(id, CommandEnd::kDone, reply.view(), {});
   }
-  Stamp stamp = wait.stamp;
+  Stamp stamp = client.stamp;
   // Until then the client can ask again for the result.
   stamp.deadline = node_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
-  node_.replica->submit({{wait.resp, stamp, executor.encode(args), database},
-                         wait.sender,
+  node_.replica->submit({{client.resp, stamp, executor.encode(args), database},
+                         client.sender,
                          call->slot,
                          /*is_followed=*/false,
                          /*runs_scripts=*/false,
                          executor.growth(*call)},
                         *this, id);
-  call_behind(row, args, database);
+  wake_after(row, args, database);
 }
 
 bool BlockedClients::reads_here(const Call& call, std::uint64_t sender) {
@@ -237,51 +285,112 @@ bool BlockedClients::reads_here(const Call& call, std::uint64_t sender) {
          node_.replica->may_read(node_.world.clock.now());
 }
 
-void BlockedClients::on_end(std::uint64_t id, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {
-  const auto found = waiters_.find(id);
-  Waiter& waiter = found->second;
-  const std::vector<LineName> lines = waiter.lines;
-  for (const LineName& name : lines) --lines_.find(name)->second.called;
-  waiter.is_called = false;
-  stand_in_line(id, waiter);
-  if (end == CommandEnd::kUnknown) record_lost_turn(waiter.wait.stamp);
+void BlockedClients::on_end(Id id, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {
+  const Client& client = clients_.at(id);
+  const std::vector<QueueName> names = queues_.queues_of(id);
+  queues_.requeue(id);
+  if (end == CommandEnd::kUnknown) record_lost_wakeup(client.stamp);
   if (end == CommandEnd::kTooLate) {
-    finish(found, ReplyStatus::kDone, kReplyNotKept);
+    finish(id, ReplyStatus::kDone, kReplyNotKept);
   } else if (end != CommandEnd::kDone) {
-    finish(found, ReplyStatus::kNotLeader, {});
+    finish(id, ReplyStatus::kNotLeader, {});
   } else if (!is_nothing(text)) {
-    finish(found, ReplyStatus::kDone, text);
-  } else if (waiter.client == nullptr || waiter.is_ending) {
-    finish(found, ReplyStatus::kDone, nothing(waiter.wait.resp));
+    finish(id, ReplyStatus::kDone, text);
+  } else if (client.handler == nullptr || client.is_cancelled) {
+    finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   }
-  // Some may have been left for the next ones.
-  for (const LineName& name : lines) serve(name);
-  run_calls();
+  // Elements may be left for the next clients.
+  for (const QueueName& name : names) serve_queue(name);
+  run_wakeups();
 }
 
-// --- who may be served here ---
+// --- the end of a wait ---
+
+void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) {
+  const auto found = by_request_.find({&handler, request});
+  if (found == by_request_.end() || broken(Bug::kPoppedForTheGone)) return;
+  Client& client = clients_.at(found->second);
+  client.is_cancelled = true;
+  if (!queues_.is_woken(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
+}
+
+std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
+  std::size_t woken = 0;
+  for (auto next = by_request_.lower_bound({&handler, 0});
+       next != by_request_.end() && next->first.first == &handler;) {
+    const Id id = (next++)->second;
+    if (queues_.is_woken(id)) {
+      ++woken;
+    } else {
+      finish(id, ReplyStatus::kNotLeader, {});
+    }
+  }
+  const auto is_own = [&handler](const Outcome& outcome) { return outcome.handler == &handler; };
+  std::erase_if(outcomes_, [&](const Outcome& outcome) {
+    return is_own(outcome) && outcome.status != ReplyStatus::kDone;
+  });
+  return woken + static_cast<std::size_t>(std::count_if(outcomes_.begin(), outcomes_.end(), is_own));
+}
+
+void BlockedClients::forget(HeldRequestHandler& handler) {
+  release(handler);
+  for (auto next = by_request_.lower_bound({&handler, 0});
+       next != by_request_.end() && next->first.first == &handler; next = by_request_.erase(next)) {
+    Client& woken = clients_.at(next->second);
+    woken.handler = nullptr;
+    record_lost_wakeup(woken.stamp);
+  }
+  std::erase_if(outcomes_, [&handler](const Outcome& outcome) { return outcome.handler == &handler; });
+}
 
 void BlockedClients::check_soon() {
-  if (waiters_.empty() || broken(Bug::kWaiterLeftBehind) || std::exchange(checks_soon_, true)) return;
+  if (clients_.empty() || broken(Bug::kWaiterLeftBehind) || std::exchange(checks_soon_, true)) return;
   node_.world.scheduler.defer(guard_.wrap([this] {
     checks_soon_ = false;
-    check();
+    return_unserved();
   }));
 }
 
-// Those whose turn is under way hear what has become of it.
-void BlockedClients::check() {
+// Returns the commands whose keys this server no longer serves. Woken clients get their wake-up's outcome.
+void BlockedClients::return_unserved() {
   Executor executor(node_);
   const bool leads = node_.leads();
-  for (auto next = waiters_.begin(); next != waiters_.end();) {
-    const auto waiter = next++;
-    if (waiter->second.is_called) continue;
+  for (auto next = clients_.begin(); next != clients_.end();) {
+    const auto& [id, client] = *next++;
+    if (queues_.is_woken(id)) continue;
     std::vector<std::string_view> args;
-    INVARIANT(decode_arguments(waiter->second.wait.arguments, args));
-    const Result<Call> call = executor.read(*find_command(args).row, args, waiter->second.wait.database);
+    INVARIANT(decode_arguments(client.arguments, args));
+    const Result<Call> call = executor.read(*find_command(args).row, args, client.database);
     if (!leads || (call && !executor.owns(*call)))
-      finish(waiter, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader, {});
+      finish(id, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader, {});
   }
+}
+
+// Precondition: the client is not woken.
+void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
+  const Client client = std::move(clients_.extract(id).mapped());
+  queues_.remove(id);
+  if (client.handler != nullptr) {
+    by_request_.erase({client.handler, client.request});
+    outcomes_.push_back({client.handler, client.request, status, std::string(reply)});
+    notify_soon();
+  }
+  if (const auto session = by_session_.find(client.stamp.session);
+      session != by_session_.end() && session->second == id)
+    by_session_.erase(session);
+  observe_store();
+}
+
+void BlockedClients::notify_soon() {
+  if (outcomes_.size() > 1) return;
+  node_.world.scheduler.defer([this, life = guard_.watch()] {
+    // A handler may add requests, close its connection or end the server.
+    while (!life.expired() && !outcomes_.empty()) {
+      const Outcome outcome = std::move(outcomes_.front());
+      outcomes_.pop_front();
+      outcome.handler->on_unblocked(outcome.request, outcome.status, outcome.reply);
+    }
+  });
 }
 
 }  // namespace ringhold

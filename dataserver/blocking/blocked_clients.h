@@ -1,26 +1,22 @@
-// BlockedClients: clients that wait for an element of this server's keys (BLPOP and similar commands), in
-// order.
+// BlockedClients: clients that wait for an element of this server's keys (BLPOP and similar commands).
 //
-//   a proxy ── BLPOP ──▶ PeerSession ──▶ add(): waits in line for each of its keys
+//   a proxy ── BLPOP ──▶ PeerSession ──▶ add(): enqueued at each of its keys
 //                                         │ an element arrives
 //                                         ▼
-//                        TAKE_TURN for the first client, right after the command that added it ──▶ its reply
+//             wake-up: TAKE_TURN for the first client, right after the command that added it ──▶ its reply
 //
 // Clients wait only at the leader of the shard, which alone takes elements. When the leader changes or a slot
-// moves, all of its waiting commands are returned and sent to the next server; a stamp ensures that nothing
-// is taken twice. So only the turns are in the log, and followers do not know who is waiting.
+// moves, the waiting commands are returned and sent to the next server; a stamp ensures that nothing is taken
+// twice. So only the wake-ups are in the log, and followers do not know who is waiting.
 //
 // The client that has waited longest comes first. If it is known beforehand which keys a command adds
-// elements to (visit_brought), the turns follow it in the log immediately, so no other client sees the
+// elements to (pushed_keys.h), the wake-ups follow it in the log immediately, so no other client sees the
 // elements. Otherwise they follow after its execution.
-//
-// Owned by the Node; on its loop.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <set>
 #include <span>
 #include <string>
@@ -28,10 +24,10 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/peer/messages.h"
 #include "common/base/guard.h"
-#include "common/base/stamp.h"
 #include "common/command/command_table.h"
+#include "dataserver/blocking/wait_queues.h"
+#include "dataserver/dispatch/held_requests.h"
 #include "dataserver/replica/replica.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/stream_id.h"
@@ -41,133 +37,89 @@ namespace ringhold {
 struct Call;
 struct Node;
 
-class WaitingClient {
- public:
-  virtual ~WaitingClient() = default;
-  // A wait has ended; called in a separate callback. kDone: `reply` is the result, or nil if the wait was
-  // ended early. Any other status: nothing was taken, and the command can be sent to another server.
-  virtual void on_turn(std::uint64_t tag, ReplyStatus status, std::string_view reply) = 0;
-  // Whether the connection has received something recently.
-  virtual bool is_heard() const = 0;
-};
-
-// A command that waits, as its client has sent it.
-struct Wait {
-  std::string arguments;  // encode_arguments
-  RespVersion resp = RespVersion::k2;
-  Database database;
-  Stamp stamp;  // none: the shard is a cache
-  std::uint64_t sender = 0;
-  UnixMs since = 0;
-};
-
-class BlockedClients final : private KeyObserver, private ReplicaClient {
+class BlockedClients final : public HeldRequests, private KeyObserver, private ReplicaClient {
  public:
   explicit BlockedClients(Node& node) : node_(node) {}
   ~BlockedClients() override;
   BlockedClients(const BlockedClients&) = delete;
   BlockedClients& operator=(const BlockedClients&) = delete;
 
-  // Precondition: the server leads its shard and serves the keys.
-  void add(Wait wait, WaitingClient& client, std::uint64_t tag);
-  // Ends a wait: the client gets nothing that is not taken for it yet.
-  void end(const WaitingClient& client, std::uint64_t tag);
-  // The client is about to be destroyed: no callbacks follow.
-  void forget(const WaitingClient& client);
-  // Drops those whose turn has not come. Returns the number of the others, which still get their callback.
-  std::size_t release(const WaitingClient& client);
-  std::size_t size() const { return waiters_.size(); }
+  void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
+  // The client gets nil, unless an element is being taken for it.
+  void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
+  void forget(HeldRequestHandler& handler) override;
+  // Drops the connection's clients that are not woken. Returns how many still get their callback.
+  std::size_t release(const HeldRequestHandler& handler);
+  std::size_t size() const { return clients_.size(); }
 
-  // A command was submitted to the replica: submits the turns of the clients that can take its elements right
-  // after it.
+  // A command was submitted to the replica: submits the wake-ups for its elements right after it.
   void follow(const CommandRow& row, std::span<const std::string_view> args, Database database) {
-    if (!lines_.empty() && !row.is_read_only()) call_behind(row, args, database);
+    if (!queues_.empty() && !row.is_read_only()) wake_after(row, args, database);
   }
   // Call it when a cache has executed a command.
   void serve() {
-    if (!news_.empty() && !is_serving_) serve_news();
+    if (!ready_keys_.empty() && !is_serving_) serve_ready_keys();
   }
   // Call it when the shard's leader or slots may have changed.
   void check_soon();
 
  private:
-  struct Line {
-    // By the start of the wait and the waiter's number: the index of this line in Waiter::lines.
-    std::map<std::pair<UnixMs, std::uint64_t>, std::size_t> waiting;
-    std::size_t called = 0;
+  using Id = WaitQueues::Id;
+  struct Client {
+    HeldRequestHandler* handler = nullptr;  // null: the connection is gone, but a wake-up is in flight
+    std::uint64_t request = 0;
+    std::string arguments;  // encode_arguments
+    RespVersion resp = RespVersion::k2;
+    Database database;
+    Stamp stamp;
+    std::uint64_t sender = 0;
+    std::vector<StreamId> after;  // for each queue of a stream: see reads_after
+    bool runs_as_sent = false;    // the next wake-up is no TAKE_TURN: the command only reads, or fails
+    bool is_cancelled = false;
   };
-  // What a client waits for at a key. Each element goes to one client in a line, except for XREAD: an entry
-  // is for all of them.
-  enum class For : std::uint8_t { kItems, kMembers, kEntries, kEntriesOfGroup };
-  struct LineName {
-    NamedKey key;  // first, so that all lines of a key are adjacent
-    For what = For::kItems;
-    std::string group;
-    // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
-    auto operator<=>(const LineName&) const = default;
-  };
-  struct Waiter {
-    Wait wait;
-    WaitingClient* client = nullptr;  // null: the client is gone, but its turn is in progress
-    std::uint64_t tag = 0;
-    std::vector<LineName> lines;
-    std::vector<StreamId> behind;  // of streams, for each line: see waits_behind
-    bool is_plain = false;         // to be executed as sent, not as a turn: it reads only, or fails
-    bool is_called = false;
-    bool is_ending = false;
-  };
-  using ById = std::map<std::uint64_t, Waiter>;
   struct Outcome {
-    WaitingClient* client;
-    std::uint64_t tag;
+    HeldRequestHandler* handler;
+    std::uint64_t request;
     ReplyStatus status;
     std::string reply;
   };
 
   void on_ready(const HashedKey& key) override;
   void on_flush() override;
-  void on_end(std::uint64_t id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
+  void on_end(Id id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
-  void record_lost_turn(const Stamp& stamp);
-  bool may_have_got(const Wait& wait);
-  bool is_of_another_type(const Waiter& waiter);
-  bool is_refused(const Waiter& waiter, const CommandRow& row, std::span<const std::string_view> args);
-  static LineName line_for(const CommandRow& row, std::span<const std::string_view> args, NamedKey key);
-  std::size_t elements_of(const LineName& line);
-  bool follows_own_write(const Waiter& waiter);
-  bool is_of_type(const Place& place, const LineName& line) const;
-  void stand_in_line(std::uint64_t id, const Waiter& waiter);
-  void leave_lines(std::uint64_t id, const Waiter& waiter);
-  void call_behind(const CommandRow& row, std::span<const std::string_view> args, Database database);
-  void call_first(std::map<LineName, Line>::iterator line);
-  void call(ById::iterator waiter);
-  void run_calls();
-  void execute(std::uint64_t id, const std::vector<std::string_view>& args);
-  void serve_news();
-  void serve(const LineName& name);
-  void serve_readers(const LineName& name);
-  void serve_group(const LineName& name);
-  std::vector<LineName> lines_of(const NamedKey& key) const;
+  bool follows_own_write(Id id);
+  bool has_wrong_type(Id id);
+  bool replies_at_once(Id id, const CommandRow& row, std::span<const std::string_view> args);
+  bool may_be_retry(const Stamp& stamp);
+  void record_lost_wakeup(const Stamp& stamp);
+  std::size_t count_elements(const QueueName& name);
+  void serve_ready_keys();
+  void serve_queue(const QueueName& name);
+  void serve_readers(const QueueName& name);
+  void serve_group(const QueueName& name);
+  void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
+  void run_wakeups();
+  void execute(Id id, const std::vector<std::string_view>& args);
   bool reads_here(const Call& call, std::uint64_t sender);
-  void check();
-  void finish(ById::iterator waiter, ReplyStatus status, std::string_view reply);
-  void tell_soon();
-  void listen();
+  void return_unserved();
+  void finish(Id id, ReplyStatus status, std::string_view reply);
+  void notify_soon();
+  void observe_store();
 
   Node& node_;
-  ById waiters_;  // ascending: as they came
-  std::uint64_t next_id_ = 1;
-  std::map<std::pair<const WaitingClient*, std::uint64_t>, std::uint64_t> by_tag_;
-  std::map<std::uint64_t, std::uint64_t> by_session_;  // by the session of their stamps
-  std::map<LineName, Line> lines_;
-  std::vector<NamedKey> news_;        // keys with waiting clients and new elements
-  std::deque<std::uint64_t> called_;  // waiters whose turns are executed next
-  std::deque<Outcome> outcomes_;      // outcomes to be reported
-  // Turns that the log may still apply although nobody awaits their replies, by session and sequence of their
-  // stamps; and the same by age. They are kept for limits::kTurnKnownFor.
-  using TurnName = std::pair<std::uint64_t, std::uint64_t>;
-  std::multiset<TurnName> lost_turns_;
-  std::deque<std::pair<MonoTime, TurnName>> lost_turns_by_age_;
+  WaitQueues queues_;
+  std::map<Id, Client> clients_;  // ids ascend in the order of arrival
+  Id next_id_ = 1;
+  std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
+  std::map<std::uint64_t, Id> by_session_;  // by the session of their stamps
+  std::vector<NamedKey> ready_keys_;        // keys with waiting clients and new elements
+  std::deque<Outcome> outcomes_;            // not reported yet
+  // Wake-ups that the log may still apply although nobody awaits their replies, by session and sequence of
+  // their stamps; and the same by age. They are kept for limits::kTurnKnownFor.
+  using WakeupName = std::pair<std::uint64_t, std::uint64_t>;
+  std::multiset<WakeupName> lost_wakeups_;
+  std::deque<std::pair<MonoTime, WakeupName>> lost_wakeups_by_age_;
   bool is_running_ = false;
   bool is_serving_ = false;
   bool serves_soon_ = false;

@@ -13,7 +13,7 @@ namespace ringhold {
 
 // Calls `visit` for each key that may get elements, with their maximum number, or with 1 if that is unknown
 // beforehand.
-void visit_brought(const CommandRow& row, std::span<const std::string_view> args,
-                   const std::function<void(std::string_view key, std::size_t count)>& visit);
+void visit_pushed_keys(const CommandRow& row, std::span<const std::string_view> args,
+                       const std::function<void(std::string_view key, std::size_t count)>& visit);
 
 }  // namespace ringhold

@@ -2,8 +2,6 @@
 //
 // Followers report which entries they have durably; this is checked at intervals while a client waits. A
 // cache has no followers, so its clients get 0 when their time-out ends.
-//
-// Owned by the Node; on its loop.
 #pragma once
 
 #include <cstdint>
@@ -13,32 +11,32 @@
 
 #include "cluster/raft/types.h"
 #include "common/reactor/world.h"
-#include "dataserver/blocking/blocked_clients.h"
+#include "dataserver/dispatch/held_requests.h"
 
 namespace ringhold {
 
 struct Node;
 
-class ReplicaAcks {
+class ReplicaAcks final : public HeldRequests {
  public:
   explicit ReplicaAcks(Node& node);
 
-  void add(WaitingClient& client, std::uint64_t tag, std::uint64_t wanted);
-  // The client's time-out has ended.
-  void end(WaitingClient& client, std::uint64_t tag);
-  void forget(const WaitingClient& client);
+  void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
+  // The client gets the number of followers that have the writes by now.
+  void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
+  void forget(HeldRequestHandler& handler) override;
 
  private:
-  struct Watch {
+  struct Wait {
     raft::LogIndex index;
     std::uint64_t wanted = 0;
-    bool is_over = false;
+    bool is_cancelled = false;
   };
-  std::uint64_t copies_of(raft::LogIndex index) const;
-  void look();
+  std::uint64_t count_acks(raft::LogIndex index) const;
+  void poll();
 
   Node& node_;
-  std::map<std::pair<WaitingClient*, std::uint64_t>, Watch> watches_;
+  std::map<std::pair<HeldRequestHandler*, std::uint64_t>, Wait> waits_;
   std::unique_ptr<Timer> timer_;
 };
 

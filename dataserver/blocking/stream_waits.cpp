@@ -19,7 +19,7 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
              : nullptr;
 }
 
-std::size_t count_behind(const ItemsById& entries, const StreamId& after) {
+std::size_t count_entries_after(const ItemsById& entries, const StreamId& after) {
   const auto next = after.next();
   return next ? entries.size() - entries.count_before(*next) : 0;
 }
@@ -31,7 +31,7 @@ std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<c
   return args[find_stream_options(args).group];
 }
 
-StreamId waits_behind(std::span<const std::string_view> args, std::size_t key_at) {
+StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at) {
   const std::size_t keys = find_stream_options(args).keys_and_ids / 2;
   return parse_stream_id(args[key_at + keys]).value_or(kLastStreamId);
 }
@@ -59,18 +59,18 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
   return std::string(encoded.view());
 }
 
-std::size_t entries_behind(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
+std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
   const StreamValue* stream = stream_at(store, key, now);
-  return stream == nullptr ? 0 : count_behind(stream->entries(), after);
+  return stream == nullptr ? 0 : count_entries_after(stream->entries(), after);
 }
 
-GroupNews group_news(Store& store, const HashedKey& key, std::string_view group, UnixMs now) {
+GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now) {
   const StreamValue* stream = stream_at(store, key, now);
   if (stream == nullptr) return {0, "-UNBLOCKED the stream key no longer exists\r\n"};
   const StreamGroup* found = stream->group(group);
   if (found == nullptr)
     return {0, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"};
-  return {count_behind(stream->entries(), found->last), {}};
+  return {count_entries_after(stream->entries(), found->last), {}};
 }
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// What blocking XREAD and XREADGROUP commands (xread_wait, xreadgroup_wait) wait for: see BlockedClients.
+// The entries that blocking XREAD and XREADGROUP commands (xread_wait, xreadgroup_wait) wait for.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +17,9 @@ namespace ringhold {
 // The group of an XREADGROUP; nullopt for XREAD.
 std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<const std::string_view> args);
 
-// The entry after which it reads the stream at args[key_at]. The largest possible ID means: entries that are
-// new to its group.
-StreamId waits_behind(std::span<const std::string_view> args, std::size_t key_at);
+// The entry after which the command reads the stream at args[key_at]. The largest possible ID means: entries
+// that are new to its group.
+StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at);
 
 // The command (encode_arguments) with `$` replaced by the present last IDs, because `$` would mean other IDs
 // at the next server. Empty if it has no `$`.
@@ -27,11 +27,11 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
                           Database database, UnixMs now);
 
 // The number of entries after `after` or, for a group, of entries that are new to it.
-std::size_t entries_behind(Store& store, const HashedKey& key, const StreamId& after, UnixMs now);
-struct GroupNews {
+std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now);
+struct GroupBacklog {
   std::size_t entries = 0;
-  std::string_view end;  // the reply for waiting clients if the group no longer exists
+  std::string_view error;  // the reply for waiting clients if the group no longer exists
 };
-GroupNews group_news(Store& store, const HashedKey& key, std::string_view group, UnixMs now);
+GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now);
 
 }  // namespace ringhold

@@ -10,71 +10,72 @@ namespace ringhold {
 
 namespace {
 
-// Whether messages about keys may come by it.
-bool may_be_of_keys(ChannelKind kind, std::string_view name) {
-  constexpr std::string_view kOfKeys = "__key";
+// Whether the channel or pattern may match a channel of keyspace notifications.
+bool may_match_key_events(ChannelKind kind, std::string_view name) {
+  constexpr std::string_view kPrefix = "__key";
   const std::size_t plain = kind == ChannelKind::kPattern ? name.find_first_of("*?[\\") : name.size();
-  return kind != ChannelKind::kShard && name.substr(0, std::min(plain, kOfKeys.size())) ==
-                                            kOfKeys.substr(0, std::min(plain, kOfKeys.size()));
+  return kind != ChannelKind::kShard && name.substr(0, std::min(plain, kPrefix.size())) ==
+                                            kPrefix.substr(0, std::min(plain, kPrefix.size()));
 }
 
 }  // namespace
 
-void ChannelRegistry::listen(std::span<const std::string_view> args, ListeningLink& link,
-                             std::uint64_t request) {
+void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
+  const auto args = held.args;
   const auto kind = static_cast<ChannelKind>(args[2].empty() ? 'c' : args[2].front());
   const ChannelName name{kind, std::string(args[1])};
-  Listeners& listeners = names_[name];
-  listeners.is_everywhere = find_command(args).row->id == CommandId::kListenEverywhere;
-  if (kind == ChannelKind::kPattern && listeners.pattern == nullptr) {
-    // One that is beyond all bounds matches nothing.
+  Subscribers& subscribers = names_[name];
+  subscribers.is_everywhere = find_command(args).row->id == CommandId::kListenEverywhere;
+  if (kind == ChannelKind::kPattern && subscribers.pattern == nullptr) {
+    // A pattern that exceeds the limits matches nothing.
     if (Result<Glob> glob = Glob::parse(name.text); glob.ok())
-      listeners.pattern = std::make_unique<Glob>(std::move(*glob));
+      subscribers.pattern = std::make_unique<Glob>(std::move(*glob));
   }
-  auto group = std::find_if(listeners.groups.begin(), listeners.groups.end(),
-                            [&link](const Group& known) { return known.link == &link; });
-  if (group == listeners.groups.end()) group = listeners.groups.insert(group, {&link, {}});
+  auto group = std::find_if(subscribers.groups.begin(), subscribers.groups.end(),
+                            [&handler](const Group& known) { return known.handler == &handler; });
+  if (group == subscribers.groups.end()) group = subscribers.groups.insert(group, {&handler, {}});
   group->requests.insert(request);
-  requests_[{&link, request}] = name;
-  if (!listeners.hears_of_keys && may_be_of_keys(name.kind, name.text)) {
-    listeners.hears_of_keys = true;
-    node_.key_events.set_wanted(++of_keys_ > 0);
+  requests_[{&handler, request}] = name;
+  if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
+    subscribers.matches_key_events = true;
+    node_.key_events.set_wanted(++key_event_names_ > 0);
   }
 }
 
 void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
   const auto& [who, name] = *request;
-  const auto listeners = names_.find(name);
-  std::vector<Group>& groups = listeners->second.groups;
+  const auto subscribers = names_.find(name);
+  std::vector<Group>& groups = subscribers->second.groups;
   const auto group = std::find_if(groups.begin(), groups.end(),
-                                  [&who = who](const Group& known) { return known.link == who.first; });
+                                  [&who = who](const Group& known) { return known.handler == who.first; });
   group->requests.erase(who.second);
   if (group->requests.empty()) groups.erase(group);
   if (groups.empty()) {
-    if (listeners->second.hears_of_keys) node_.key_events.set_wanted(--of_keys_ > 0);
-    names_.erase(listeners);
+    if (subscribers->second.matches_key_events) node_.key_events.set_wanted(--key_event_names_ > 0);
+    names_.erase(subscribers);
   }
   requests_.erase(request);
 }
 
-void ChannelRegistry::end(ListeningLink& link, std::uint64_t request) {
-  const auto found = requests_.find({&link, request});
+void ChannelRegistry::cancel(HeldRequestHandler& handler, std::uint64_t request) {
+  const auto found = requests_.find({&handler, request});
   if (found == requests_.end()) return;
   remove(found);
-  link.on_listening_end(request, ReplyStatus::kDone);
+  handler.on_unsubscribed(request, ReplyStatus::kDone);
 }
 
-void ChannelRegistry::forget(ListeningLink& link) {
-  for (auto next = requests_.lower_bound({&link, 0}); next != requests_.end() && next->first.first == &link;)
+void ChannelRegistry::forget(HeldRequestHandler& handler) {
+  for (auto next = requests_.lower_bound({&handler, 0});
+       next != requests_.end() && next->first.first == &handler;)
     remove(next++);
 }
 
-std::size_t ChannelRegistry::tell(const Listeners& listeners, std::string_view channel,
-                                  std::string_view text) const {
+std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string_view channel,
+                                     std::string_view text) const {
   std::size_t count = 0;
-  for (const Group& group : listeners.groups) {
+  for (const Group& group : subscribers.groups) {
     count += group.requests.size();
-    group.link->on_message({group.requests.begin(), group.requests.end()}, channel, text);
+    group.handler->on_message({group.requests.begin(), group.requests.end()}, channel, text);
   }
   return count;
 }
@@ -82,25 +83,25 @@ std::size_t ChannelRegistry::tell(const Listeners& listeners, std::string_view c
 std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, std::string_view text) {
   std::size_t count = 0;
   if (const auto found = names_.find({kind, std::string(channel)}); found != names_.end())
-    count = tell(found->second, channel, text);
+    count = deliver(found->second, channel, text);
   if (kind == ChannelKind::kShard) return count;
   for (auto next = names_.lower_bound({ChannelKind::kPattern, {}});
        next != names_.end() && next->first.kind == ChannelKind::kPattern; ++next) {
-    const Listeners& listeners = next->second;
-    if (listeners.pattern != nullptr && listeners.pattern->matches(channel))
-      count += tell(listeners, channel, text);
+    const Subscribers& subscribers = next->second;
+    if (subscribers.pattern != nullptr && subscribers.pattern->matches(channel))
+      count += deliver(subscribers, channel, text);
   }
   return count;
 }
 
 // If all servers know the channel, only one of them sends the message.
-bool ChannelRegistry::is_told_here(const ChannelName& name, const Listeners& listeners) const {
-  return !listeners.is_everywhere || node_.ownership.owns(slot_of(name.text));
+bool ChannelRegistry::is_served_here(const ChannelName& name, const Subscribers& subscribers) const {
+  return !subscribers.is_everywhere || node_.ownership.owns(slot_of(name.text));
 }
 
 std::size_t ChannelRegistry::count(ChannelKind kind, std::string_view name) const {
   const auto found = names_.find({kind, std::string(name)});
-  if (found == names_.end() || !is_told_here(found->first, found->second)) return 0;
+  if (found == names_.end() || !is_served_here(found->first, found->second)) return 0;
   std::size_t count = 0;
   for (const Group& group : found->second.groups) count += group.requests.size();
   return count;
@@ -111,8 +112,8 @@ void ChannelRegistry::list(ChannelKind kind, std::span<const std::string_view> p
   const Result<Glob> glob = Glob::parse(pattern.empty() ? std::string_view("*") : pattern.front());
   if (!glob) return reply.error(glob.error().message);
   std::vector<std::string_view> found;
-  for (const auto& [name, listeners] : names_) {
-    if (name.kind == kind && is_told_here(name, listeners) && glob->matches(name.text))
+  for (const auto& [name, subscribers] : names_) {
+    if (name.kind == kind && is_served_here(name, subscribers) && glob->matches(name.text))
       found.emplace_back(name.text);
   }
   reply.array(found.size());
@@ -121,9 +122,9 @@ void ChannelRegistry::list(ChannelKind kind, std::span<const std::string_view> p
 
 void ChannelRegistry::answer(const CommandRow& row, std::span<const std::string_view> args,
                              ReplyWriter& reply) const {
-  const bool is_of_shards =
+  const bool is_sharded =
       row.id == CommandId::kPubsubShardchannels || row.id == CommandId::kPubsubShardnumsub;
-  const ChannelKind kind = is_of_shards ? ChannelKind::kShard : ChannelKind::kChannel;
+  const ChannelKind kind = is_sharded ? ChannelKind::kShard : ChannelKind::kChannel;
   const auto own = args.subspan(2);
   if (row.id == CommandId::kPubsubNumpat) {
     const auto patterns = std::count_if(names_.begin(), names_.end(), [](const auto& entry) {
@@ -146,10 +147,10 @@ void ChannelRegistry::remove_own(const ChannelName& name) {
 
 std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
   const auto found = names_.find(name);
-  if (found == names_.end() || !is_told_here(name, found->second)) return 0;
+  if (found == names_.end() || !is_served_here(name, found->second)) return 0;
   std::size_t count = 0;
   for (const Group& group : found->second.groups)
-    count += group.link->is_of_data_server() ? 0 : group.requests.size();
+    count += group.handler->is_data_server() ? 0 : group.requests.size();
   return count;
 }
 
@@ -173,17 +174,17 @@ void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::s
   }
 }
 
-// --- who is served here ---
+// --- changes of leader and slots ---
 
 void ChannelRegistry::check_soon() {
   if (std::exchange(checks_soon_, true)) return;
   node_.world.scheduler.defer(guard_.wrap([this] {
     checks_soon_ = false;
-    check();
+    return_unserved();
   }));
 }
 
-void ChannelRegistry::check() {
+void ChannelRegistry::return_unserved() {
   const bool leads = node_.leads();
   const bool is_new = leads && (!has_led_ || served_since_ != node_.ownership.changed_at());
   has_led_ = leads;
@@ -196,7 +197,7 @@ void ChannelRegistry::check() {
     if (leads && is_here) continue;
     const Request who = request->first;
     remove(request);
-    who.first->on_listening_end(who.second, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
+    who.first->on_unsubscribed(who.second, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
   }
 }
 

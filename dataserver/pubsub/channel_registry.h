@@ -3,8 +3,6 @@
 // A message is delivered by the leader of the shard that owns the channel's slot, so all subscribers see the
 // same order. Patterns and channels of key events are registered at every leader. Subscriptions are not in
 // the log: clients are registered again at each new leader (cluster/upstream/remote_subscriptions.h).
-//
-// Owned by the Node; on its loop.
 #pragma once
 
 #include <cstddef>
@@ -18,39 +16,25 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/peer/messages.h"
 #include "common/base/channel_kind.h"
 #include "common/base/glob.h"
 #include "common/base/guard.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_writer.h"
+#include "dataserver/dispatch/held_requests.h"
 
 namespace ringhold {
 
 struct Node;
 
-// A connection with subscriptions of other processes' clients, each identified by a number.
-class ListeningLink {
- public:
-  virtual ~ListeningLink() = default;
-  virtual void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
-                          std::string_view text) = 0;
-  // The subscription has ended here: at the client's request (kDone), or because it must be registered
-  // elsewhere.
-  virtual void on_listening_end(std::uint64_t request, ReplyStatus status) = 0;
-  // False: of a proxy.
-  virtual bool is_of_data_server() const = 0;
-};
-
-class ChannelRegistry {
+class ChannelRegistry final : public HeldRequests {
  public:
   explicit ChannelRegistry(Node& node) : node_(node) {}
 
-  // `args`: the command LISTEN or LISTEN_EVERYWHERE.
-  void listen(std::span<const std::string_view> args, ListeningLink& link, std::uint64_t request);
-  void end(ListeningLink& link, std::uint64_t request);
-  // The connection is closed.
-  void forget(ListeningLink& link);
+  // Subscribes: the command is LISTEN or LISTEN_EVERYWHERE.
+  void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
+  void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
+  void forget(HeldRequestHandler& handler) override;
 
   // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
   MonoTime settled_at() const { return settled_at_; }
@@ -71,30 +55,30 @@ class ChannelRegistry {
   void check_soon();
 
  private:
-  // In the order in which they came.
+  // The subscriptions of one connection to one name.
   struct Group {
-    ListeningLink* link;
+    HeldRequestHandler* handler;
     std::set<std::uint64_t> requests;
   };
-  struct Listeners {
-    std::vector<Group> groups;
+  struct Subscribers {
+    std::vector<Group> groups;      // in the order of arrival
     std::unique_ptr<Glob> pattern;  // null: not a pattern
     bool is_everywhere = false;
-    bool hears_of_keys = false;
+    bool matches_key_events = false;
   };
-  using Request = std::pair<ListeningLink*, std::uint64_t>;
+  using Request = std::pair<HeldRequestHandler*, std::uint64_t>;
 
-  std::size_t tell(const Listeners& listeners, std::string_view channel, std::string_view text) const;
+  std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;
   void remove(std::map<Request, ChannelName>::iterator request);
-  bool is_told_here(const ChannelName& name, const Listeners& listeners) const;
+  bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;
   std::size_t count(ChannelKind kind, std::string_view name) const;
   std::size_t count_at_proxies(const ChannelName& name) const;
   void list(ChannelKind kind, std::span<const std::string_view> pattern, ReplyWriter& reply) const;
-  void check();
+  void return_unserved();
 
   Node& node_;
-  std::map<ChannelName, Listeners> names_;
-  std::size_t of_keys_ = 0;  // number of groups that may match channels of key events
+  std::map<ChannelName, Subscribers> names_;
+  std::size_t key_event_names_ = 0;  // number of names that may match channels of key events
   std::map<Request, ChannelName> requests_;
   std::map<ChannelName, std::size_t> own_;  // see add_own
   MonoTime settled_at_{};

@@ -13,10 +13,10 @@ namespace ringhold {
 
 namespace {
 
-// What a script has written is not in the log before it ends.
+// A script's writes are not in the log before it ends.
 constexpr auto kScriptPause = std::chrono::milliseconds(5);
 
-std::pair<std::string_view, KeyEventClass> described(KeyEvent event) {
+std::pair<std::string_view, KeyEventClass> name_and_class(KeyEvent event) {
   switch (event) {
     case KeyEvent::kDel:
       return {"del", KeyEventClass::kGeneric};
@@ -37,7 +37,7 @@ std::pair<std::string_view, KeyEventClass> described(KeyEvent event) {
   return {};
 }
 
-// As the clients of a database know it.
+// The database's number as its clients know it.
 int shown_number(Database database) {
   return database == kOneRedis ? 0 : database.number;
 }
@@ -45,7 +45,7 @@ int shown_number(Database database) {
 }  // namespace
 
 KeyspaceNotifications::KeyspaceNotifications(Node& node)
-    : node_(node), timer_(node.world.scheduler.make_timer([this] { tell(); })) {}
+    : node_(node), timer_(node.world.scheduler.make_timer([this] { publish(); })) {}
 
 KeyspaceNotifications::~KeyspaceNotifications() {
   node_.store.set_event_queue(nullptr);
@@ -60,10 +60,10 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts by deleting.
-  const bool is_for_room = node_.replica != nullptr && node_.replica->is_evicting();
-  if (what == KeyEvent::kDel && (is_for_room || node_.logged_eviction.is_evicting(name)))
+  const bool is_eviction = node_.replica != nullptr && node_.replica->is_evicting();
+  if (what == KeyEvent::kDel && (is_eviction || node_.logged_eviction.is_evicting(name)))
     what = KeyEvent::kEvicted;
-  const auto [event, which] = described(what);
+  const auto [event, which] = name_and_class(what);
   add(event, which, std::move(name), events_.size());
 }
 
@@ -74,7 +74,7 @@ void KeyspaceNotifications::insert(std::string_view name, KeyEventClass which, c
 
 void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, NamedKey key,
                                 std::size_t position) {
-  if (!tells_of(which)) return;
+  if (!is_enabled(which)) return;
   if (bytes_ > limits::kKeyEventsBytesMax) {
     ++dropped_;
     return;
@@ -87,7 +87,7 @@ void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, Name
   if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
 }
 
-bool KeyspaceNotifications::tells_of(KeyEventClass which) const {
+bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
   const bool is_in_all = which != KeyEventClass::kNew && which != KeyEventClass::kMiss;
   return (is_in_all && classes_.find('A') != std::string::npos) ||
          classes_.find(static_cast<char>(which)) != std::string::npos;
@@ -107,7 +107,7 @@ std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed(
   return events;
 }
 
-void KeyspaceNotifications::tell() {
+void KeyspaceNotifications::publish() {
   // A command that has paused relies on the positions of events.
   if (node_.replica != nullptr && node_.replica->is_ahead() && node_.work.is_busy())
     return timer_->start(kScriptPause);

@@ -1,11 +1,8 @@
-// KeyspaceNotifications: tells clients about changes of keys, by messages on the channels
-// `__keyspace@0__:KEY` and
-// `__keyevent@0__:EVENT`, in Redis's words.
+// KeyspaceNotifications: publishes changes of keys on the channels `__keyspace@0__:KEY` and
+// `__keyevent@0__:EVENT`, with Redis's names for the events.
 //
-// It costs nothing while there are no subscriptions. Only the leader of a shard sends events, once a change
+// Without subscriptions, events cost nothing. Only the leader of a shard sends events, once a change
 // is in the log; at a failover, an event may be lost or sent twice.
-//
-// Owned by the Node; on its loop.
 #pragma once
 
 #include <memory>
@@ -45,13 +42,13 @@ class KeyspaceNotifications final : private KeyEventQueue {
   std::size_t size() const override { return events_.size(); }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
-  bool tells_of(KeyEventClass which) const;
+  bool is_enabled(KeyEventClass which) const;
   std::vector<Event> take_committed();
-  void tell();
+  void publish();
 
   Node& node_;
   std::vector<Event> events_;
-  std::size_t bytes_ = 0;      // of those
+  std::size_t bytes_ = 0;      // of events_
   std::uint64_t dropped_ = 0;  // beyond limits::kKeyEventsBytesMax, and not logged yet
   std::uint64_t ahead_ = 0;    // Replica::batch_ahead() at the last event
   std::size_t committed_ = 0;  // the events before that batch

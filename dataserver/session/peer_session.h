@@ -40,8 +40,7 @@ class PeerSession final : private StreamHandler,
                           private BytesOwner,
                           private TurnShare::Waiter,
                           private ReplicaClient,
-                          private WaitingClient,
-                          private ListeningLink {
+                          private HeldRequestHandler {
  public:
   PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, Node& node, PeerSessionHost& host);
   ~PeerSession() override;
@@ -113,15 +112,15 @@ class PeerSession final : private StreamHandler,
   bool submit(const Call& call, const CommandMessage& message);
   void run_script(const Call& call, const CommandMessage& message);
   void wait_for_turn(const CommandMessage& message);
-  void on_turn(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
-  bool is_heard() const override;
+  void on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
+  bool is_alive() const override;
   void send_message(const CommandMessage& message);
   void send_held(const CommandMessage& message);
   void deliver(const CommandMessage& message);
-  bool is_of_data_server() const override { return client_.name == kDataServerCaller; }
+  bool is_data_server() const override { return client_.name == kDataServerCaller; }
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                   std::string_view text) override;
-  void on_listening_end(std::uint64_t request, ReplyStatus status) override;
+  void on_unsubscribed(std::uint64_t request, ReplyStatus status) override;
   // Whether everything it received is answered or will never be executed.
   bool is_done();
   void answer(std::uint64_t request, RespVersion resp, const Verdict& verdict);

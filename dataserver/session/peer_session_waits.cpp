@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/base/limits.h"
-#include "common/base/text.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/session/peer_session.h"
 
@@ -13,9 +12,9 @@ namespace ringhold {
 bool PeerSession::handle_end_wait(std::string_view body) {
   EndWaitMessage message;
   if (!read_message(body, message)) return false;
-  node_.waiters.end(*this, message.request);
-  node_.channels.end(*this, message.request);
-  node_.copies.end(*this, message.request);
+  node_.waiters.cancel(*this, message.request);
+  node_.channels.cancel(*this, message.request);
+  node_.copies.cancel(*this, message.request);
   return true;
 }
 
@@ -23,16 +22,16 @@ void PeerSession::wait_for_turn(const CommandMessage& message) {
   const CommandRow& row = *find_command(args_).row;
   const std::string known = with_last_ids(node_.store, row, args_, message.database, node_.log_time());
   write_message(stream_->output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
-  if (row.has(kPubSub)) return node_.channels.listen(args_, *this, message.request);
-  if (row.id == CommandId::kWaitCopies)
-    return node_.copies.add(*this, message.request, parse_uint64(args_[1]).value_or(0));
-  const auto since = node_.log_time() - static_cast<UnixMs>(message.waited);
-  node_.waiters.add({known.empty() ? std::string(message.arguments) : known, message.resp, message.database,
-                     stamp_of(message), link_ ^ message.client, since},
-                    *this, message.request);
+  HeldRequests* holder = &node_.waiters;
+  if (row.has(kPubSub)) holder = &node_.channels;
+  if (row.id == CommandId::kWaitCopies) holder = &node_.copies;
+  holder->add(
+      {args_, known.empty() ? message.arguments : known, message.resp, message.database, stamp_of(message),
+       link_ ^ message.client, node_.log_time() - static_cast<UnixMs>(message.waited)},
+      *this, message.request);
 }
 
-void PeerSession::on_turn(std::uint64_t request, ReplyStatus status, std::string_view reply) {
+void PeerSession::on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) {
   if (closing_) return;
   ByteBuffer& out = stream_->output();
   const std::size_t before = out.size();
@@ -80,13 +79,13 @@ void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_vi
   stream_->flush();
 }
 
-void PeerSession::on_listening_end(std::uint64_t request, ReplyStatus status) {
+void PeerSession::on_unsubscribed(std::uint64_t request, ReplyStatus status) {
   if (closing_ || gone_) return;
   write_message(stream_->output(), ReplyMessage{request, status, "+OK\r\n"});
   stream_->flush();
 }
 
-bool PeerSession::is_heard() const {
+bool PeerSession::is_alive() const {
   return node_.world.clock.listening_time() - heard_at_ < limits::kPeerSilenceMax;
 }
 
