@@ -62,7 +62,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
           std::min<std::uint64_t>(node_.options.value_bytes_max, limits::kReplicaCommandBytesMax));
       enrolment_ = std::make_unique<Joiner>(node_);
       node_.found_cluster = [this](Topology topology, std::function<void(bool)> done) {
-        enrolment_->found_cluster(std::move(topology), std::move(done));
+        enrolment_->bootstrap_cluster(std::move(topology), std::move(done));
       };
       node_.invite = [this](const Address& invitee, Invitation::Done done) {
         enrolment_->members().invite(invitee, std::move(done));
@@ -79,7 +79,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       const bool is_first = node_.authority.has_made_topology(before);
       for (const auto& [id, peer] : peers_) is_first ? peer->show_topology() : peer->report();
       for (const auto& [id, session] : sessions_) session->on_topology_changed();
-      if (enrolment_ != nullptr) enrolment_->enrol();
+      if (enrolment_ != nullptr) enrolment_->follow_topology();
     };
     node_.on_leadership = [this] {
       note_role();
@@ -148,7 +148,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     done_ = std::move(done);
     if (enrolment_ == nullptr) return finish_sessions();
     // The other replicas continue, and clients need not wait for an election.
-    enrolment_->hand_over([this] { finish_sessions(); });
+    enrolment_->transfer_leadership([this] { finish_sessions(); });
   }
 
   // The first sessions may use up all the room, so the next round starts with the ones after them.

@@ -76,7 +76,7 @@ enum class Bug {
   kTimeOfFirstCommand,         // an entry bears the time at which its first command came
   kLevelOfLeader,              // a leader writes what it knows itself, whatever the others understand
   kOwnClockTrusted,            // log time follows the leader's wall clock, whatever the others' say
-  // Slots that move: dataserver/replica/slot_moves, dataserver/slot_mover
+  // Slots that move: dataserver/replica/slot_moves, dataserver/migration
   kServedBehindFence,          // a shard serves slots that it is handing over
   kFenceNotLogged,             // only the leader knows that slots are being handed over
   kServedBeforeCommit,         // a shard serves slots that its log does not have yet

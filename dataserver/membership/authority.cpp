@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "common/base/log.h"
-#include "dataserver/migration/slot_importer.h"
 #include "dataserver/node.h"
 
 namespace ringhold {
@@ -17,7 +16,7 @@ namespace {
 
 // Why this replica cannot create the cluster although it belongs to its first shard. `listed`: the addresses
 // of that shard.
-std::string why_not_founded(const Node& node, const std::vector<Address>& listed) {
+std::string why_not_bootstrapped(const Node& node, const std::vector<Address>& listed) {
   const std::string leader = node.leadership().leader;
   const bool is_listed = std::any_of(listed.begin(), listed.end(),
                                      [&leader](const Address& address) { return address.text() == leader; });
@@ -42,7 +41,7 @@ constexpr const char* kNewLeader = "the authority has changed its leader";
 }  // namespace
 
 Authority::Authority(Node& node)
-    : node_(node), later_(node.world.scheduler.make_timer([this] { decide_next(); })) {}
+    : node_(node), settle_timer_(node.world.scheduler.make_timer([this] { decide_next(); })) {}
 
 control::Decider Authority::decider() const {
   return {node_.identity(), node_.topology.current(), node_.topology.remembered(), has_decided_};
@@ -56,38 +55,35 @@ bool Authority::may_decide() const {
   return is_of_authority(decider()) && leads_its_log();
 }
 
-// An edit may have removed the shard that made it, or a takeover the one before.
+// An edit may have removed the shard that made it, and a takeover the previous authority.
 bool Authority::has_made_topology(const TopologyPtr& before) const {
   control::Decider earlier = decider();
   earlier.topology = before;
   return is_of_authority(decider()) || is_of_authority(earlier);
 }
 
-void Authority::take(const EditMessage& message, const Done& done) {
-  const ReleaseLevel own = node_.is_durable() ? node_.log_level() : kOwnLevel;
-  const ReleaseLevel level = message.ask == EditAsk::kArrival ? own : kFirstLevel;
-  const Say say = [done, request = message.request, ask = message.ask, level](EditStatus status,
-                                                                              const std::string& text) {
-    done({request, status, text, ask, level});
+void Authority::handle(const EditMessage& message, const Done& done) {
+  const Reply reply = [done, request = message.request, ask = message.ask](EditStatus status,
+                                                                           const std::string& text) {
+    done({request, status, text, ask, kFirstLevel});
   };
   switch (message.ask) {
     case EditAsk::kEdit:
     case EditAsk::kCarefulEdit:
     case EditAsk::kMovingEdit:
-      edits_.push_back({message, std::string(message.servers), say});
+      edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kPromise:
-      return say(EditStatus::kRefused, {});
+    case EditAsk::kArrival:
+      return reply(EditStatus::kRefused, {});
     case EditAsk::kIsSettled:
-      return say_whether_settled(message.expected, say);
+      return report_whether_settled(message.expected, reply);
     case EditAsk::kHandOver:
       if (const auto hand_over = decode_hand_over(message.payload); hand_over) {
-        hand_overs_.emplace_back(*hand_over, say);
+        hand_overs_.emplace_back(*hand_over, reply);
         return decide_next();
       }
-      return say(EditStatus::kRefused, "the request is malformed");
-    case EditAsk::kArrival:
-      return node_.arrivals.take(message.payload, say);
+      return reply(EditStatus::kRefused, "the request is malformed");
   }
 }
 
@@ -95,50 +91,52 @@ void Authority::decide_next() {
   while (!is_deciding_ && !edits_.empty()) {
     Edit edit = std::move(edits_.front());
     edits_.pop_front();
-    make_edit(std::move(edit));
+    decide_edit(std::move(edit));
   }
   if (is_deciding_ || hand_overs_.empty()) return;
   const std::chrono::microseconds wait = until_settling();
-  wait.count() > 0 ? later_->start(wait) : settle_hand_overs();
+  wait.count() > 0 ? settle_timer_->start(wait) : settle_hand_overs();
 }
 
 // --- edits ---
 
-void Authority::make_edit(Edit edit) {
+void Authority::decide_edit(Edit edit) {
   edit.message.servers = edit.servers;
   // Every proxy and server that is connected is sent the topology, so all of them must understand it.
   edit.message.know_databases = edit.message.know_databases && node_.older_caller(kLevelOfDatabases).empty();
   const control::Decision decision = decide(decider(), edit.message, node_.world.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
-    return edit.say(answer->status, answer->message);
-  if (const auto* first = std::get_if<control::Found>(&decision)) return found(first->topology, edit.say);
+    return edit.reply(answer->status, answer->message);
+  if (const auto* first = std::get_if<control::Found>(&decision))
+    return bootstrap(first->topology, edit.reply);
   const Topology& next = std::get<control::Succeed>(decision).next;
   const std::string old = next.wanted.empty() ? std::string() : node_.older_caller(kLevelOfMoves);
   if (!old.empty()) {
-    return edit.say(EditStatus::kNotAuthority,
-                    fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
+    return edit.reply(EditStatus::kNotAuthority,
+                      fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
   }
   log_difference(*node_.topology.current(), next);
-  make(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
-    if (status != EditStatus::kConflict) return edit.say(status, text);
+  commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
+    if (status != EditStatus::kConflict) return edit.reply(status, text);
     // The change that came first may not be an edit, but a hand-over of slots by an earlier leader.
     edits_.push_front(edit);
   });
 }
 
-void Authority::found(const Topology& topology, const Say& say) {
+void Authority::bootstrap(const Topology& topology, const Reply& reply) {
   if (node_.is_durable()) {
-    // It is published only once it is in the log: a founder that lost it would create another cluster.
+    // The topology is published only once it is in the log: a server that lost it would create another
+    // cluster.
     return node_.found_cluster(topology,
-                               [this, say, listed = topology.shards.front().replicas](bool is_founded) {
-                                 say(is_founded ? EditStatus::kApplied : EditStatus::kNotAuthority,
-                                     is_founded ? std::string() : why_not_founded(node_, listed));
+                               [this, reply, listed = topology.shards.front().replicas](bool is_created) {
+                                 reply(is_created ? EditStatus::kApplied : EditStatus::kNotAuthority,
+                                       is_created ? std::string() : why_not_bootstrapped(node_, listed));
                                });
   }
   has_decided_ = true;
   node_.topology.offer(std::make_shared<const Topology>(topology));
   log::info("created cluster {} with {} shards", node_.topology.cluster().hex(), topology.shards.size());
-  say(EditStatus::kApplied, {});
+  reply(EditStatus::kApplied, {});
 }
 
 // --- slots that have moved ---
@@ -154,50 +152,50 @@ std::chrono::microseconds Authority::until_settling() const {
 void Authority::settle_hand_overs() {
   std::vector<HandOver> all;
   for (const auto& item : hand_overs_) all.push_back(item.first);
-  const auto say = [asked = std::exchange(hand_overs_, {})](EditStatus status, const std::string& message) {
+  const auto reply = [asked = std::exchange(hand_overs_, {})](EditStatus status, const std::string& message) {
     // The topology shows the outcome; if none was made, the shard asks again.
     const bool is_made = status == EditStatus::kApplied;
     for (const auto& item : asked) item.second(is_made ? status : EditStatus::kNotReady, message);
   };
   if (!may_decide())
-    return say(EditStatus::kNotReady, node_.self.text() + " is not the leader of the authority");
+    return reply(EditStatus::kNotReady, node_.self.text() + " is not the leader of the authority");
   const std::optional<Topology> next = ringhold::settle_hand_overs(*node_.topology.current(), all);
-  if (!next) return say(EditStatus::kApplied, {});  // before
+  if (!next) return reply(EditStatus::kApplied, {});  // settled earlier
   std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
   settled_at_.back() = node_.world.clock.turn_time();
-  make(*next, say);
+  commit(*next, reply);
 }
 
 // --- the next topology ---
 
-void Authority::make(const Topology& next, const Say& say) {
+void Authority::commit(const Topology& next, const Reply& reply) {
   if (!leads_its_log()) {
-    return say(EditStatus::kNotAuthority,
-               fmt::format("{} is not the leader of the authority", node_.self.text()));
+    return reply(EditStatus::kNotAuthority,
+                 fmt::format("{} is not the leader of the authority", node_.self.text()));
   }
-  if (node_.is_durable()) return make_by_log(next, say);
+  if (node_.is_durable()) return commit_by_log(next, reply);
   has_decided_ = true;
   node_.topology.offer(std::make_shared<const Topology>(next));
-  say(EditStatus::kApplied, {});
+  reply(EditStatus::kApplied, {});
 }
 
-void Authority::make_by_log(const Topology& next, const Say& say) {
+void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   Replica& replica = *node_.replica;
   const TopologyVersion before = node_.topology.version();
-  // What it goes by may not have come to the log yet.
+  // The present topology may not be in the log yet.
   if (replica.topology_version() < before) replica.propose_topology({}, node_.topology.message().payload, {});
   is_deciding_ = true;
-  replica.propose_topology(before, encode_topology(next), [this, say, before, next] {
-    // The node adopts what the log says in a task of its own, which comes before this one.
-    node_.world.scheduler.defer([this, say, before, next] {
+  replica.propose_topology(before, encode_topology(next), [this, reply, before, next] {
+    // The server adopts the log's topology in a deferred task, which runs before this one.
+    node_.world.scheduler.defer([this, reply, before, next] {
       is_deciding_ = false;
-      // An earlier leader may have had another edit under way, which bears the same version.
+      // An earlier leader may have had another edit with the same version in flight.
       if (*node_.topology.current() == next) {
-        say(EditStatus::kApplied, {});
+        reply(EditStatus::kApplied, {});
       } else if (node_.topology.version() == before) {
-        say(EditStatus::kNotAuthority, kNewLeader);
+        reply(EditStatus::kNotAuthority, kNewLeader);
       } else {
-        say(EditStatus::kConflict, "the topology was changed by another edit at the same time");
+        reply(EditStatus::kConflict, "the topology was changed by another edit at the same time");
       }
       decide_next();
     });
@@ -208,19 +206,19 @@ void Authority::make_by_log(const Topology& next, const Say& say) {
 // edit can still take its slots. The answer must be valid at the time of the question, because a replaced
 // leader does not know its successor's decisions. Proposals of earlier leaders that are not in the log by now
 // never will be.
-void Authority::say_whether_settled(TopologyVersion version, const Say& say) const {
-  const auto answer = [this, version, say](bool decides) {
-    if (version < node_.topology.version()) return say(EditStatus::kConflict, {});
+void Authority::report_whether_settled(TopologyVersion version, const Reply& reply) const {
+  const auto answer = [this, version, reply](bool decides) {
+    if (version < node_.topology.version()) return reply(EditStatus::kConflict, {});
     if (!decides || node_.topology.version() != version)
-      return say(EditStatus::kNotReady, "it is not the leader of the authority");
-    if (is_deciding_) return say(EditStatus::kNotReady, "an edit is in progress");
-    say(EditStatus::kSettled, {});
+      return reply(EditStatus::kNotReady, "it is not the leader of the authority");
+    if (is_deciding_) return reply(EditStatus::kNotReady, "an edit is in progress");
+    reply(EditStatus::kSettled, {});
   };
   const bool decides = is_of_authority(decider());
   if (!node_.is_durable()) return answer(decides);
   if (!decides || !node_.replica_leads()) return answer(false);
   node_.replica->confirm_reads([this, answer](bool leads) {
-    // Behind the adoption of what has just been applied.
+    // Deferred, so that a topology that has just been applied is adopted first.
     node_.world.scheduler.defer([answer, leads] { answer(leads); });
   });
 }

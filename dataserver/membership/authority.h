@@ -1,8 +1,8 @@
 // Authority: decides the next topology, at the leader of the shard that the present one names as its
-// authority. Every Node has this object, whether its shard is the authority or not.
+// authority. Every data server has this object, whether its shard is the authority or not.
 //
 // A durable shard decides through its log: a new topology is an entry, checked by compare-and-set, and is not
-// published before it is committed. So two leaders that do not know of each other cannot make different
+// published before it is committed. So two leaders that do not know of each other cannot commit different
 // decisions. A leader makes one change at a time, based on the one before: edits first, then all hand-overs
 // of slots that were requested meanwhile, together.
 //
@@ -31,39 +31,39 @@ class Authority {
  public:
   explicit Authority(Node& node);
 
-  // Carries out the request, or refuses it. `done` gets the answer, perhaps at once. After kApplied and
-  // kConflict, node.topology is the one that the sender should see.
+  // Carries out the request, or refuses it; imports go to SlotImporter. `done` gets the answer, perhaps at
+  // once. After kApplied and kConflict, the current topology is the one that the sender should see.
   using Done = std::function<void(const EditResultMessage&)>;
-  void take(const EditMessage& message, const Done& done);
+  void handle(const EditMessage& message, const Done& done);
   // Whether this server decides the next topology.
   bool may_decide() const;
-  // Whether this server's shard has made the present topology, the one after `before`, and so has to tell all
-  // who are connected to it.
+  // Whether this server's shard has made the present topology, the one after `before`, and so has to send it
+  // to all connected processes.
   bool has_made_topology(const TopologyPtr& before) const;
 
  private:
-  using Say = std::function<void(EditStatus status, const std::string& message)>;
+  using Reply = std::function<void(EditStatus status, const std::string& message)>;
   struct Edit {
     EditMessage message;  // without its servers
     std::string servers;
-    Say say;
+    Reply reply;
   };
 
   control::Decider decider() const;
   bool leads_its_log() const;
   void decide_next();
-  void make_edit(Edit edit);
-  void found(const Topology& topology, const Say& say);
+  void decide_edit(Edit edit);
+  void bootstrap(const Topology& topology, const Reply& reply);
   std::chrono::microseconds until_settling() const;
   void settle_hand_overs();
-  void make(const Topology& next, const Say& say);
-  void make_by_log(const Topology& next, const Say& say);
-  void say_whether_settled(TopologyVersion version, const Say& say) const;
+  void commit(const Topology& next, const Reply& reply);
+  void commit_by_log(const Topology& next, const Reply& reply);
+  void report_whether_settled(TopologyVersion version, const Reply& reply) const;
 
   Node& node_;
-  std::deque<Edit> edits_;                            // edits that wait for the current change
-  std::vector<std::pair<HandOver, Say>> hand_overs_;  // likewise
-  std::unique_ptr<Timer> later_;                      // for hand_overs_
+  std::deque<Edit> edits_;                              // edits that wait for the current change
+  std::vector<std::pair<HandOver, Reply>> hand_overs_;  // likewise
+  std::unique_ptr<Timer> settle_timer_;                 // for hand_overs_
   std::array<MonoTime, 4> settled_at_{};  // when the last topologies with hand-overs were made, ascending
   bool is_deciding_ = false;
   bool has_decided_ = false;  // since its start

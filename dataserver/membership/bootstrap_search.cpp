@@ -18,12 +18,12 @@ void BootstrapSearch::tick() {
   }
   const std::vector<ShardSpec> shards = open_shards();
   sync_links(shards);
-  if (shards.empty() || is_naming_) return;
+  if (shards.empty() || is_appointing_) return;
   control::Servers known;
   for (const auto& [address, server] : servers_) known[address] = facts_of(*server.link, server.pong);
   const MonoTime now = node_.world.clock.turn_time();
   std::vector<ShardFounder> founders = founders_of(known, shards, now);
-  if (!founders.empty()) return name(std::move(founders));
+  if (!founders.empty()) return appoint(std::move(founders));
   for (const ShardSpec& shard : shards) {
     if (is_heard(known, shard, now)) caches_.insert(shard.name);
   }
@@ -46,7 +46,7 @@ std::vector<ShardSpec> BootstrapSearch::open_shards() {
 void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   std::set<Address> wanted;
   for (const ShardSpec& shard : shards) wanted.insert(shard.replicas.begin(), shard.replicas.end());
-  // A server that was named as founder must still receive the topology.
+  // A bootstrap replica must still receive the topology that names it.
   std::erase_if(servers_, [&](const auto& item) {
     const PeerLink& link = *item.second.link;
     return !wanted.contains(item.first) && (!link.up() || link.peer_version() >= version_);
@@ -60,16 +60,16 @@ void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   }
 }
 
-void BootstrapSearch::name(std::vector<ShardFounder> founders) {
+void BootstrapSearch::appoint(std::vector<ShardFounder> founders) {
   const Topology& topology = *node_.topology.current();
   const std::string same = format_servers_file({topology.specs()});
   EditMessage edit;
   edit.expected = topology.version;
   edit.servers = same;
   edit.founders = std::move(founders);
-  is_naming_ = true;
-  node_.authority.take(edit, guard_.wrap([this](const EditResultMessage& result) {
-    is_naming_ = false;
+  is_appointing_ = true;
+  node_.authority.handle(edit, guard_.wrap([this](const EditResultMessage& result) {
+    is_appointing_ = false;
     if (result.status == EditStatus::kRefused)
       log::warn("cannot choose the server that creates a new shard: {}", result.message);
   }));

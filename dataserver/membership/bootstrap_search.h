@@ -1,12 +1,10 @@
-// BootstrapSearch: chooses the server that creates a new shard, its founder, without a proxy. Runs at the
-// authority's leader.
+// BootstrapSearch: chooses the server that creates a new shard, its bootstrap replica, without a proxy. Runs
+// at the authority's leader.
 //
-//   a shard without a founder ─▶ links to its replicas, which hear of the topology that lists them
-//       ─▶ all have said what they hold (cluster/control/founders.h)
-//            ├─▶ one has a data directory: a new topology names it as the founder
+//   a new shard ─▶ links to its replicas, which get the topology that lists them
+//       ─▶ all have reported what they hold (cluster/control/founders.h)
+//            ├─▶ one has a data directory: a new topology names it as the bootstrap replica
 //            └─▶ they are caches: nothing to do until the topology changes
-//
-// Lives on the data server's loop, as long as the server.
 #pragma once
 
 #include <map>
@@ -37,16 +35,16 @@ class BootstrapSearch final : private PeerLinkHandler {
 
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
   void on_link_down(PeerLink& link) override;
-  // Shards without a founder whose servers are being asked, as many as limits::kFounderLinks allows.
+  // Shards without a bootstrap replica, as many as limits::kFounderLinks allows to ask.
   std::vector<ShardSpec> open_shards();
   void sync_links(const std::vector<ShardSpec>& shards);
-  void name(std::vector<ShardFounder> founders);
+  void appoint(std::vector<ShardFounder> founders);
 
   Node& node_;
   std::map<Address, Server> servers_;
   TopologyVersion version_;       // the topology that the next two refer to
   std::set<std::string> caches_;  // names of shards whose servers are caches
-  bool is_naming_ = false;
+  bool is_appointing_ = false;
   Guard guard_;
 };
 

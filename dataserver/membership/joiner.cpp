@@ -20,7 +20,7 @@ raft_io::ReadMode read_mode(Reads reads) {
   return reads == Reads::kQuorum ? raft_io::ReadMode::kQuorum : raft_io::ReadMode::kLease;
 }
 
-// Followers that writes wait for get what they lack from memory.
+// Followers that writes wait for get their missing entries from memory.
 static_assert(limits::kSnapshotLogBytes / limits::kNearFollowerShare + limits::kProposedBytesMax <=
               raft::Bounds{}.memory_bytes);
 
@@ -33,15 +33,16 @@ Joiner::~Joiner() {
   node_.replica.reset();
 }
 
-// --- who it is ---
+// --- identity and start ---
 
 void Joiner::start(const Done& done) {
   if (const Result<void> opened = open_directory(); !opened) return end_start(done, opened);
-  if (!identity_.replica.value.is_none()) return settle(done);
+  if (!identity_.replica.value.is_none()) return on_identity_saved(done);
   identity_.replica.value = draw_id(node_.world.rng);
   saver_ = std::make_unique<raft_io::IdentitySaver>(node_.world.disk, directory_);
-  saver_->save(identity_,
-               [this, done](const Result<void>& saved) { saved.ok() ? settle(done) : done(saved); });
+  saver_->save(identity_, [this, done](const Result<void>& saved) {
+    saved.ok() ? on_identity_saved(done) : done(saved);
+  });
 }
 
 void Joiner::end_start(const Done& done, const Result<void>& outcome) {
@@ -72,58 +73,56 @@ Result<void> Joiner::open_directory() {
   return {};
 }
 
-// Its id is on the disk.
-void Joiner::settle(const Done& done) {
+void Joiner::on_identity_saved(const Done& done) {
   node_.replica_id = identity_.replica.value;
-  is_settled_ = true;
+  has_identity_ = true;
   if (identity_.has_log && node_.options.bootstrap) {
     return end_start(done, Error{fmt::format("{} already holds a replica of shard {}: no shard was created",
                                              node_.options.data_dir, identity_.shard.hex())});
   }
-  if (identity_.has_log) return begin({}, done);
-  const bool is_alone = node_.options.name.empty() && node_.options.join.empty();
-  if (is_alone || node_.options.bootstrap) {
+  if (identity_.has_log) return start_replica({}, done);
+  const bool is_standalone = node_.options.name.empty() && node_.options.join.empty();
+  if (is_standalone || node_.options.bootstrap) {
     if (identity_.shard.is_none()) identity_.shard = draw_id(node_.world.rng);
     identity_.shard_name = node_.options.name;
-    return begin(alone(), done);
+    return start_replica(only_self(), done);
   }
   log::info("{} is empty: this server waits {}", node_.options.data_dir,
             node_.options.join.empty()
                 ? fmt::format("until the servers.json of a proxy lists {}", node_.self.text())
                 : fmt::format("for the shard at {} to add it", node_.options.join));
-  enrol();
+  follow_topology();
   end_start(done, {});
 }
 
-// With nobody but itself.
-raft::Membership Joiner::alone() const {
+raft::Membership Joiner::only_self() const {
   return raft::Membership({{identity_.replica, node_.self.text(), raft::MemberRole::kVoter}});
 }
 
 // If this server has no shard yet, the topology may assign it to one.
-void Joiner::enrol() {
+void Joiner::follow_topology() {
   const TopologyPtr& topology = node_.topology.current();
-  // Slots that have come are served once the log says so.
+  // New slots are served only once the topology is in the log.
   if (node_.replica_leads()) write_topology();
   if (node_.replica != nullptr || topology == nullptr || node_.replica_id.is_none()) return;
   const control::Part part = part_of(*topology, node_.identity());
-  const bool is_founder = part == control::Part::kFounder;
-  if (!is_founder && part != control::Part::kJoiner) return;
+  const bool bootstraps = part == control::Part::kFounder;
+  if (!bootstraps && part != control::Part::kJoiner) return;
   const Shard* shard = topology->find_shard_at(node_.self);
   identity_.cluster = topology->cluster;
   identity_.shard = shard->id;
   identity_.shard_name = shard->name;
-  log::info("this server {} shard '{}' ({})", is_founder ? "creates" : "asks to join", shard->name,
+  log::info("this server {} shard '{}' ({})", bootstraps ? "creates" : "asks to join", shard->name,
             shard->id.hex());
-  begin(is_founder ? alone() : raft::Membership(), [this](const Result<void>& outcome) {
+  start_replica(bootstraps ? only_self() : raft::Membership(), [this](const Result<void>& outcome) {
     if (!outcome.ok()) on_replica_fault(outcome.error().message);
   });
 }
 
-// First its shard must exist, because the topology is written to the shard's log. If this is interrupted, the
+// The shard must exist first, because the topology is written to the shard's log. If this is interrupted, the
 // next attempt continues with the same cluster id.
-void Joiner::found_cluster(Topology topology, std::function<void(bool)> done) {
-  if (founding_ || node_.replica_id.is_none() || (node_.replica != nullptr && !node_.replica->leads()))
+void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done) {
+  if (first_topology_ || node_.replica_id.is_none() || (node_.replica != nullptr && !node_.replica->leads()))
     return done(false);
   Shard& own =
       topology.shards[static_cast<std::size_t>(topology.find_shard_at(node_.self) - topology.shards.data())];
@@ -134,28 +133,30 @@ void Joiner::found_cluster(Topology topology, std::function<void(bool)> done) {
   identity_.shard = own.id;
   identity_.shard_name = own.name;
   log::info("creating cluster {}; shards: {}", topology.cluster.hex(), topology.shards.size());
-  founding_ = Founding{std::move(topology), std::move(done)};
-  if (node_.replica != nullptr) return write_founding();
-  begin(alone(), [this](const Result<void>& outcome) {
+  first_topology_ = FirstTopology{std::move(topology), std::move(done)};
+  if (node_.replica != nullptr) return write_first_topology();
+  start_replica(only_self(), [this](const Result<void>& outcome) {
     if (!outcome.ok()) on_replica_fault(outcome.error().message);
   });
 }
 
-void Joiner::write_founding() {
-  node_.replica->propose_topology({}, encode_topology(founding_->topology), [this, life = guard_.watch()] {
-    if (life.expired()) return;
-    // Behind the adoption of what has just been applied.
-    node_.world.scheduler.defer([this, life] {
-      if (life.expired() || !founding_) return;
-      const auto done = std::move(founding_->done);
-      founding_.reset();
-      done(node_.topology.current() != nullptr);
-    });
-  });
+void Joiner::write_first_topology() {
+  node_.replica->propose_topology({}, encode_topology(first_topology_->topology),
+                                  [this, life = guard_.watch()] {
+                                    if (life.expired()) return;
+                                    // Deferred, so that the topology that has just been applied is adopted
+                                    // first.
+                                    node_.world.scheduler.defer([this, life] {
+                                      if (life.expired() || !first_topology_) return;
+                                      const auto done = std::move(first_topology_->done);
+                                      first_topology_.reset();
+                                      done(node_.topology.current() != nullptr);
+                                    });
+                                  });
 }
 
-// `founders`: of a shard that begins with this replica.
-void Joiner::begin(const raft::Membership& founders, const Done& done) {
+// `initial`: the members of a shard that this replica creates; otherwise empty.
+void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
   ReplicaOptions options;
   options.deadline = node_.options.deadline;
   options.scripts = {&node_.scripts, &node_.work};
@@ -167,19 +168,19 @@ void Joiner::begin(const raft::Membership& founders, const Done& done) {
   options.driver.timing.set_election_timeout(node_.options.election_timeout);
   options.driver.timing.backoff_max = limits::kElectionBackoffMax;
   options.driver.timing.resend = limits::kResendAfter;
-  // With what stands around them, they fit into a receiver's buffer that need not be made of pages each time.
+  // With their framing, the entries fit into a receive buffer that needs no fresh pages.
   options.driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
-  // A new leader counts what it has inherited, too; what it proposes itself has the replica's own bound.
+  // This includes entries inherited from earlier leaders; Replica bounds its own proposals.
   options.driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
   options.driver.snapshot_log_bytes = node_.options.snapshot_log_bytes;
-  options.driver.founders = founders;
+  options.driver.founders = initial;
   options.driver.identity = identity_;
   options.driver.level = node_.options.level;
   node_.store.reseed(Replica::store_seed(identity_.shard));
   ReplicaOwner& owner = *this;
   node_.replica = std::make_unique<Replica>(node_.world, node_.store, std::move(options), owner);
   node_.replica->start([this, done](const Result<void>& outcome) {
-    // A shard that was founded by hand, or of one server alone, serves everything until there is a topology.
+    // A standalone shard, or one made with --bootstrap, serves everything until there is a topology.
     if (outcome.ok() && identity_.cluster.is_none() && node_.topology.current() == nullptr)
       node_.ownership.serve_alone();
     node_.note_members();
@@ -195,8 +196,8 @@ void Joiner::on_leadership() {
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
               node_.replica->leadership().term);
   }
-  if (handed_over_ && !node_.replica->leads()) std::exchange(handed_over_, nullptr)();
-  if (founding_ && node_.replica->leads()) write_founding();
+  if (on_transferred_ && !node_.replica->leads()) std::exchange(on_transferred_, nullptr)();
+  if (first_topology_ && node_.replica->leads()) write_first_topology();
   node_.mover.on_change();
   if (node_.on_leadership) node_.on_leadership();
 }
@@ -234,14 +235,15 @@ bool Joiner::is_member() const {
   return self != nullptr && self->address == node_.self.text();
 }
 
-// Its log lists it as a member, but that entry may not be committed, and could be lost with the leader.
+// The log lists this replica as a member, but that entry may not be committed, and could be lost with the
+// leader.
 bool Joiner::is_joining() const {
   const raft::Core& core = *node_.replica->core();
   return core.membership().find(identity_.replica) != nullptr &&
          core.log().membership_at(core.applied()).find(identity_.replica) == nullptr;
 }
 
-// Without a leader, it may have been removed without knowing it.
+// A replica without a leader may have been removed without knowing it.
 bool Joiner::has_joined() const {
   return is_member() && !is_joining() && node_.replica->core()->leader();
 }
@@ -256,17 +258,17 @@ bool Joiner::is_wanted() const {
 
 void Joiner::tick() {
   const MonoTime now = node_.world.clock.turn_time();
-  if (!is_settled_ || now < looks_again_at_) return;
-  looks_again_at_ = now + limits::kJoinInterval;
-  if (handed_over_ && now >= hand_over_until_) std::exchange(handed_over_, nullptr)();
+  if (!has_identity_ || now < next_check_at_) return;
+  next_check_at_ = now + limits::kJoinInterval;
+  if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
   if (node_.replica == nullptr) {
-    enrol();
+    follow_topology();
     if (node_.replica == nullptr && !node_.options.join.empty()) connect_to_members();
     return;
   }
   if (node_.replica->core() == nullptr) return;
   watch_leader(now);
-  // --join counts for one that has no log yet.
+  // --join counts as an invitation while the log is empty.
   is_invited_ = !has_joined() && (is_invited_ || node_.replica->core()->membership().empty() || is_joining());
   if (!is_member() && is_wanted() && !node_.is_misplaced) {
     ask_to_join();
@@ -277,7 +279,7 @@ void Joiner::tick() {
   members_.tick();
 }
 
-// The others may be servers that servers.json does not list any more, so they are named.
+// The warning names the voters, because servers.json may not list them any more.
 void Joiner::watch_leader(MonoTime now) {
   if (!is_member() || !node_.replica->leadership().leader.empty()) {
     leaderless_since_.reset();
@@ -313,7 +315,7 @@ void Joiner::connect_to_members() {
     if (shard != nullptr) wanted = shard->replicas;
   }
   if (const auto join = parse_address(node_.options.join); join.ok()) wanted.push_back(*join);
-  // Only the leader can add it, and the other replicas know the leader.
+  // Only the leader can add this replica, and the other replicas know the leader.
   for (const auto& link : join_links_) {
     if (const auto leader = parse_address(link->leadership().leader); link->up() && leader.ok())
       wanted.push_back(*leader);
@@ -334,7 +336,7 @@ void Joiner::connect_to_members() {
 
 void Joiner::ask_to_join() {
   const JoinMessage join{identity_.shard, identity_.replica.value, node_.self.text(), node_.options.level};
-  // It may be the leader, at a new address.
+  // This replica may be the leader, at a new address.
   if (node_.replica_leads()) return members_.on_join(join);
   connect_to_members();
   for (const auto& link : join_links_) {
@@ -344,21 +346,21 @@ void Joiner::ask_to_join() {
   }
 }
 
-// --join: which shard that is.
+// With --join, the first pong names the shard.
 void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
   if (node_.replica != nullptr || node_.options.join.empty() || pong.shard.is_none()) return;
   identity_.shard = pong.shard;
   identity_.shard_name = node_.options.name;
   node_.world.scheduler.defer(guard_.wrap([this] {
     if (node_.replica != nullptr) return;
-    begin({}, [this](const Result<void>& outcome) {
+    start_replica({}, [this](const Result<void>& outcome) {
       if (!outcome.ok()) on_replica_fault(outcome.error().message);
     });
   }));
 }
 
 void Joiner::on_invite(const std::string& address) {
-  if (!is_settled_ || (is_invited_ && node_.options.join == address)) return;
+  if (!has_identity_ || (is_invited_ && node_.options.join == address)) return;
   const bool is_taken = node_.replica == nullptr ? !node_.options.join.empty()
                                                  : node_.replica->core() == nullptr || has_joined();
   if (is_taken) return;
@@ -367,13 +369,13 @@ void Joiner::on_invite(const std::string& address) {
   is_invited_ = true;
 }
 
-void Joiner::hand_over(std::function<void()> done) {
+void Joiner::transfer_leadership(std::function<void()> done) {
   const bool asked = node_.replica != nullptr && node_.replica->leads() &&
                      node_.replica->core()->membership().voters() > 1 &&
                      node_.replica->transfer(std::nullopt).empty();
   if (!asked || !node_.replica->leads()) return done();
-  handed_over_ = std::move(done);
-  hand_over_until_ = node_.world.clock.turn_time() + limits::kHandOverPatience;
+  on_transferred_ = std::move(done);
+  transfer_deadline_ = node_.world.clock.turn_time() + limits::kHandOverPatience;
 }
 
 }  // namespace ringhold

@@ -1,15 +1,14 @@
 // Joiner: makes a server with a data directory a replica of its shard. The leader's part is in
 // member_keeper.h.
 //
-//   the directory says who it is ──────────────────────────────────────────────▶ goes on where it was
-//   empty, no --name ─────────────────────────────────────────────────────────▶ founds a shard of one
-//   empty, --name: waits for a topology that lists it ─┬─ which names it as its shard's founder ─▶ founds it
-//                                                      └─ else joins: says so to the others, again and again,
-//                                                         until it is a member
+//   the directory has a log ──────────────────────────────────────────────────▶ continues with it
+//   empty, no --name ─────────────────────────────────────────────────────────▶ creates a shard of one
+//   empty, --name: waits for a topology that lists it ─┬─ as bootstrap replica ─▶ creates the shard
+//                                                      └─ else asks the others to add it, until it is a
+//                                                      member
 //
-// Its id is durable before it is sent to other processes, and the founder of a shard never changes: so a
-// replica whose directory was wiped counts as a new one, which can only join. Lives on the data server's
-// loop, as long as the server.
+// The replica's id is durable before it is sent to other processes, and a shard's bootstrap replica never
+// changes. So a replica whose directory was wiped counts as a new one, which can only join.
 #pragma once
 
 #include <functional>
@@ -36,16 +35,16 @@ class Joiner final : private ReplicaOwner, private PeerLinkHandler {
   using Done = std::function<void(const Result<void>&)>;
   void start(const Done& done);
   // Call it when the topology has changed: it may assign this server to a shard.
-  void enrol();
-  // See Node::found_cluster.
-  void found_cluster(Topology topology, std::function<void(bool is_founded)> done);
+  void follow_topology();
+  // Writes the first topology of a cluster to its shard's log.
+  void bootstrap_cluster(Topology topology, std::function<void(bool is_created)> done);
   // The replica at that address has asked this server to join its shard (MEMBER ADD).
   void on_invite(const std::string& address);
   MemberKeeper& members() { return members_; }
   // Every limits::kHousekeepingInterval.
   void tick();
   // Transfers the leadership, if possible, before this server stops. `done` is called once, perhaps at once.
-  void hand_over(std::function<void()> done);
+  void transfer_leadership(std::function<void()> done);
 
  private:
   // ReplicaOwner
@@ -60,12 +59,12 @@ class Joiner final : private ReplicaOwner, private PeerLinkHandler {
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
 
   Result<void> open_directory();
-  void settle(const Done& done);
+  void on_identity_saved(const Done& done);
   void end_start(const Done& done, const Result<void>& outcome);
-  raft::Membership alone() const;
-  void begin(const raft::Membership& founders, const Done& done);
+  raft::Membership only_self() const;
+  void start_replica(const raft::Membership& initial, const Done& done);
   void write_topology();
-  void write_founding();
+  void write_first_topology();
   void connect_to_members();
   void ask_to_join();
   void watch_leader(MonoTime now);
@@ -80,9 +79,9 @@ class Joiner final : private ReplicaOwner, private PeerLinkHandler {
   raft_io::Identity identity_;
   MemberKeeper members_;
   std::unique_ptr<raft_io::IdentitySaver> saver_;
-  bool is_settled_ = false;    // its id is on disk
+  bool has_identity_ = false;  // the replica's id is on disk
   bool is_invited_ = false;    // or was started with --join, and is not a member yet
-  MonoTime looks_again_at_{};  // when to look again at the members, or for a shard to join
+  MonoTime next_check_at_{};   // of the members, or for a shard to join
   // See watch_leader; nullopt: there is a leader.
   std::optional<MonoTime> leaderless_since_;
   bool is_leaderless_logged_ = false;
@@ -90,13 +89,13 @@ class Joiner final : private ReplicaOwner, private PeerLinkHandler {
   TopologyVersion writing_;                            // the topology that is being written to the log
   bool led_ = false;
   // The first topology of a cluster, while it is being written to the log.
-  struct Founding {
+  struct FirstTopology {
     Topology topology;
-    std::function<void(bool is_founded)> done;
+    std::function<void(bool is_created)> done;
   };
-  std::optional<Founding> founding_;
-  std::function<void()> handed_over_;
-  MonoTime hand_over_until_{};
+  std::optional<FirstTopology> first_topology_;
+  std::function<void()> on_transferred_;
+  MonoTime transfer_deadline_{};
   Guard guard_;
 };
 

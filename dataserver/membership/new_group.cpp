@@ -11,7 +11,7 @@
 namespace ringhold {
 
 NewGroup::NewGroup(Node& node, const std::string& confirmation, Done done)
-    : node_(node), done_(std::move(done)), timer_(node.world.scheduler.make_timer([this] { look(); })) {
+    : node_(node), done_(std::move(done)), timer_(node.world.scheduler.make_timer([this] { poll(); })) {
   const raft::Core* core = node.replica == nullptr ? nullptr : node.replica->core();
   if (core == nullptr || core->membership().empty()) {
     done_(Error{fmt::format("{} does not hold a replica of a shard", node.options.data_dir)});
@@ -33,10 +33,10 @@ NewGroup::NewGroup(Node& node, const std::string& confirmation, Done done)
     return;
   }
   node.replica->force_new_group();
-  look();
+  poll();
 }
 
-void NewGroup::look() {
+void NewGroup::poll() {
   const raft::Core& core = *node_.replica->core();
   if (!node_.replica->leads() || core.applied() < core.log().last_index())
     return timer_->start(limits::kHousekeepingInterval);

@@ -23,7 +23,7 @@ class NewGroup {
   NewGroup(Node& node, const std::string& confirmation, Done done);
 
  private:
-  void look();
+  void poll();
 
   Node& node_;
   Done done_;

@@ -17,20 +17,20 @@ LeaderClient::LeaderClient(const World& world, TopologyHolder& topology, const S
       shard_(shard.is_durable() ? shard.id : Id128{}),
       name_(shard.name),
       replicas_(shard.replicas),
-      why_silent_(fmt::format("shard '{}' has no leader", shard.name)),
+      why_unanswered_(fmt::format("shard '{}' has no leader", shard.name)),
       timer_(world.scheduler.make_timer([this] { ask_all(); })) {
   for (const Address& address : replicas_) connect(address, spread);
 }
 
-void LeaderClient::ask(Question question, Done done) {
+void LeaderClient::ask(Request request, Done done) {
   INVARIANT(!done_);
-  question_ = std::move(question);
+  request_ = std::move(request);
   done_ = std::move(done);
   first_request_ = next_request_;
   ask_all();
 }
 
-bool LeaderClient::leads_to(const Shard& shard) const {
+bool LeaderClient::matches(const Shard& shard) const {
   return replicas_ == shard.replicas && shard_ == (shard.is_durable() ? shard.id : Id128{});
 }
 
@@ -51,7 +51,7 @@ bool LeaderClient::has_shown_topology() const {
 }
 
 void LeaderClient::ask_all() {
-  // There may be more of them afterwards.
+  // ask_at() may add links.
   for (std::size_t i = 0; i < links_.size(); ++i) ask_at(*links_[i]);
 }
 
@@ -74,11 +74,11 @@ void LeaderClient::ask_at(PeerLink& link) {
   if (!done_) return;
   EditMessage message;
   message.request = next_request_++;
-  message.expected = question_.version;
-  message.ask = question_.ask;
-  const std::string payload = question_.payload();
+  message.expected = request_.version;
+  message.ask = request_.ask;
+  const std::string payload = request_.payload();
   message.payload = payload;
-  link.show_topology();  // by which the question is judged
+  link.show_topology();  // by which the request is judged
   if (link.peer_level() >= kLevelOfScripts) {
     for (const ScriptText& script : scripts_)
       write_message(link.output(), ScriptMessage{script.text, script.is_loaded});
@@ -87,16 +87,16 @@ void LeaderClient::ask_at(PeerLink& link) {
   link.flush();
 }
 
-void LeaderClient::note_silence(const PeerLink& link) {
-  why_silent_ = fmt::format("shard '{}' does not answer: {}", name_, link.down_reason());
+void LeaderClient::record_link_failure(const PeerLink& link) {
+  why_unanswered_ = fmt::format("shard '{}' does not answer: {}", name_, link.down_reason());
 }
 
 void LeaderClient::on_link_edit_result(PeerLink& link, const EditResultMessage& result) {
   if (!done_ || result.request < first_request_) return;
-  if (result.ask != question_.ask || result.status == EditStatus::kNotReady) {
-    const bool is_old = result.ask != question_.ask;
-    why_silent_ = fmt::format("{}: {}", link.address().text(),
-                              is_old ? "its release is too old: upgrade it" : result.message);
+  if (result.ask != request_.ask || result.status == EditStatus::kNotReady) {
+    const bool is_old = result.ask != request_.ask;
+    why_unanswered_ = fmt::format("{}: {}", link.address().text(),
+                                  is_old ? "its release is too old: upgrade it" : result.message);
     timer_->start(limits::kRetryPause);
     return;
   }

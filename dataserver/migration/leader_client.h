@@ -4,7 +4,7 @@
 //   links to all its replicas ─▶ one of them leads ─▶ asked ─┬─▶ an answer
 //                                                            └─▶ not ready, or the link breaks: asked again
 //
-// It has no timeout: its owner may destroy it at any time, but not in a callback of a link.
+// Requests have no timeout: the owner may destroy the client at any time, but not in a callback of a link.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@ class LeaderClient final : private PeerLinkHandler {
   LeaderClient(const World& world, TopologyHolder& topology, const Shard& shard,
                std::chrono::milliseconds spread);
 
-  struct Question {
+  struct Request {
     EditAsk ask = EditAsk::kHandOver;
     TopologyVersion version;
     // Called for each attempt, because the payload may contain the time.
@@ -35,30 +35,30 @@ class LeaderClient final : private PeerLinkHandler {
   };
   // Called once, in a later callback.
   using Done = std::function<void(const EditResultMessage&)>;
-  // One at a time.
-  void ask(Question question, Done done);
+  // Precondition: the previous request was answered.
+  void ask(Request request, Done done);
 
-  // The leader gets these scripts before each attempt of the next question.
+  // The leader gets these scripts before each attempt of the next request.
   void send_scripts(std::vector<ScriptText> texts) { scripts_ = std::move(texts); }
 
   // Whether the shard has a known leader.
   bool has_leader() const;
   // Whether this is the right object for `shard` with its present replicas.
-  bool leads_to(const Shard& shard) const;
+  bool matches(const Shard& shard) const;
   // Why there is no answer yet, as a text.
-  const std::string& why_silent() const { return why_silent_; }
+  const std::string& why_unanswered() const { return why_unanswered_; }
   // Sends the topology to those servers of the other shard that have not said that they know it.
   void show_topology();
-  // Whether there are none.
+  // Whether all connected servers know the topology.
   bool has_shown_topology() const;
 
  private:
   void on_link_up(PeerLink& link) override { ask_at(link); }
   void on_link_leader(PeerLink& link) override { ask_at(link); }
-  void on_link_down(PeerLink& link) override { note_silence(link); }
-  void on_link_failed(PeerLink& link) override { note_silence(link); }
+  void on_link_down(PeerLink& link) override { record_link_failure(link); }
+  void on_link_failed(PeerLink& link) override { record_link_failure(link); }
   void on_link_edit_result(PeerLink& link, const EditResultMessage& result) override;
-  void note_silence(const PeerLink& link);
+  void record_link_failure(const PeerLink& link);
   void ask_all();
   void connect(const Address& address, std::chrono::milliseconds spread = {});
   void ask_at(PeerLink& link);
@@ -68,12 +68,12 @@ class LeaderClient final : private PeerLinkHandler {
   Id128 shard_;
   std::string name_;
   std::vector<Address> replicas_;
-  Question question_;
+  Request request_;
   Done done_;
   std::vector<ScriptText> scripts_;
-  std::string why_silent_;
+  std::string why_unanswered_;
   std::uint64_t next_request_ = 1;
-  std::uint64_t first_request_ = 1;  // the first request number of the current question
+  std::uint64_t first_request_ = 1;  // the first request number of the current request
   std::vector<std::unique_ptr<PeerLink>> links_;
   std::unique_ptr<Timer> timer_;  // for the next attempt
   Guard guard_;

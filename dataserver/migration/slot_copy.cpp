@@ -119,7 +119,7 @@ void SlotCopy::walk_some(UnixMs log_time) {
   if (position_.slot != slot) go_to_slot(slot + 1);
 }
 
-// It was never sent, so it does not matter whether it has changed or gone.
+// The key was never sent, so an earlier change or deletion does not matter.
 void SlotCopy::pack_skipped(UnixMs log_time) {
   const NamedKey& key = skipped_.back();
   changed_.erase(key);

@@ -1,9 +1,8 @@
-// SlotCopy: the keys of some slots, in pieces for the shard that is to get them, while they go on changing.
+// SlotCopy: cuts the keys of some slots into pieces for another shard, while clients keep changing them.
 //
-// Each key is sent as it is when its turn comes, and again if it has changed since; the receiver keeps the
-// last that it got. So it needs no moment that all pieces belong to: once nothing changes any more and
-// everything is sent, both sides have the same. Of a large value only the edits are sent then
-// (followed_values.h), if the receiver understands them.
+// Each key is sent when the walk reaches it, and again if it has changed since; the receiver keeps the last
+// version. So no snapshot is needed: once writes have stopped and everything is sent, both sides are equal.
+// When a large value changes, only the edits are sent (followed_values.h), if the receiver supports them.
 #pragma once
 
 #include <cstdint>
@@ -30,22 +29,22 @@ class SlotCopy final : private KeyObserver {
 
   struct Piece {
     bool begins_again = false;   // nothing that was sent before counts
-    std::vector<NamedKey> gone;  // keys that have been sent, and are no more
+    std::vector<NamedKey> gone;  // keys that were deleted after they had been sent
     KeyPiece keys;
     std::string edits;  // of values that this piece or earlier ones have brought
     // As views into this piece.
     void put_into(Arrival& arrival) const;
   };
-  // What the receiver supports; until then, kFirstLevel. Call it before the first piece.
+  // The receiver's release level; until then, kFirstLevel. Call it before the first piece.
   void set_target_level(ReleaseLevel level);
   // Precondition: !is_done()
   Piece next(UnixMs log_time);
   bool is_done() const {
     return !begins_again_ && is_walked() && changed_.empty() && packer_.empty() && !followed_.has_edits();
   }
-  // Every key has been sent once; what is left has changed since.
+  // Every key has been sent once; only changes are left.
   bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
-  // What is left takes a moment only.
+  // The rest can be sent in a moment.
   bool is_nearly_done() const;
   // A value is partly sent, and what is sent of it will count: its end is worth waiting for.
   bool is_within_value() const { return in_parts_ && followed_.follows(*in_parts_); }
@@ -61,7 +60,6 @@ class SlotCopy final : private KeyObserver {
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void begin_again();
   bool moves(std::uint32_t slot) const { return slots_[unit_of(Slot{static_cast<std::uint16_t>(slot)})]; }
-  // Whether the walk has passed it.
   bool has_passed(const HashedKey& key) const {
     return moves(key.slot.value) && ScanPosition::of(key.slot.value, key.order) < position_;
   }
@@ -85,7 +83,7 @@ class SlotCopy final : private KeyObserver {
   FollowedValues followed_{store_};   // none of them is in changed_
   bool sends_edits_ = false;
   bool is_behind_edits_ = false;
-  bool packs_changed_ = false;  // what the walk has put into packer_ is on its way
+  bool packs_changed_ = false;  // the walk's keys have all left packer_
   bool begins_again_ = false;
 };
 

@@ -42,7 +42,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
   return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
 }
 
-// Of several differences, the least contains the least time of a message's way.
+// Uses the smallest of several differences, because it contains the least network delay.
 std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
   const UnixMs ahead = node_.fresh_log_time() - open.log_time;
   if (std::abs(ahead) <= limits::kSameClockMax.count()) {
@@ -59,12 +59,16 @@ std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
   return least;
 }
 
-void SlotImporter::take(std::string_view payload, const Answer& answer) {
-  std::optional<Arrival> arrival = decode_arrival(payload);
+void SlotImporter::handle(const EditMessage& request, const Done& done) {
+  const ReleaseLevel level = node_.is_durable() ? node_.log_level() : kOwnLevel;
+  const auto answer = [done, number = request.request, level](EditStatus status, const std::string& text) {
+    done({number, status, text, EditAsk::kArrival, level});
+  };
+  std::optional<Arrival> arrival = decode_arrival(request.payload);
   if (!arrival) return answer(EditStatus::kRefused, "the request is malformed");
   if (const std::string why = why_not_ready(*arrival); !why.empty())
     return answer(EditStatus::kNotReady, why);
-  std::string entry(payload);
+  std::string entry(request.payload);
   if (arrival->step == Arrival::Step::kOpen) {
     const std::optional<UnixMs> ahead = time_ahead(*arrival);
     if (!ahead) return answer(EditStatus::kNotReady, "the clocks of the two shards are being compared");

@@ -1,7 +1,5 @@
-// SlotImporter: what a shard's leader does with slots that another shard hands over to it: they go into the
-// log, with their keys.
-//
-// Part of a Node, on its loop.
+// SlotImporter: at a shard's leader, writes the slots that another shard hands over to the log, with their
+// keys.
 #pragma once
 
 #include <functional>
@@ -22,11 +20,11 @@ class SlotImporter {
  public:
   explicit SlotImporter(Node& node) : node_(node) {}
 
-  // kApplied: the step has taken effect, now or before; kRefused: this shard knows nothing of the attempt,
-  // which has to begin again; kNotReady: not yet, and the message says why.
-  using Answer = std::function<void(EditStatus status, const std::string& message)>;
-  // Takes one step (EditAsk::kArrival).
-  void take(std::string_view payload, const Answer& answer);
+  // Imports one step (EditAsk::kArrival). kApplied: the step has taken effect, now or before; kRefused: this
+  // shard knows nothing of the attempt, which has to begin again; kNotReady: not yet, and the message says
+  // why.
+  using Done = std::function<void(const EditResultMessage&)>;
+  void handle(const EditMessage& request, const Done& done);
 
  private:
   // Differences between the sender's log time and this shard's, as seen when messages arrived.

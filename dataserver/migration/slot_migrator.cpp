@@ -17,27 +17,27 @@ using control::MoveStep;
 
 namespace {
 
-// Before that, nobody has to know what the answer waits for.
+// The reason for a missing answer is reported only after this time.
 constexpr std::chrono::seconds kSlowAnswer{1};
-// The others hear of a new topology from a proxy. If there is none, this server tells them after this time.
-constexpr std::chrono::milliseconds kProxiesTell{10};
+// Other shards get a new topology from a proxy. If there is none, this server sends it after this time.
+constexpr std::chrono::milliseconds kTopologyPushDelay{10};
 // All shards begin a move at the same moment. Under load, their TLS handshakes are spread over this time.
-constexpr std::chrono::milliseconds kLinesSpread{800};
+constexpr std::chrono::milliseconds kHandshakeSpread{800};
 
 }  // namespace
 
 SlotMigrator::SlotMigrator(Node& node)
     : node_(node),
-      tell_(node.world.scheduler.make_timer([this] {
-        for (const auto& [id, line] : lines_) line->show_topology();
+      topology_timer_(node.world.scheduler.make_timer([this] {
+        for (const auto& [id, leader] : leaders_) leader->show_topology();
       })),
-      rest_(node.world.scheduler.make_timer([this] {
-        is_resting_ = false;
-        pursue();
+      pause_timer_(node.world.scheduler.make_timer([this] {
+        is_paused_ = false;
+        reconcile();
       })) {}
 SlotMigrator::~SlotMigrator() = default;
 
-// --- what is so ---
+// --- state ---
 
 MoveFacts SlotMigrator::facts() const {
   MoveFacts facts;
@@ -48,8 +48,8 @@ MoveFacts SlotMigrator::facts() const {
   facts.topology = moves->topology().get();
   if (const auto& fence = moves->fence(); fence)
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
-  if (broken(Bug::kFenceNotLogged) && closed_.any() && core_.set() != nullptr)
-    facts.fence = MoveFacts::Fence{core_.set()->attempt, core_.set()->number};
+  if (broken(Bug::kFenceNotLogged) && fenced_.any() && mover_.set() != nullptr)
+    facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
   facts.bytes_of = [this](std::uint32_t unit) {
     std::uint64_t bytes = 0;
     for_each_slot_of(unit, [&](Slot slot) { bytes += node_.store.slot_bytes(slot); });
@@ -64,13 +64,13 @@ MoveFacts SlotMigrator::facts() const {
   }
   if (facts.topology == nullptr) return facts;
   const Shard& authority = *facts.topology->find_shard(facts.topology->authority);
-  const auto line = lines_.find(authority.id);
+  const auto leader = leaders_.find(authority.id);
   facts.authority_answers =
-      authority.id == facts.shard || (line != lines_.end() && line->second->has_leader());
+      authority.id == facts.shard || (leader != leaders_.end() && leader->second->has_leader());
   return facts;
 }
 
-// A cache leads in all its life, and its next life begins later.
+// A cache leads as long as it runs, so its start time serves as its term.
 std::uint64_t SlotMigrator::term() const {
   if (!node_.is_durable()) return static_cast<std::uint64_t>(node_.facts.started_wall_ms);
   const bool leads = node_.replica_leads() && node_.replica->leads_with_all();
@@ -78,122 +78,123 @@ std::uint64_t SlotMigrator::term() const {
 }
 
 bool SlotMigrator::is_handing_over() const {
-  return is_any_closed_ || (node_.moves() != nullptr && node_.moves()->fence());
+  return is_any_fenced_ || (node_.moves() != nullptr && node_.moves()->fence());
 }
 
 std::string SlotMigrator::why_waiting() const {
-  const auto line = lines_.find(asked_);
+  const auto leader = leaders_.find(asked_);
   const bool is_slow = node_.world.clock.turn_time() - asked_since_ >= kSlowAnswer;
-  return line != lines_.end() && is_slow ? line->second->why_silent() : std::string();
+  return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();
 }
 
-// --- what is done ---
+// --- steps ---
 
 void SlotMigrator::on_change() {
-  if (!lines_.empty() && !tell_->active()) tell_->start(kProxiesTell);
-  node_.world.scheduler.defer(guard_.wrap([this] { pursue(); }));
+  if (!leaders_.empty() && !topology_timer_->active()) topology_timer_->start(kTopologyPushDelay);
+  node_.world.scheduler.defer(guard_.wrap([this] { reconcile(); }));
 }
 
-// The shard that decides shows its topology to everybody who comes.
-bool SlotMigrator::has_heard() const {
+// The authority sends its topology on every new link.
+bool SlotMigrator::is_topology_confirmed() const {
   if (!node_.is_durable()) return true;
   if (!node_.replica_leads()) return node_.follows() && !node_.leadership().leader.empty();
   const TopologyPtr& topology = node_.moves()->topology();
   const Shard* authority = topology == nullptr ? nullptr : topology->find_shard(topology->authority);
   if (authority == nullptr || authority->id == node_.served_shard()) return true;
-  const auto line = lines_.find(authority->id);
-  return line != lines_.end() && line->second->has_leader();
+  const auto leader = leaders_.find(authority->id);
+  return leader != leaders_.end() && leader->second->has_leader();
 }
 
-void SlotMigrator::look_for_news() {
-  if (has_heard_) return;
+void SlotMigrator::confirm_topology() {
+  if (is_confirmed_) return;
   const MonoTime now = node_.world.clock.turn_time();
   if (node_.replica_leads() && !led_since_) led_since_ = now;
-  has_heard_ = has_heard();
-  const bool is_over = has_heard_ || (led_since_ && now - *led_since_ >= limits::kNewsPatience);
+  is_confirmed_ = is_topology_confirmed();
+  const bool is_over = is_confirmed_ || (led_since_ && now - *led_since_ >= limits::kNewsPatience);
   if (is_over && std::exchange(awaits_news_, false)) node_.note_room();
 }
 
 void SlotMigrator::tick() {
-  look_for_news();
-  is_resting_ = false;
+  confirm_topology();
+  is_paused_ = false;
   const bool asks_target = !asked_.is_none() && !asks_authority_;
   if (asks_target && is_handing_over() &&
       node_.world.clock.turn_time() - asked_since_ >= limits::kFencePatience) {
-    log::warn("slots that were to move are served here again: {}", lines_.at(asked_)->why_silent());
-    core_.on_refused();
-    lines_.erase(asked_);
+    log::warn("migration aborted; this shard serves the slots again: {}",
+              leaders_.at(asked_)->why_unanswered());
+    mover_.on_refused();
+    leaders_.erase(asked_);
     end_step();
   }
-  pursue();
+  reconcile();
 }
 
-void SlotMigrator::pursue() {
+void SlotMigrator::reconcile() {
   const MoveFacts now = facts();
-  // The log has to know the topology first: what is handed over is judged by that.
+  // The topology must be in the log first, because the log's topology decides what is handed over.
   if (now.topology != nullptr && now.topology->version != node_.topology.version()) return;
-  if (is_moot(now)) {
-    // Nobody knows whether the last keys have arrived.
-    if (!asks_authority_) core_.on_refused();
-    lines_.erase(asked_);
+  if (is_request_obsolete(now)) {
+    // The last keys may or may not have arrived.
+    if (!asks_authority_) mover_.on_refused();
+    leaders_.erase(asked_);
     end_step();
   }
-  if (is_busy_ || is_resting_) return;
-  const MoveStep step = core_.next(now);
-  sync_lines();
-  if (core_.set() == nullptr || core_.set()->attempt != copied_) {
+  if (is_in_step_ || is_paused_) return;
+  const MoveStep step = mover_.next(now);
+  sync_leader_clients();
+  if (mover_.set() == nullptr || mover_.set()->attempt != copied_) {
     copy_.reset();
-    set_closed({});
+    set_fenced({});
   }
   if (step != MoveStep::kNone) carry_out(step);
 }
 
-bool SlotMigrator::is_moot(const MoveFacts& now) const {
+bool SlotMigrator::is_request_obsolete(const MoveFacts& now) const {
   if (asked_.is_none() || now.topology == nullptr) return !asked_.is_none();
-  const auto line = lines_.find(asked_);
+  const auto leader = leaders_.find(asked_);
   const Shard* shard = now.topology->find_shard(asked_);
-  if (shard == nullptr || (line != lines_.end() && !line->second->leads_to(*shard))) return true;
+  if (shard == nullptr || (leader != leaders_.end() && !leader->second->matches(*shard))) return true;
   if (asks_authority_) return now.topology->find_shard(now.topology->authority)->id != asked_;
-  return !core_.is_current(now);
+  return !mover_.is_current(now);
 }
 
 void SlotMigrator::end_step() {
-  is_busy_ = false;
+  is_in_step_ = false;
   ++steps_;
   asked_ = {};
 }
 
-// To the shard that decides, and to the one that gets slots now. One that has got some must still hear of it.
-void SlotMigrator::sync_lines() {
+// Keeps clients for the authority and the present target, and for a past target until it has the topology.
+void SlotMigrator::sync_leader_clients() {
   const Topology* topology = node_.moves() == nullptr ? nullptr : node_.moves()->topology().get();
   // Followers see the fence, too, but have nothing to ask.
-  const bool is_needed = core_.set() != nullptr || (is_handing_over() && term() != 0) || !has_heard_;
-  const auto is_wanted = [&](const Id128& id, const LeaderClient& line) {
+  const bool is_needed = mover_.set() != nullptr || (is_handing_over() && term() != 0) || !is_confirmed_;
+  const auto is_wanted = [&](const Id128& id, const LeaderClient& leader) {
     const Shard* shard = !is_needed || topology == nullptr ? nullptr : topology->find_shard(id);
-    return shard != nullptr && line.leads_to(*shard) &&
-           (shard->name == topology->authority || (core_.set() != nullptr && core_.set()->to == id));
+    return shard != nullptr && leader.matches(*shard) &&
+           (shard->name == topology->authority || (mover_.set() != nullptr && mover_.set()->to == id));
   };
-  std::erase_if(lines_, [&](const auto& item) {
+  std::erase_if(leaders_, [&](const auto& item) {
     const Shard* shard = topology == nullptr ? nullptr : topology->find_shard(item.first);
-    const bool is_told =
-        shard == nullptr || !item.second->leads_to(*shard) || item.second->has_shown_topology();
-    return !is_wanted(item.first, *item.second) && is_told;
+    const bool is_informed =
+        shard == nullptr || !item.second->matches(*shard) || item.second->has_shown_topology();
+    return !is_wanted(item.first, *item.second) && is_informed;
   });
   if (!is_needed || topology == nullptr) return;
-  const Shard* target = core_.set() == nullptr ? nullptr : topology->find_shard(core_.set()->to);
+  const Shard* target = mover_.set() == nullptr ? nullptr : topology->find_shard(mover_.set()->to);
   // Not while commands wait for the answer.
-  const bool may_spread = node_.is_under_load && !is_handing_over() && has_heard_;
-  const auto spread = may_spread ? kLinesSpread : std::chrono::milliseconds(0);
+  const bool may_spread = node_.is_under_load && !is_handing_over() && is_confirmed_;
+  const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
-    if (shard == nullptr || shard->id == node_.served_shard() || lines_.contains(shard->id)) continue;
-    lines_.emplace(shard->id, std::make_unique<LeaderClient>(node_.world, node_.topology, *shard, spread));
+    if (shard == nullptr || shard->id == node_.served_shard() || leaders_.contains(shard->id)) continue;
+    leaders_.emplace(shard->id, std::make_unique<LeaderClient>(node_.world, node_.topology, *shard, spread));
   }
 }
 
 void SlotMigrator::carry_out(MoveStep step) {
-  is_busy_ = true;
+  is_in_step_ = true;
   ++steps_;
-  const control::MoveSet* set = core_.set();
+  const control::MoveSet* set = mover_.set();
   switch (step) {
     case MoveStep::kOpen: {
       const Shard& to = *node_.topology.current()->find_shard(set->to);
@@ -222,14 +223,14 @@ void SlotMigrator::carry_out(MoveStep step) {
       return send_keys({}, /*is_last=*/true);
     case MoveStep::kCommit:
     case MoveStep::kTakeBack:
-      return settle(step);
+      return request_hand_over(step);
     case MoveStep::kNone:
       return;
   }
 }
 
 void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
-  if (is_last) lines_.at(core_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
+  if (is_last) leaders_.at(mover_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
   send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
     ByteBuffer replies;
     ByteBuffer functions;
@@ -247,49 +248,49 @@ void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
   });
 }
 
-void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)>& say) {
-  const control::MoveSet& set = *core_.set();
+void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)>& encode) {
+  const control::MoveSet& set = *mover_.set();
   const Topology& topology = *node_.moves()->topology();
   Arrival common;
   common.from = node_.served_shard();
   common.version = topology.version;
   common.attempt = set.attempt;
   common.place = next_place_++;
-  const auto payload = [this, say, common] {
+  const auto payload = [this, encode, common] {
     Arrival arrival = common;
     arrival.log_time = node_.fresh_log_time();
-    return say(arrival);
+    return encode(arrival);
   };
   ask(*topology.find_shard(set.to), EditAsk::kArrival, payload,
       [this, step](const EditResultMessage& result) {
         if (result.status == EditStatus::kApplied) {
-          core_.on_taken(step);
+          mover_.on_taken(step);
           if (step == MoveStep::kOpen && copy_ != nullptr) copy_->set_target_level(result.level);
-          if (step == MoveStep::kCopy) rest_for_clients();
+          if (step == MoveStep::kCopy) pause_for_clients();
         } else {
-          log::warn("slots that were to move are offered again: {}", result.message);
-          core_.on_refused();
-          is_resting_ = true;
+          log::warn("migration refused; this shard will try again: {}", result.message);
+          mover_.on_refused();
+          is_paused_ = true;
         }
         end_step();
-        pursue();
+        reconcile();
       });
 }
 
-// Where clients are served, they have two thirds of the time, also of the shard that gets the slots, which
-// others may send theirs. Nobody waits for slots that are served.
-void SlotMigrator::rest_for_clients() {
+// Clients get two thirds of the time, also at the target, which may import from several shards at once. The
+// pause delays no command, because the slots are still served.
+void SlotMigrator::pause_for_clients() {
   const std::uint64_t commands = node_.stats.traffic().client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
   if (!has_clients || is_handing_over() || copy_ == nullptr || copy_->is_behind_edits()) return;
   const auto took = node_.world.clock.turn_time() - asked_since_;
-  const auto rest = 2 * static_cast<std::int64_t>(core_.set()->givers) * took;
-  if (walked_at_ && !catches_up(took + rest)) return;
-  is_resting_ = true;
-  rest_->start(rest);
+  const auto pause = 2 * static_cast<std::int64_t>(mover_.set()->givers) * took;
+  if (walked_at_ && !catches_up(took + pause)) return;
+  is_paused_ = true;
+  pause_timer_->start(pause);
 }
 
-// What clients keep changing has to be sent faster than it changes, and well within limits::kMovePatience.
+// Changed keys have to be sent faster than clients change them, and well within limits::kMovePatience.
 bool SlotMigrator::catches_up(std::chrono::microseconds per_piece) const {
   const auto pieces = static_cast<std::int64_t>(copy_->pieces_to_catch_up().value_or(0));
   const MonoTime done_at = node_.world.clock.turn_time() + pieces * per_piece;
@@ -297,36 +298,36 @@ bool SlotMigrator::catches_up(std::chrono::microseconds per_piece) const {
 }
 
 void SlotMigrator::fence() {
-  const control::MoveSet& set = *core_.set();
-  set_closed(set.slots);
-  const auto go_on = guard_.wrap([this, step = steps_](bool /*is_applied*/) {
+  const control::MoveSet& set = *mover_.set();
+  set_fenced(set.slots);
+  const auto resume = guard_.wrap([this, step = steps_](bool /*is_applied*/) {
     if (step != steps_) return;
     end_step();
-    pursue();
+    reconcile();
   });
-  if (broken(Bug::kFenceNotLogged)) return node_.world.scheduler.defer([go_on] { go_on(true); });
+  if (broken(Bug::kFenceNotLogged)) return node_.world.scheduler.defer([resume] { resume(true); });
   const Fence fence{set.attempt, set.number, set.slots};
-  node_.log_move(encode_payload(fence), /*is_behind=*/true, go_on);
+  node_.log_move(encode_payload(fence), /*is_behind=*/true, resume);
 }
 
-void SlotMigrator::settle(MoveStep step) {
+void SlotMigrator::request_hand_over(MoveStep step) {
   const Topology& topology = *node_.moves()->topology();
   HandOver hand_over;
   hand_over.from = node_.served_shard();
   if (step == MoveStep::kCommit) {
-    hand_over.number = core_.set()->number;
-    hand_over.to = core_.set()->to;
-    hand_over.slots = core_.set()->slots;
+    hand_over.number = mover_.set()->number;
+    hand_over.to = mover_.set()->to;
+    hand_over.slots = mover_.set()->slots;
   } else {
     hand_over.number = node_.moves()->fence()->number;
   }
-  // It has shown its topology before it answers. What comes of that stands in the log soon.
+  // The authority sends its topology before the answer, so the outcome is soon in the log.
   ask(
       *topology.find_shard(topology.authority), EditAsk::kHandOver,
       [hand_over] { return encode_hand_over(hand_over); },
       [this](const EditResultMessage& /*result*/) {
         end_step();
-        pursue();
+        reconcile();
       });
 }
 
@@ -335,26 +336,26 @@ void SlotMigrator::ask(const Shard& shard, EditAsk ask, const std::function<std:
   asked_ = shard.id;
   asked_since_ = node_.world.clock.turn_time();
   asks_authority_ = ask == EditAsk::kHandOver;
-  const auto take = [this, then = std::move(then), step = steps_,
-                     life = guard_.watch()](const EditResultMessage& result) {
+  const auto on_answer = [this, then = std::move(then), step = steps_,
+                          life = guard_.watch()](const EditResultMessage& result) {
     if (!life.expired() && step == steps_) then(result);
   };
   const TopologyVersion version = node_.moves()->topology()->version;
-  if (shard.id != node_.served_shard()) return lines_.at(shard.id)->ask({ask, version, payload}, take);
-  // This shard decides itself.
+  if (shard.id != node_.served_shard()) return leaders_.at(shard.id)->ask({ask, version, payload}, on_answer);
+  // This shard is the authority.
   EditMessage message;
   message.expected = version;
   message.ask = ask;
-  const std::string said = payload();
-  message.payload = said;
-  node_.authority.take(message, guard_.wrap([this, take](const EditResultMessage& result) {
-    node_.world.scheduler.defer([take, result] { take(result); });
+  const std::string encoded = payload();
+  message.payload = encoded;
+  node_.authority.handle(message, guard_.wrap([this, on_answer](const EditResultMessage& result) {
+    node_.world.scheduler.defer([on_answer, result] { on_answer(result); });
   }));
 }
 
-void SlotMigrator::set_closed(const SlotSet& slots) {
-  if (std::exchange(closed_, slots) == slots) return;
-  is_any_closed_ = slots.any();
+void SlotMigrator::set_fenced(const SlotSet& slots) {
+  if (std::exchange(fenced_, slots) == slots) return;
+  is_any_fenced_ = slots.any();
   node_.update_ownership();
 }
 

@@ -160,13 +160,14 @@ bool PeerSession::handle_topology(std::string_view body) {
 bool PeerSession::handle_edit(std::string_view body) {
   EditMessage edit;
   if (!read_message(body, edit)) return false;
-  node_.authority.take(edit, guard_.wrap([this](const EditResultMessage& result) {
+  const auto reply = guard_.wrap([this](const EditResultMessage& result) {
     if (closing_ || gone_) return;
     // The sender gets the new topology before the answer.
     show_topology();
     write_message(stream_->output(), result);
     stream_->flush();
-  }));
+  });
+  edit.ask == EditAsk::kArrival ? node_.arrivals.handle(edit, reply) : node_.authority.handle(edit, reply);
   return true;
 }
 
