@@ -198,13 +198,13 @@ bool PeerSession::handle_command(std::string_view body) {
     show_topology();
   }
   Verdict verdict = judge(message);
+  if (verdict.call && node_.is_too_busy_for(*verdict.call->row))
+    verdict = Verdict::refuse(std::string(is_transaction(*verdict.call->row) ? kTransactionBusy : kBusy));
   if (verdict.call && node_.replica != nullptr && !verdict.call->row->is_read_only() &&
       verdict.call->row->id != CommandId::kSendMessage && !verdict.call->row->is_for_process()) {
     std::string why = executor_.refused(*verdict.call, message.arguments.size(), stamp_of(message));
     if (!why.empty()) verdict = Verdict::refuse(std::move(why));
   }
-  if (verdict.call && node_.is_too_busy_for(*verdict.call->row))
-    verdict = Verdict::refuse(std::string(is_transaction(*verdict.call->row) ? kTransactionBusy : kBusy));
   if (verdict.call && verdict.call->row->id == CommandId::kSendMessage) {
     send_message(message);
     return true;
