@@ -12,8 +12,8 @@
 #include "cluster/raft_io/peer_acceptor.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/reactor/beat.h"
 #include "common/reactor/drop_stream.h"
-#include "dataserver/backup/restore.h"
 #include "dataserver/housekeeping.h"
 #include "dataserver/membership/bootstrap_search.h"
 #include "dataserver/membership/joiner.h"
@@ -26,41 +26,20 @@
 
 namespace ringhold {
 
-namespace {
-
-// A line in the log now and then while a large file is read.
-class RestoreProgress {
- public:
-  RestoreProgress(std::string path, Clock& clock)
-      : path_(std::move(path)), clock_(clock), last_(clock.now()) {}
-  void operator()(std::uint64_t bytes, std::uint64_t bytes_total) {
-    if (clock_.now() - last_ < limits::kProgressInterval) return;
-    last_ = clock_.now();
-    log::info("{}: {} of {} MB read ({}%)", path_, bytes / 1000000, bytes_total / 1000000,
-              bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
-  }
-
- private:
-  std::string path_;
-  Clock& clock_;
-  MonoTime last_;
-};
-
-}  // namespace
-
 class DataServer::Impl final : private AcceptHandler, private DataSessionHost, private PeerSessionHost {
  public:
   Impl(World world, DataServerOptions options)
       : node_(world, std::move(options)),
-        housekeeping_(node_),
+        housekeeping_(world, node_.shard, node_.load),
+        tick_timer_(world.scheduler.make_timer([this] { tick(); })),
         peer_acceptor_(world,
                        {.raft = [this](std::unique_ptr<Stream> stream) { take_replica(std::move(stream)); },
                         .relay = [this](std::unique_ptr<Stream> stream) { take_relay(std::move(stream)); },
                         .other = [this](std::unique_ptr<Stream> stream) { take_peer(std::move(stream)); }}) {
     if (node_.is_durable()) {
-      node_.store.set_value_bytes_max(
-          std::min<std::uint64_t>(node_.options.value_bytes_max, limits::kReplicaCommandBytesMax));
       enrolment_ = std::make_unique<Joiner>(node_);
+      auto& observers = node_.shard.observers().all;
+      observers.insert(observers.begin(), enrolment_.get());
       node_.found_cluster = [this](Topology topology, std::function<void(bool)> done) {
         enrolment_->bootstrap_cluster(std::move(topology), std::move(done));
       };
@@ -69,9 +48,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       };
     }
     add_node_parameters(node_);
-    const auto router_hook = node_.topology.on_change;
-    node_.topology.on_change = [this, router_hook](const TopologyPtr& before) {
-      router_hook(before);
+    node_.topology.on_change = [this](const TopologyPtr& before) {
+      node_.shard.on_topology_changed(before);
       identity_.mode = "cluster";
       note_role();
       // If all showed it to all, a proxy would be sent every topology by each of 1,000 servers. It has it
@@ -83,12 +61,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     };
     node_.on_leadership = [this] {
       note_role();
-      node_.note_members();
-      node_.log_topology();
+      node_.shard.placement().log_topology(node_.identity());
       for (const auto& [id, peer] : peers_) peer->show_leader();
-      node_.waiters.check_soon();
-      node_.channels.check_soon();
-      node_.on_room();
     };
     node_.on_join = [this](const JoinMessage& join) {
       if (enrolment_ != nullptr) enrolment_->members().on_join(join);
@@ -103,36 +77,30 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       return old == peers_.end() ? std::string() : old->second->name();
     };
     if (!node_.options.name.empty()) identity_.mode = "cluster";
-    node_.on_tick = [this] {
-      note_role();
-      note_load();
-      report_if_busy();
-      node_.note_members();
-      std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
-      for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->note_held();
-      if (enrolment_ != nullptr) enrolment_->tick();
-      founder_search_.tick();
-    };
     node_.on_load = [this] { note_load(); };
     node_.on_room = [this] {
-      give_room(sessions_, room_for_session_);
-      give_room(peers_, room_for_peer_);
+      node_.backpressure.resume_in_turn(sessions_, room_for_session_);
+      node_.backpressure.resume_in_turn(peers_, room_for_peer_);
     };
   }
 
   Result<Address> start(const std::function<void(const Result<void>&)>& ready) {
-    if (const Result<void> restored = restore(); !restored) return restored.error();
+    if (backups_ != nullptr) {
+      const Result<void> restored = backups_->restore([this] { return node_.stats.traffic().commands; });
+      if (!restored) return restored.error();
+    }
     const ListenOptions listen{node_.options.connections_max, node_.options.connections_per_address_max};
     Result<std::unique_ptr<Listener>> listener = world().network.listen(node_.options.addr, listen, *this);
     if (!listener) return listener.error();
     listener_ = std::move(*listener);
     local_ = listener_->address();
-    node_.self = node_.options.advertise.value_or(local_);
+    node_.shard.placement().set_self(node_.options.advertise.value_or(local_));
     node_.facts.addr = local_;
     node_.facts.advertise = node_.self;
-    if (remembered_ != nullptr) node_.remember_topology(std::exchange(remembered_, nullptr));
+    if (backups_ != nullptr) backups_->remember_topology();
     if (node_.topology.remembered() != nullptr) identity_.mode = "cluster";
-    housekeeping_.start();
+    schedule_tick();
+    if (backups_ != nullptr) backups_->start_timer();
     const auto tell = [ready](const Result<void>& outcome) {
       if (ready) ready(outcome);
     };
@@ -151,20 +119,6 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     enrolment_->transfer_leadership([this] { finish_sessions(); });
   }
 
-  // The first sessions may use up all the room, so the next round starts with the ones after them.
-  template <typename Sessions>
-  void give_room(const Sessions& sessions, std::uint64_t& first) {
-    const auto give = [this, &first](auto from, auto to) {
-      for (; from != to; ++from) {
-        if (!node_.somebody_may_wait()) first = from->first + 1;
-        from->second->on_room();
-      }
-    };
-    const auto middle = sessions.lower_bound(first);
-    give(middle, sessions.end());
-    give(sessions.begin(), middle);
-  }
-
   void finish_sessions() {
     listener_.reset();
     relays_.clear();
@@ -177,17 +131,17 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   void on_shutdown_request(std::function<void()> callback) {
     node_.on_shutdown_request = std::move(callback);
   }
-  void on_fault(std::function<void(const std::string&)> callback) { node_.on_fault = std::move(callback); }
+  void on_fault(std::function<void(const std::string&)> callback) { node_.on_stop = std::move(callback); }
   TopologyPtr topology() const { return node_.topology.current(); }
   ReplicaView replica() const {
     if (node_.replica == nullptr || node_.replica->core() == nullptr) return {.store = &node_.store};
     return {node_.replica->core(),
             &node_.store,
             node_.replica->log_time(),
-            node_.replica->reply_bytes(),
+            node_.shard.state().records().bytes(),
             node_.replica->log_level(),
-            &node_.replica->moves(),
-            node_.mover.is_handing_over(),
+            node_.moves(),
+            node_.shard.placement().is_handing_over(),
             node_.replica->consistency().differences,
             node_.replica->snapshot_figures().unreadable,
             &node_.replica->state()};
@@ -196,13 +150,38 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     new_group_ = std::make_unique<NewGroup>(node_, confirmation, std::move(done));
   }
   Id128 shard_id() const { return node_.shard_id(); }
-  std::uint64_t backup_bytes() const { return node_.backup != nullptr ? node_.backup->handled_bytes() : 0; }
+  const BackupJob* backup_job() const { return backups_ != nullptr ? backups_->job() : nullptr; }
+  std::uint64_t backup_bytes() const { return backup_job() != nullptr ? backup_job()->handled_bytes() : 0; }
   bool has_unsaved_changes() const {
-    return node_.backup != nullptr && node_.backup->figures().changes_since > 0;
+    return backup_job() != nullptr && backup_job()->figures().changes_since > 0;
   }
 
  private:
   World& world() { return node_.world; }
+
+  void schedule_tick() {
+    tick_timer_->start(until_beat(world().clock.turn_time(), limits::kHousekeepingInterval));
+  }
+
+  void tick() {
+    schedule_tick();
+    node_.load.sample();
+    housekeeping_.tick();
+    node_.stats.sample(world().clock.turn_time(), node_.store.used_bytes());
+    node_.process.audit.tick(world().clock.turn_time());
+    if (node_.replica != nullptr) node_.replica->tick();
+    // A server that has just started may not know the clocks of the others yet.
+    if (node_.leads()) node_.shard.clock().check_skew();
+    node_.mover.tick();
+    note_role();
+    note_load();
+    report_if_busy();
+    node_.forwarder.on_members_changed();
+    std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
+    for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->note_held();
+    if (enrolment_ != nullptr) enrolment_->tick();
+    founder_search_.tick();
+  }
 
   void note_role() { identity_.role = node_.follows() ? "replica" : "master"; }
 
@@ -219,78 +198,12 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     for (const auto& [id, peer] : peers_) peer->report_busy();
   }
 
-  // Two servers with one backup file would overwrite each other's data. If locking is impossible, the server
-  // starts nevertheless; if the file cannot be written either, the first backup reports it.
-  Result<void> lock_backup(const std::string& path) {
-    Result<LockAttempt> attempt = world().disk.lock_file(path + ".lock");
-    if (!attempt) {
-      log::warn("cannot lock {}, so a second server could overwrite it: {}", path, attempt.error().message);
-      return {};
-    }
-    if (attempt->lock == nullptr) {
-      return Error{fmt::format(
-          "{} is in use by another process{}: stop that one, or give each server its own --backup", path,
-          attempt->holder.empty() ? "" : fmt::format(" ({})", attempt->holder))};
-    }
-    backup_lock_ = std::move(attempt->lock);
-    return {};
-  }
-
-  // Null if the backup has none.
-  static Result<TopologyPtr> topology_in(const BackupHeader& header) {
-    if (header.topology.empty()) return TopologyPtr();
-    Result<Topology> topology = decode_topology(header.topology);
-    if (!topology) return Error{"its topology is invalid: " + topology.error().message};
-    return std::make_shared<const Topology>(std::move(*topology));
-  }
-
-  // Restores the last backup, then creates the job for the next ones.
-  Result<void> restore() {
-    const std::string& path = node_.options.backup_file;
-    if (path.empty()) return {};
-    if (const Result<void> locked = lock_backup(path); !locked) return locked.error();
-    if (world().disk.file_exists(path)) {
-      const MonoTime started = world().clock.now();
-      Result<BackupSummary> summary = restore_backup(world().disk, path, node_.store, node_.log_time(),
-                                                     RestoreProgress(path, world().clock));
-      if (!summary) return summary.error();
-      const Result<TopologyPtr> topology = topology_in(summary->header);
-      if (!topology) {
-        return Error{fmt::format("the backup {} cannot be used: {}; {}", path, topology.error().message,
-                                 advice_on_backup(world().disk, path, {}))};
-      }
-      remembered_ = *topology;
-      node_.keys_loaded = summary->keys - summary->expired;
-      node_.keys_expired = summary->expired;
-      const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world().clock.now() - started);
-      log::info("{}: {} keys restored in {} ms; {} more had expired", path, node_.keys_loaded, took.count(),
-                node_.keys_expired);
-    } else {
-      log::info("{} does not exist yet: starting empty", path);
-    }
-    BackupJob::Options options;
-    options.path = path;
-    options.about = [this] { return about_backup(node_); };
-    options.log_time = [this] { return node_.log_time(); };
-    options.served = [this] { return node_.stats.traffic().commands; };
-    options.is_settled = [this] { return !node_.work.is_busy(); };
-    options.check_header = [](const BackupHeader& header) -> Result<void> {
-      const Result<TopologyPtr> topology = topology_in(header);
-      return topology ? Result<void>() : topology.error();
-    };
-    node_.backup = std::make_unique<BackupJob>(world(), node_.store, std::move(options));
-    node_.backup->on_room = [this] { node_.note_room(); };
-    return {};
-  }
-
   void on_accept(std::unique_ptr<Stream> stream) override {
     if (stream->peer().protocol == Protocol::kPeer) return peer_acceptor_.take(std::move(stream));
     const std::uint64_t id = next_id_++;
-    const SessionEnvironment environment{node_.world,   *node_.options.authenticator,
-                                         identity_,     node_.stats,
-                                         node_.slowlog, node_.turns,
-                                         node_.audit,   node_.key_sample,
-                                         *this,         {}};
+    const SessionEnvironment environment{
+        node_.world,         *node_.options.authenticator, identity_, node_.stats, node_.slowlog, node_.turns,
+        node_.process.audit, node_.process.key_sample,     *this,     {}};
     auto session = std::make_unique<DataSession>(id, local_, std::move(stream), environment, node_,
                                                  static_cast<DataSessionHost&>(*this));
     DataSession& made = *session;
@@ -315,7 +228,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     const std::uint64_t id = next_id_++;
     auto relay = std::make_unique<Relay>(
         world(), std::move(stream),
-        [this](const std::string& address) { return node_.is_replica_at(address); },
+        [this](const std::string& address) { return node_.shard.members()->find_at(address) != nullptr; },
         [this, id] { world().scheduler.defer([this, id] { relays_.erase(id); }); });
     Relay& made = *relay;
     relays_.emplace(id, std::move(relay));
@@ -357,7 +270,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   }
 
   WorkerSnapshot snapshot(const ServerNeeds& needs) override {
-    WorkerSnapshot snapshot = take_snapshot(needs, node_.stats, node_.slowlog, node_.key_sample);
+    WorkerSnapshot snapshot = take_snapshot(needs, node_.stats, node_.slowlog, node_.process.key_sample);
     snapshot.connected_clients = sessions_.size();
     snapshot.network = world().network.figures();
     if (needs.clients) {
@@ -389,41 +302,19 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   void report_if_done() {
     if (!done_ || !sessions_.empty() || !peers_.empty()) return;
     std::function<void()> done = std::exchange(done_, nullptr);
-    if (node_.backup == nullptr || node_.backup->figures().changes_since == 0) {
-      world().scheduler.defer(std::move(done));
-    } else {
-      back_up_at_last(done);
-    }
+    has_unsaved_changes() ? backups_->finish(done) : world().scheduler.defer(std::move(done));
   }
 
-  // Until nothing is unsaved: a backup that is under way shows an earlier moment, and a disk that is full for
-  // a moment gets another chance.
-  void back_up_at_last(const std::function<void()>& done) {
-    node_.backup->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
-      if (node_.backup->figures().changes_since == 0) {
-        done();
-      } else if (outcome.ok()) {
-        back_up_at_last(done);
-      } else if (--attempts_left_ > 0) {
-        retry_timer_ = world().scheduler.make_timer([this, done] { back_up_at_last(done); });
-        retry_timer_->start(limits::kLastBackupPause);
-      } else {
-        log::error("the final backup failed: {} changes are lost", node_.backup->figures().changes_since);
-        done();
-      }
-    });
-  }
-
-  std::unique_ptr<FileLock> backup_lock_;  // goes after the job that writes the file
   Node node_;
+  CacheBackups* const backups_ = node_.cache != nullptr ? node_.cache->backups() : nullptr;
   Housekeeping housekeeping_;
+  std::unique_ptr<Timer> tick_timer_;
   PeerAcceptor peer_acceptor_;
   std::unique_ptr<Joiner> enrolment_;  // null: a cache
   BootstrapSearch founder_search_{node_};
   std::unique_ptr<NewGroup> new_group_;  // for --force-new-group
   ServerIdentity identity_{.mode = "standalone", .kind = "dataserver"};
   Address local_;
-  TopologyPtr remembered_;  // from the backup, until this server knows its own address
   std::unique_ptr<Listener> listener_;
   std::uint64_t next_id_ = 1;
   std::map<std::uint64_t, std::unique_ptr<DataSession>> sessions_;
@@ -434,8 +325,6 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   std::uint64_t room_for_peer_ = 0;
   std::map<std::uint64_t, std::unique_ptr<Relay>> relays_;
   std::function<void()> done_;
-  int attempts_left_ = limits::kLastBackupAttempts;
-  std::unique_ptr<Timer> retry_timer_;
 };
 
 DataServer::DataServer(World world, DataServerOptions options)

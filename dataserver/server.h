@@ -4,62 +4,20 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "cluster/raft/core.h"
 #include "cluster/topology/topology.h"
-#include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/base/result.h"
-#include "common/process/authenticator.h"
-#include "common/process/process_probe.h"
 #include "common/reactor/world.h"
+#include "dataserver/shard/options.h"
 
 namespace ringhold {
-
-// How a replica ensures that reads are not stale.
-enum class Reads : std::uint8_t {
-  kLease,   // by the leader's lease: no message, and clocks that run at about the same rate
-  kQuorum,  // the leader asks a majority: no assumption about clocks
-  kLocal,   // any replica answers from its own state
-};
 
 class ReplicatedStore;
 class SlotMoves;
 class Store;
-
-// What is evicted when the store has reached --max-memory.
-enum class Eviction : std::uint8_t {
-  kNone,         // nothing: commands that add data are refused
-  kLru,          // the least recently used keys
-  kVolatileLru,  // the same, but only keys with a deadline; like kNone if there are none
-};
-
-struct DataServerOptions {
-  Address addr{"127.0.0.1", 9443};
-  std::optional<Address> advertise;  // the address for others; default: addr with the real port
-  std::string name;  // the shard's name; empty: stand-alone until a topology lists the address
-  std::uint64_t value_bytes_max = limits::kValueBytesMax;
-  std::string data_dir;    // for the log; empty: a cache
-  bool bootstrap = false;  // creates a shard of one replica in an empty data_dir, even with a `name`
-  std::string join;        // HOST:PORT of a replica whose shard it joins, if data_dir is empty
-  Reads reads = Reads::kLease;
-  std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;  // raft_io::DriverOptions
-  std::uint64_t max_memory = 0;                                  // of the store, in bytes; 0: no bound
-  Eviction eviction = Eviction::kLru;
-  std::string backup_file;                             // empty: there are no backups
-  std::chrono::milliseconds backup_interval{300'000};  // 0: only when asked for, and at the end
-  std::uint32_t connections_max = limits::kConnectionsMax;
-  std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;
-  std::chrono::milliseconds deadline{2000};  // of a forwarded command
-  std::string build_id;                      // shown by INFO
-  // The release level that it reports and uses. For tests of upgrades; there is no flag for it.
-  ReleaseLevel level = kOwnLevel;
-  std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
-  std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
-};
 
 class DataServer {
  public:

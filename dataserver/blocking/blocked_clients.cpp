@@ -8,7 +8,6 @@
 #include "common/command/wait_time.h"
 #include "dataserver/blocking/pushed_keys.h"
 #include "dataserver/blocking/stream_waits.h"
-#include "dataserver/dispatch/executor.h"
 #include "dataserver/node.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/zset_view.h"
@@ -119,12 +118,11 @@ bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<con
   const std::vector<QueueName>& names = queues_.queues_of(id);
   const auto has_elements = [this](const QueueName& name) { return count_elements(name) > 0; };
   if (std::any_of(names.begin(), names.end(), has_elements)) return false;
-  Executor executor(node_);
-  const Result<Call> call = executor.read(row, args, client.database);
-  if (!call) return true;
+  Call call{.row = &row, .args = args, .database = client.database};
+  if (!node_.dispatcher.find_keys(call)) return true;
   ByteBuffer reply;
   ReplyWriter writer(reply, client.resp);
-  executor.run(*call, writer, {});
+  node_.dispatcher.execute(call, writer, {});
   return !is_nothing(reply.view());
 }
 
@@ -132,7 +130,7 @@ bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<con
 // begins with a wake-up, which follows the earlier one in the log, has the same stamp and so the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
   if (node_.replica == nullptr || stamp.session == 0) return false;
-  return lost_wakeups_.contains({stamp.session, stamp.sequence}) || node_.replica->has_executed(stamp);
+  return lost_wakeups_.contains({stamp.session, stamp.sequence}) || node_.shard.state().records().has(stamp);
 }
 
 // A wake-up is in flight, and its client will not get the result from here.
@@ -254,35 +252,24 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   const Client& client = clients_.at(id);
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
-  Executor executor(node_);
-  const Result<Call> call = executor.read(row, args, database);
-  if (!call) {
+  Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
+  if (const Result<void> found = node_.dispatcher.find_keys(call); !found) {
     ByteBuffer error;
-    ReplyWriter(error, client.resp).error(call.error().message);
+    ReplyWriter(error, client.resp).error(found.error().message);
     return on_end(id, CommandEnd::kDone, error.view(), {});
   }
-  if (!node_.is_durable() || (row.is_read_only() && reads_here(*call, client.sender))) {
+  if (node_.dispatcher.may_run_now(call)) {
     ByteBuffer reply;
     ReplyWriter writer(reply, client.resp);
-    executor.run(*call, writer, {});
+    node_.dispatcher.execute(call, writer, {});
     return on_end(id, CommandEnd::kDone, reply.view(), {});
   }
   Stamp stamp = client.stamp;
   // Until then the client can ask again for the result.
   stamp.deadline = node_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
-  node_.replica->submit({{client.resp, stamp, executor.encode(args), database},
-                         client.sender,
-                         call->slot,
-                         /*is_followed=*/false,
-                         /*runs_scripts=*/false,
-                         executor.growth(*call)},
-                        *this, id);
+  call.stamp = &stamp;
+  node_.dispatcher.submit_wakeup(call, *this, id);
   wake_after(row, args, database);
-}
-
-bool BlockedClients::reads_here(const Call& call, std::uint64_t sender) {
-  return !Executor(node_).goes_by_log(call, sender) && !node_.must_wait(*call.row, call.database) &&
-         node_.replica->may_read(node_.world.clock.now());
 }
 
 void BlockedClients::on_end(Id id, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {
@@ -353,15 +340,14 @@ void BlockedClients::check_soon() {
 
 // Returns the commands whose keys this server no longer serves. Woken clients get their wake-up's outcome.
 void BlockedClients::return_unserved() {
-  Executor executor(node_);
   const bool leads = node_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
     if (queues_.is_woken(id)) continue;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(client.arguments, args));
-    const Result<Call> call = executor.read(*find_command(args).row, args, client.database);
-    if (!leads || (call && !executor.owns(*call)))
+    Call call{.row = find_command(args).row, .args = args, .database = client.database};
+    if (!leads || (node_.dispatcher.find_keys(call) && !node_.shard.placement().owns(call)))
       finish(id, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader, {});
   }
 }

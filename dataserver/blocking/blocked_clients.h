@@ -101,7 +101,6 @@ class BlockedClients final : public HeldRequests, private KeyObserver, private R
   void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
   void run_wakeups();
   void execute(Id id, const std::vector<std::string_view>& args);
-  bool reads_here(const Call& call, std::uint64_t sender);
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
   void notify_soon();

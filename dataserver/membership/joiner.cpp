@@ -14,23 +14,11 @@
 
 namespace ringhold {
 
-namespace {
-
-raft_io::ReadMode read_mode(Reads reads) {
-  return reads == Reads::kQuorum ? raft_io::ReadMode::kQuorum : raft_io::ReadMode::kLease;
-}
-
-// Followers that writes wait for get their missing entries from memory.
-static_assert(limits::kSnapshotLogBytes / limits::kNearFollowerShare + limits::kProposedBytesMax <=
-              raft::Bounds{}.memory_bytes);
-
-}  // namespace
-
 Joiner::Joiner(Node& node)
     : node_(node), directory_(node.options.data_dir + "/raft"), members_(node, identity_) {}
 
 Joiner::~Joiner() {
-  node_.replica.reset();
+  node_.durable->close_replica();
 }
 
 // --- identity and start ---
@@ -74,7 +62,7 @@ Result<void> Joiner::open_directory() {
 }
 
 void Joiner::on_identity_saved(const Done& done) {
-  node_.replica_id = identity_.replica.value;
+  node_.durable->set_replica_id(identity_.replica.value);
   has_identity_ = true;
   if (identity_.has_log && node_.options.bootstrap) {
     return end_start(done, Error{fmt::format("{} already holds a replica of shard {}: no shard was created",
@@ -104,7 +92,7 @@ void Joiner::follow_topology() {
   const TopologyPtr& topology = node_.topology.current();
   // New slots are served only once the topology is in the log.
   if (node_.replica_leads()) write_topology();
-  if (node_.replica != nullptr || topology == nullptr || node_.replica_id.is_none()) return;
+  if (node_.replica != nullptr || topology == nullptr || node_.identity().replica.is_none()) return;
   const control::Part part = part_of(*topology, node_.identity());
   const bool bootstraps = part == control::Part::kFounder;
   if (!bootstraps && part != control::Part::kJoiner) return;
@@ -115,14 +103,15 @@ void Joiner::follow_topology() {
   log::info("this server {} shard '{}' ({})", bootstraps ? "creates" : "asks to join", shard->name,
             shard->id.hex());
   start_replica(bootstraps ? only_self() : raft::Membership(), [this](const Result<void>& outcome) {
-    if (!outcome.ok()) on_replica_fault(outcome.error().message);
+    if (!outcome.ok()) node_.durable->fail(outcome.error().message);
   });
 }
 
 // The shard must exist first, because the topology is written to the shard's log. If this is interrupted, the
 // next attempt continues with the same cluster id.
 void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done) {
-  if (first_topology_ || node_.replica_id.is_none() || (node_.replica != nullptr && !node_.replica->leads()))
+  if (first_topology_ || node_.identity().replica.is_none() ||
+      (node_.replica != nullptr && !node_.replica->leads()))
     return done(false);
   Shard& own =
       topology.shards[static_cast<std::size_t>(topology.find_shard_at(node_.self) - topology.shards.data())];
@@ -136,7 +125,7 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   first_topology_ = FirstTopology{std::move(topology), std::move(done)};
   if (node_.replica != nullptr) return write_first_topology();
   start_replica(only_self(), [this](const Result<void>& outcome) {
-    if (!outcome.ok()) on_replica_fault(outcome.error().message);
+    if (!outcome.ok()) node_.durable->fail(outcome.error().message);
   });
 }
 
@@ -157,40 +146,18 @@ void Joiner::write_first_topology() {
 
 // `initial`: the members of a shard that this replica creates; otherwise empty.
 void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
-  ReplicaOptions options;
-  options.deadline = node_.options.deadline;
-  options.scripts = {&node_.scripts, &node_.work};
-  options.scripts.memory = [&node = node_] { return node.memory_bound(); };
-  options.driver.directory = directory_;
-  options.driver.address = node_.self.text();
-  options.driver.reads = read_mode(node_.options.reads);
-  options.driver.timing.heartbeat = limits::kHeartbeatInterval;
-  options.driver.timing.set_election_timeout(node_.options.election_timeout);
-  options.driver.timing.backoff_max = limits::kElectionBackoffMax;
-  options.driver.timing.resend = limits::kResendAfter;
-  // With their framing, the entries fit into a receive buffer that needs no fresh pages.
-  options.driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
-  // This includes entries inherited from earlier leaders; Replica bounds its own proposals.
-  options.driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
-  options.driver.snapshot_log_bytes = node_.options.snapshot_log_bytes;
-  options.driver.founders = initial;
-  options.driver.identity = identity_;
-  options.driver.level = node_.options.level;
-  node_.store.reseed(Replica::store_seed(identity_.shard));
-  ReplicaOwner& owner = *this;
-  node_.replica = std::make_unique<Replica>(node_.world, node_.store, std::move(options), owner);
-  node_.replica->start([this, done](const Result<void>& outcome) {
+  node_.durable->open_replica(directory_, identity_, initial, [this, done](const Result<void>& outcome) {
     // A standalone shard, or one made with --bootstrap, serves everything until there is a topology.
     if (outcome.ok() && identity_.cluster.is_none() && node_.topology.current() == nullptr)
       node_.ownership.serve_alone();
-    node_.note_members();
+    node_.shard.observers().notify(&ShardObserver::on_members_changed);
     done(outcome);
   });
 }
 
 // --- what the replica says ---
 
-void Joiner::on_leadership() {
+void Joiner::on_election() {
   if (const bool leads = node_.replica->leads(); leads != std::exchange(led_, leads)) {
     log::info("this server {} {} in term {}", leads ? "leads" : "is no longer the leader of",
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
@@ -198,31 +165,6 @@ void Joiner::on_leadership() {
   }
   if (on_transferred_ && !node_.replica->leads()) std::exchange(on_transferred_, nullptr)();
   if (first_topology_ && node_.replica->leads()) write_first_topology();
-  node_.mover.on_change();
-  if (node_.on_leadership) node_.on_leadership();
-}
-
-// Called while an entry is being applied.
-void Joiner::on_topology(std::string_view encoded) {
-  Result<Topology> topology = decode_topology(encoded);
-  INVARIANT(topology.ok());
-  const auto newer = std::make_shared<const Topology>(std::move(*topology));
-  node_.world.scheduler.defer(guard_.wrap([this, newer] { node_.topology.offer(newer); }));
-}
-
-void Joiner::on_slots() {
-  node_.update_ownership();
-  node_.mover.on_change();
-  node_.world.scheduler.defer(guard_.wrap([this] { node_.note_room(); }));
-}
-
-void Joiner::on_replica_room() {
-  if (node_.on_room) node_.on_room();
-}
-
-void Joiner::on_replica_fault(const std::string& why) {
-  log::error("this replica has stopped: {}", why);
-  if (node_.on_fault) node_.on_fault(why);
 }
 
 // --- members ---
@@ -270,7 +212,7 @@ void Joiner::tick() {
   watch_leader(now);
   // --join counts as an invitation while the log is empty.
   is_invited_ = !has_joined() && (is_invited_ || node_.replica->core()->membership().empty() || is_joining());
-  if (!is_member() && is_wanted() && !node_.is_misplaced) {
+  if (!is_member() && is_wanted() && !node_.shard.placement().is_misplaced()) {
     ask_to_join();
   } else {
     join_links_.clear();
@@ -354,7 +296,7 @@ void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
   node_.world.scheduler.defer(guard_.wrap([this] {
     if (node_.replica != nullptr) return;
     start_replica({}, [this](const Result<void>& outcome) {
-      if (!outcome.ok()) on_replica_fault(outcome.error().message);
+      if (!outcome.ok()) node_.durable->fail(outcome.error().message);
     });
   }));
 }

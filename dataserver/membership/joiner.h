@@ -25,7 +25,7 @@
 
 namespace ringhold {
 
-class Joiner final : private ReplicaOwner, private PeerLinkHandler {
+class Joiner final : public ShardObserver, private PeerLinkHandler {
  public:
   explicit Joiner(Node& node);
   ~Joiner() override;
@@ -47,14 +47,7 @@ class Joiner final : private ReplicaOwner, private PeerLinkHandler {
   void transfer_leadership(std::function<void()> done);
 
  private:
-  // ReplicaOwner
-  void on_messages(const std::vector<SentMessage>& messages) override { node_.messenger.send(messages); }
-  void on_leadership() override;
-  void on_topology(std::string_view encoded) override;
-  void on_slots() override;
-  UnixMs next_log_time() override { return node_.fresh_log_time(); }
-  void on_replica_room() override;
-  void on_replica_fault(const std::string& why) override;
+  void on_election() override;
   // PeerLinkHandler, for join_links_
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
 

@@ -38,7 +38,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
   if (arrival.step != Arrival::Step::kKeys) return {};
   const std::uint64_t bytes = node_.store.live_bytes() + node_.moves()->hidden_bytes();
   const bool is_full =
-      node_.options.max_memory != 0 && !node_.can_evict() && bytes > node_.options.max_memory;
+      node_.shard.memory().bytes_max() != 0 && !node_.can_evict() && bytes > node_.shard.memory().bytes_max();
   return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
 }
 

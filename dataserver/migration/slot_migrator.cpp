@@ -111,7 +111,7 @@ void SlotMigrator::confirm_topology() {
   if (node_.replica_leads() && !led_since_) led_since_ = now;
   is_confirmed_ = is_topology_confirmed();
   const bool is_over = is_confirmed_ || (led_since_ && now - *led_since_ >= limits::kNewsPatience);
-  if (is_over && std::exchange(awaits_news_, false)) node_.note_room();
+  if (is_over) node_.shard.placement().confirm();
 }
 
 void SlotMigrator::tick() {
@@ -183,7 +183,7 @@ void SlotMigrator::sync_leader_clients() {
   if (!is_needed || topology == nullptr) return;
   const Shard* target = mover_.set() == nullptr ? nullptr : topology->find_shard(mover_.set()->to);
   // Not while commands wait for the answer.
-  const bool may_spread = node_.is_under_load && !is_handing_over() && is_confirmed_;
+  const bool may_spread = node_.load.is_high() && !is_handing_over() && is_confirmed_;
   const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
     if (shard == nullptr || shard->id == node_.served_shard() || leaders_.contains(shard->id)) continue;
@@ -236,7 +236,7 @@ void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
     ByteBuffer functions;
     if (is_last) {
       WireWriter writer(replies);
-      node_.replica != nullptr ? node_.replica->write_replies(writer) : node_.cache_records.write(writer);
+      node_.shard.state().records().write(writer);
       WireWriter functions_writer(functions);
       if (!node_.functions().all().empty()) node_.functions().write(functions_writer);
     }
@@ -356,7 +356,7 @@ void SlotMigrator::ask(const Shard& shard, EditAsk ask, const std::function<std:
 void SlotMigrator::set_fenced(const SlotSet& slots) {
   if (std::exchange(fenced_, slots) == slots) return;
   is_any_fenced_ = slots.any();
-  node_.update_ownership();
+  node_.shard.placement().close_slots(slots);
 }
 
 }  // namespace ringhold

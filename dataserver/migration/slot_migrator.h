@@ -38,9 +38,6 @@ class SlotMigrator {
   const SlotSet& closed() const { return fenced_; }
   // Slots are being handed over at this moment: a command on all keys has to wait.
   bool is_handing_over() const;
-  // Since its start, this server has not heard yet what its cluster has become: perhaps its slots were given
-  // to others. A command on keys waits, but for no longer than limits::kNewsPatience.
-  bool awaits_news() const { return awaits_news_; }
   // Why the migration is stuck; empty if it is not, or there is none.
   std::string why_waiting() const;
 
@@ -88,7 +85,6 @@ class SlotMigrator {
   std::uint64_t commands_seen_ = 0;
   std::map<Id128, std::unique_ptr<LeaderClient>> leaders_;
   bool is_confirmed_ = false;
-  bool awaits_news_ = true;
   std::optional<MonoTime> led_since_;  // for the first time
   Guard guard_;
 };

@@ -60,9 +60,7 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts by deleting.
-  const bool is_eviction = node_.replica != nullptr && node_.replica->is_evicting();
-  if (what == KeyEvent::kDel && (is_eviction || node_.logged_eviction.is_evicting(name)))
-    what = KeyEvent::kEvicted;
+  if (what == KeyEvent::kDel && node_.shard.is_evicting(name)) what = KeyEvent::kEvicted;
   const auto [event, which] = name_and_class(what);
   add(event, which, std::move(name), events_.size());
 }

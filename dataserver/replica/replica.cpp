@@ -27,12 +27,13 @@ constexpr std::size_t kEndsKept = 16384;
 constexpr std::string_view kNoMajority = "no majority of the shard's replicas is answering";
 }  // namespace
 
-Replica::Replica(const World& world, Store& store, ReplicaOptions options, ReplicaOwner& owner)
+Replica::Replica(const World& world, ShardState& state, ReplicaOptions options, ReplicaOwner& owner)
     : world_(world),
-      store_(store),
+      store_(state.store()),
+      records_(state.records()),
       options_(std::move(options)),
       owner_(owner),
-      state_(world, store, static_cast<ReplyTaker&>(*this), options_.driver.level, options_.scripts),
+      state_(world, state, static_cast<ReplyTaker&>(*this), options_.driver.level, options_.scripts),
       driver_(world, options_.driver, state_, static_cast<raft_io::DriverHandler&>(*this)),
       ahead_timer_(world.scheduler.make_timer([this] { close_batch(); })) {}
 
@@ -357,7 +358,7 @@ void Replica::forget(const ReplicaClient& client) {
 
 bool Replica::is_full() const {
   return proposed_bytes_ + writer_.bytes() >= limits::kProposedBytesMax ||
-         state_.records().bytes() >= limits::kReplyRecordsBytesMax;
+         records_.bytes() >= limits::kReplyRecordsBytesMax;
 }
 
 bool Replica::must_wait() {

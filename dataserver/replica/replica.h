@@ -86,8 +86,8 @@ struct ReplicaOptions {
 
 class Replica final : private raft_io::DriverHandler, private ReplyTaker {
  public:
-  // `store` is empty, and hashes by the shard's seed (store_seed).
-  Replica(const World& world, Store& store, ReplicaOptions options, ReplicaOwner& owner);
+  // The store of `state` is empty, and hashes by the shard's seed (store_seed).
+  Replica(const World& world, ShardState& state, ReplicaOptions options, ReplicaOwner& owner);
   ~Replica() override;
 
   // The hash seed of all replicas of a shard, which also determines random picks.
@@ -175,27 +175,15 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // Whether writes to the slot are not applied yet.
   bool writes_to(Slot slot) const { return writes_.has(slot); }
   UnixMs log_time() const { return state_.log_time(); }
-  // Whether the write with this stamp is known to have been executed. If false, it may have been executed
-  // nevertheless.
-  bool has_executed(const Stamp& stamp) const { return state_.records().has(stamp); }
-  // Memory of the replies that are kept because a write may be sent again.
-  std::size_t reply_bytes() const { return state_.records().bytes(); }
-  void write_replies(WireWriter& out) const { state_.records().write(out); }
   // See raft_io::Driver.
   raft_io::WallTime wall_time() const { return driver_.wall_time(); }
   std::chrono::milliseconds clock_ahead() const { return driver_.clock_ahead(); }
 
+  const ReplicatedStore& state() const { return state_; }
   // See ReplicatedStore.
   bool is_evicting() const { return state_.is_evicting(); }
 
-  // For WATCH.
-  ChangedKeys& changed_keys() { return state_.changed_keys(); }
-  FunctionLibraries& functions() { return state_.functions(); }
-
   // --- slots that move ---
-  // The state of moving slots by the applied part of the log.
-  const ReplicatedStore& state() const { return state_; }
-  const SlotMoves& moves() const { return state_.moves(); }
   // Proposes `payload`, which is not a batch of commands. `done` is called in a later callback, with false if
   // it was not committed or that is unknown.
   using ProposalDone = std::function<void(bool is_applied)>;
@@ -294,6 +282,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
 
   World world_;
   Store& store_;
+  const ReplyRecords& records_;
   ReplicaOptions options_;
   ReplicaOwner& owner_;
   ReplicatedStore state_;

@@ -7,12 +7,10 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "common/base/slot.h"
 #include "common/command/command_table.h"
 #include "common/command/wait_time.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/commands/command_cost.h"
-#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/entry_digest.h"
@@ -80,10 +78,10 @@ TopologyPtr topology_of(std::string_view encoded) {
 
 }  // namespace
 
-ReplicatedStore::ReplicatedStore(const World& world, Store& store, ReplyTaker& taker, ReleaseLevel known,
+ReplicatedStore::ReplicatedStore(const World& world, ShardState& state, ReplyTaker& taker, ReleaseLevel known,
                                  const ScriptMeans& scripts)
-    : world_(world), store_(store), taker_(taker), scripts_(scripts), known_(known) {
-  store_.set_level(log_level_);
+    : world_(world), state_(state), store_(state.store()), taker_(taker), scripts_(scripts), known_(known) {
+  state_.set_level(kFirstLevel);
   store_.keep_due_after(log_time_);
 }
 
@@ -131,7 +129,7 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
       return;
     case PayloadKind::kFence:
     case PayloadKind::kArrival:
-      apply_move(payload);
+      if (state_.apply_move(payload)) taker_.on_slots();
       return;
   }
   stop_at(fmt::format("an entry of kind {}", static_cast<int>(payload.front())));
@@ -140,13 +138,13 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
 // What other entries do shows in the digests of later batches.
 void ReplicatedStore::record_digest(std::string_view batch) {
   if (!digest()) return;
-  const Store* arrived = moves_.hidden_keys();
-  digest_ = digest_after_batch(batch, store_, log_time_, time_before_) + functions_.all().size() +
+  const Store* arrived = state_.moves().hidden_keys();
+  digest_ = digest_after_batch(batch, store_, log_time_, time_before_) + state_.functions().all().size() +
             (arrived == nullptr ? 0 : arrived->size());
 }
 
 std::optional<std::uint64_t> ReplicatedStore::digest() const {
-  if (log_level_ < kLevelOfDigests || is_lost_ || is_stopped_) return std::nullopt;
+  if (state_.level() < kLevelOfDigests || is_lost_ || is_stopped_) return std::nullopt;
   return digest_;
 }
 
@@ -162,17 +160,16 @@ void ReplicatedStore::apply_level(std::string_view payload) {
   INVARIANT(level.has_value());
   if (*level > known_) return stop_at(fmt::format("what releases of level {} write", *level));
   // Replicas of earlier releases may have counted differently: see LaggingWatches.
-  if (log_level_ < kLevelOfBounds && *level >= kLevelOfBounds) {
-    changed_keys_.end();
+  if (state_.level() < kLevelOfBounds && *level >= kLevelOfBounds) {
+    state_.changed_keys().end();
     lagging_watches_ = {};
   }
-  if (log_level_ < kLevelOfOneOrder && *level >= kLevelOfOneOrder) sets::remove_repeated_members(store_);
-  set_log_level(std::max(log_level_, *level));
+  if (state_.level() < kLevelOfOneOrder && *level >= kLevelOfOneOrder) sets::remove_repeated_members(store_);
+  set_log_level(std::max(state_.level(), *level));
 }
 
 void ReplicatedStore::set_log_level(ReleaseLevel level) {
-  log_level_ = level;
-  store_.set_level(level);
+  state_.set_level(level);
   taker_.on_log_level(level);
 }
 
@@ -199,7 +196,7 @@ void ReplicatedStore::begin_batch(const BatchHead& head) {
   time_before_ = log_time_;
   log_time_ = std::max(log_time_, head.wall_ms);
   store_.keep_due_after(log_time_);
-  records_.advance(log_time_);
+  state_.records().advance(log_time_);
   reclaim_if_grown();
 }
 
@@ -222,9 +219,9 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   const Stamp& stamp = command.stamp;
   const bool is_part = stamp.sharing != StampSharing::kNone;
   if (stamp.session != 0) {
-    const UnixMs at = std::max(log_time_, moves_.stamps_from());
+    const UnixMs at = std::max(log_time_, state_.moves().stamps_from());
     const ReplyRecords::Answer known =
-        is_part ? look_up_part(records_, stamp, at) : records_.look_up(stamp, at);
+        is_part ? look_up_part(state_.records(), stamp, at) : state_.records().look_up(stamp, at);
     if (known.verdict != ReplyRecords::Verdict::kNew) {
       const bool is_repeated = known.verdict == ReplyRecords::Verdict::kRepeated;
       if (taker != nullptr)
@@ -238,7 +235,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     stop_at(fmt::format("the command '{}'", args_.front()));
     return false;
   }
-  if (moves_.fence() && meets_fence(*found.row, command.database)) {
+  if (state_.moves().fence() && state_.meets_fence(*found.row, args_, command.database)) {
     if (taker != nullptr) taker->take_back(command);
     return false;
   }
@@ -248,42 +245,38 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   if (taker == nullptr && is_read) return true;
   const bool is_by_clock = broken(Bug::kIdleByOwnClock) && found.row->id == CommandId::kXautoclaim;
   const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
-  if (!is_read) changed_keys_.begin_command(now);
-  const bool is_old_write = log_level_ < kLevelOfBounds && !is_read;
-  if (is_old_write) lagging_watches_.before(*found.row, command, args_, changed_keys_.moment(), parts_term_);
-  store_.select(command.database);
   reply_.clear();
   ReplyWriter reply(reply_, command.resp);
-  CommandContext context{.args = args_,
-                         .reply = reply,
-                         .store = store_,
-                         .now = now,
-                         .seed = broken(Bug::kPickByLayout) ? seed + store_.used_bytes() : seed,
-                         .clustered = head.clustered && !command.database.is_whole(),
-                         .changed = &changed_keys_,
-                         // What stands in the log runs no script, on any replica.
-                         .scripts = lead.writes == nullptr ? nullptr : scripts_.runner,
-                         .functions = &functions_,
-                         .writes = lead.writes,
-                         .messages = taker == nullptr ? nullptr : &messages_,
-                         .bounds = {.memory_ceiling = lead.memory_ceiling}};
+  if (broken(Bug::kPickByLayout)) seed += store_.used_bytes();
+  CommandContext context = state_.begin_command(args_, command.database, !is_read, now, seed, reply);
+  const bool is_old_write = state_.level() < kLevelOfBounds && !is_read;
+  if (is_old_write) {
+    lagging_watches_.before(*found.row, command, args_, state_.changed_keys().moment(), parts_term_);
+    context.args = args_;
+  }
+  context.clustered = head.clustered && !command.database.is_whole();
+  // No replica runs a script for an entry of the log.
+  context.scripts = lead.writes == nullptr ? nullptr : scripts_.runner;
+  context.writes = lead.writes;
+  context.messages = taker == nullptr ? nullptr : &messages_;
+  context.bounds.memory_ceiling = lead.memory_ceiling;
   // Replicas of earlier releases execute it whatever the size of its reply.
   if (is_old_write && lead.writes == nullptr)
     context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
   const std::uint64_t live_before = store_.live_bytes();
-  if (is_part && !lead.is_refused) {
-    run_part(*found.row, context, stamp, moves_.served(), records_);
+  if (lead.is_refused) {
+    reply.error(no_room_error(*found.row));
   } else {
-    lead.is_refused ? reply.error(no_room_error(*found.row)) : run_handler(*found.row, context);
+    state_.execute(*found.row, context, is_part ? &stamp : nullptr);
   }
   if (is_old_write && found.row->id == CommandId::kWatch)
-    lagging_watches_.after_watch(std::span(args_).subspan(1), command.database, changed_keys_.moment(),
-                                 parts_term_);
+    lagging_watches_.after_watch(std::span(args_).subspan(1), command.database,
+                                 state_.changed_keys().moment(), parts_term_);
   // A client that gets nothing keeps waiting, and will use the same stamp again.
   const bool waits_on =
       found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken(Bug::kTurnForgotten));
   const bool is_kept = !waits_on && !is_read;
-  if (stamp.session != 0 && is_kept) records_.record(stamp, reply_.view());
+  if (stamp.session != 0 && is_kept) state_.records().record(stamp, reply_.view());
   if (!messages_.empty()) taker->take_messages(std::exchange(messages_, {}));
   if (taker != nullptr)
     deliver(*found.row, command.arguments.size() + live_before - std::min(live_before, store_.live_bytes()),
@@ -318,34 +311,9 @@ void ReplicatedStore::apply_topology(std::string_view payload) {
     return;
   topology_ = encoded;
   topology_version_ = topology->version;
-  // Of slots that come it knows no changes.
-  changed_keys_.end();
-  moves_.apply_topology(std::move(topology), taker_.own_shard(), log_level_ >= kLevelOfMoves);
+  state_.apply_topology(std::move(topology), taker_.own_shard());
   taker_.on_slots();
   taker_.on_topology(topology_);
-}
-
-void ReplicatedStore::apply_move(std::string_view payload) {
-  if (const std::optional<Fence> fence = decode_fence(payload); fence) {
-    moves_.apply_fence(*fence);
-    taker_.on_slots();
-  } else if (const std::optional<Arrival> arrival = decode_arrival(payload); arrival) {
-    moves_.apply_arrival(*arrival, records_);
-    // A shard with slots is sent each change of functions itself, and may be ahead of the other one.
-    const bool keeps_own = log_level_ >= kLevelOfSharedStamps && moves_.served().any();
-    if (log_level_ >= kLevelOfFunctions && arrival->step == Arrival::Step::kEnd && !keeps_own)
-      functions_.on_arrival(arrival->functions, moves_.served().any());
-  }
-}
-
-// A command that was on its way when its slot was fenced has no effect. The leader sees to it that there is
-// none, as a rule.
-bool ReplicatedStore::meets_fence(const CommandRow& row, Database database) {
-  if (row.routing == Routing::kScatter) return !row.is_read_only();
-  if (!key_positions(row, args_, positions_)) return false;
-  return std::any_of(positions_.begin(), positions_.end(), [this, database](std::uint32_t at) {
-    return moves_.fence()->slots[unit_of(slot_of(args_[at], database))];
-  });
 }
 
 // --- snapshots ---
@@ -354,24 +322,24 @@ bool ReplicatedStore::meets_fence(const CommandRow& row, Database database) {
 std::string ReplicatedStore::encode_state(std::string_view about) const {
   ByteBuffer out;
   WireWriter writer(out);
-  const bool has_level = log_level_ != kFirstLevel;
-  const bool has_watches = !changed_keys_.is_idle() && !broken(Bug::kWatchForgottenInSnapshot);
-  const bool has_moves = !moves_.is_at_rest() || has_watches;
-  const bool has_functions = !functions_.all().empty();
+  const bool has_level = state_.level() != kFirstLevel;
+  const bool has_watches = !state_.changed_keys().is_idle() && !broken(Bug::kWatchForgottenInSnapshot);
+  const bool has_moves = !state_.moves().is_at_rest() || has_watches;
+  const bool has_functions = !state_.functions().all().empty();
   const std::uint8_t format = has_watches ? kStateFormatWithWatches
                               : has_moves ? kStateFormatWithMoves
                               : has_level ? kStateFormatWithLevel
                                           : kStateFormat;
   writer.u8(has_functions ? format | kStateHasFunctions : format);
-  if (has_level) writer.u8(log_level_);
+  if (has_level) writer.u8(state_.level());
   writer.bytes(about);
   writer.bytes(topology_);
   writer.varint(parts_term_.value);
   writer.bytes(parts_);
-  (broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords() : records_).write(writer);
-  if (has_moves) moves_.write(writer, log_time_);
-  if (has_watches) changed_keys_.write(writer);
-  if (has_functions) functions_.write(writer);
+  (broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords() : state_.records()).write(writer);
+  if (has_moves) state_.moves().write(writer, log_time_);
+  if (has_watches) state_.changed_keys().write(writer);
+  if (has_functions) state_.functions().write(writer);
   return std::string(out.view());
 }
 
@@ -397,14 +365,14 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   if (!records.read(in) || (!has_moves && !has_functions && !in.done())) return Error{kNonsense};
   if (!take) return about;
   const TopologyPtr decoded = topology_of(topology);
-  moves_.reset(decoded, taker_.own_shard());
-  changed_keys_.end();
-  if (has_moves && !moves_.read(in, log_time_)) return Error{kNonsense};
-  if (has_watches && !changed_keys_.read(in)) return Error{kNonsense};
-  functions_.clear();
-  if (has_functions && !functions_.read(in)) return Error{kNonsense};
+  state_.moves().reset(decoded, taker_.own_shard());
+  state_.changed_keys().end();
+  if (has_moves && !state_.moves().read(in, log_time_)) return Error{kNonsense};
+  if (has_watches && !state_.changed_keys().read(in)) return Error{kNonsense};
+  state_.functions().clear();
+  if (has_functions && !state_.functions().read(in)) return Error{kNonsense};
   if (!in.done()) return Error{kNonsense};
-  records_ = std::move(records);
+  state_.records() = std::move(records);
   parts_ = parts;
   parts_term_ = parts_term;
   topology_ = topology;
@@ -418,7 +386,8 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
 Result<std::string> ReplicatedStore::check_state(const BackupHeader& header) const {
   Store keys({.seed = store_.options().seed});
   NobodyListens nobody(taker_.own_shard());
-  ReplicatedStore scratch(world_, keys, nobody, known_);
+  ShardState state(keys);
+  ReplicatedStore scratch(world_, state, nobody, known_);
   scratch.log_time_ = header.log_time;
   return scratch.decode_state(header.snapshot, /*take=*/true);
 }
@@ -432,7 +401,7 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
   options.walk_after_flush = true;
   options.is_settled = [this] { return ahead_ == nullptr && !is_busy(); };
   // It may be sent to a replica of an earlier release, which cannot decompress it.
-  if (log_level_ < kLevelOfMoves) options.version = kBackupVersionUncompressed;
+  if (state_.level() < kLevelOfMoves) options.version = kBackupVersionUncompressed;
   options.log_time = [this] { return log_time_; };
   options.about = [this, about = std::move(about)] {
     BackupHeader header;
@@ -507,7 +476,7 @@ Result<void> ReplicatedStore::restore(const std::string& path) {
   if (!state) return state.error();
   const auto summary = restore_backup(world_.disk, path, store_, header->log_time, {});
   if (!summary) return without_advice(summary.error());
-  changed_keys_.go_on();
+  state_.changed_keys().go_on();
   if (!topology_.empty()) taker_.on_topology(topology_);
   return {};
 }
@@ -533,14 +502,14 @@ void ReplicatedStore::clear() {
   drop_keys(store_.options().seed);
   log_time_ = 0;
   store_.keep_due_after(log_time_);
-  changed_keys_.end();
-  functions_.clear();
-  records_ = ReplyRecords();
+  state_.changed_keys().end();
+  state_.functions().clear();
+  state_.records() = ReplyRecords();
   parts_.clear();
   parts_term_ = {};
   topology_.clear();
   topology_version_ = {};
-  moves_.reset(nullptr, taker_.own_shard());
+  state_.moves().reset(nullptr, taker_.own_shard());
   set_log_level(kFirstLevel);
   taker_.on_slots();
 }

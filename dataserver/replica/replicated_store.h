@@ -1,4 +1,4 @@
-// ReplicatedStore: what a shard's log is applied to: the store, the replies to stamped writes, the topology.
+// ReplicatedStore: applies a shard's log to its ShardState, and writes and reads snapshots of it.
 //
 // Its state depends only on the entries: all replicas that have applied the same ones have the same state,
 // regardless of their clocks, options and memory. The replica that proposed a batch receives its replies
@@ -22,15 +22,12 @@
 #include "common/command/command_table.h"
 #include "common/reactor/world.h"
 #include "dataserver/backup/backup_job.h"
-#include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/memory_bound.h"
 #include "dataserver/commands/sent_message.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/replica/lagging_watches.h"
-#include "dataserver/replica/reply_records.h"
-#include "dataserver/replica/slot_moves.h"
+#include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/touched_slots.h"
-#include "dataserver/store/changed_keys.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -62,7 +59,7 @@ class ReplyTaker : public OutcomeTaker {
   virtual bool is_own(const BatchHead& head) = 0;
   // The topology in the log has changed.
   virtual void on_topology(std::string_view encoded) = 0;
-  // The set of served slots has changed: see moves().
+  // The set of served slots has changed: see ShardState::moves().
   virtual void on_slots() {}
   // The id of the shard whose log this is.
   virtual Id128 own_shard() const { return {}; }
@@ -86,7 +83,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
  public:
   // The references must outlive it. `known`: the level of this release. `scripts`: empty if none can run
   // here.
-  ReplicatedStore(const World& world, Store& store, ReplyTaker& taker, ReleaseLevel known = kOwnLevel,
+  ReplicatedStore(const World& world, ShardState& state, ReplyTaker& taker, ReleaseLevel known = kOwnLevel,
                   const ScriptMeans& scripts = {});
   ~ReplicatedStore() override;
   ReplicatedStore(const ReplicatedStore&) = delete;
@@ -138,13 +135,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // The version of the topology in the log; none if there is none.
   TopologyVersion topology_version() const { return topology_version_; }
   // The log's level, by the entries applied so far.
-  ReleaseLevel log_level() const { return log_level_; }
-  const ReplyRecords& records() const { return records_; }
-  const SlotMoves& moves() const { return moves_; }
-  ChangedKeys& changed_keys() { return changed_keys_; }
-  const ChangedKeys& changed_keys() const { return changed_keys_; }
-  FunctionLibraries& functions() { return functions_; }
-  const FunctionLibraries& functions() const { return functions_; }
+  ReleaseLevel log_level() const { return state_.level(); }
+  ShardState& shard() const { return state_; }
   // What a snapshot holds beside the keys.
   std::string encode_state(std::string_view about) const;
   // Whether writes should wait, because too much old data is being kept for the current snapshot.
@@ -175,8 +167,6 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void lose_state();
   void drop_keys(std::uint64_t seed);
   void apply_topology(std::string_view payload);
-  void apply_move(std::string_view payload);
-  bool meets_fence(const CommandRow& row, Database database);
   void apply_level(std::string_view payload);
   void set_log_level(ReleaseLevel level);
   void stop_at(const std::string& what);
@@ -186,11 +176,11 @@ class ReplicatedStore final : public raft_io::StateMachine {
   Result<std::string> check_state(const BackupHeader& header) const;
 
   World world_;
+  ShardState& state_;
   Store& store_;
   ReplyTaker& taker_;
   ScriptMeans scripts_;
   const ReleaseLevel known_;
-  ReleaseLevel log_level_ = kFirstLevel;
   bool is_stopped_ = false;            // because of an unknown entry
   std::unique_ptr<BatchAhead> ahead_;  // null: the state is that of the log
   bool is_lost_ = false;
@@ -198,11 +188,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   UnixMs log_time_ = 0;
   std::uint64_t reclaimed_to_ =
       0;  // the least of live_bytes() since reclaim_if_grown last looked for due keys
-  ReplyRecords records_;
-  SlotMoves moves_{store_};
-  ChangedKeys changed_keys_{store_};
   LaggingWatches lagging_watches_;
-  FunctionLibraries functions_;
   std::string topology_;  // encoded
   TopologyVersion topology_version_;
   // The parts of a split payload so far.
@@ -211,10 +197,9 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::uint64_t digest_ = 0;  // of the last entry
   UnixMs time_before_ = 0;    // log time before the last batch
 
-  std::vector<std::string_view> args_;    // scratch
-  std::vector<std::uint32_t> positions_;  // scratch
-  ByteBuffer reply_;                      // scratch
-  std::vector<SentMessage> messages_;     // scratch
+  std::vector<std::string_view> args_;  // scratch
+  ByteBuffer reply_;                    // scratch
+  std::vector<SentMessage> messages_;   // scratch
 
   std::unique_ptr<BackupJob> job_;
   std::function<void(Result<void>)> saved_;

@@ -72,7 +72,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
 
   const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
-  CommandWrites writes(seed, log_level_, memory.script_writes_max());
+  CommandWrites writes(seed, state_.level(), memory.script_writes_max());
   Lead lead;
   if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
@@ -83,7 +83,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
     lead.is_refused = store_.live_bytes() > memory.ceiling();
   }
   // A repeated MSET gets past its stamp, since it may have slots left to write.
-  if (lead.is_refused && records_.has(command.stamp)) lead.is_refused = false;
+  if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
   if (!run(head, command, seed, ahead_.get(), lead)) return log.add(command);
   const std::string_view reply = ahead_->reply();
@@ -92,7 +92,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   WrittenCommands commands(writes.bytes());
   for (CommandWrites::Args one; commands.next(one);)
     ahead_->touch(*find_command(one).row, one, command.database);
-  if (log_level_ < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
+  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
     LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();

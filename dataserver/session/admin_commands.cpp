@@ -85,11 +85,11 @@ void DataSession::invite(Args args) {
 void DataSession::answer_metrics(const ProcessSnapshot& process) {
   MetricsWriter metrics;
   write_process_metrics(metrics, process);
-  write_store_metrics(metrics, process, node_.backup != nullptr);
+  write_store_metrics(metrics, process, !node_.options.backup_file.empty());
   metrics
       .family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
               "Commands that were forwarded to another server.")
-      .sample(static_cast<double>(node_.forwarded));
+      .sample(static_cast<double>(node_.forwarder.forwarded()));
   if (node_.replica != nullptr && node_.replica->core() != nullptr) write_replica_metrics(metrics, node_);
   reply().verbatim(metrics.take());
 }
@@ -97,7 +97,7 @@ void DataSession::answer_metrics(const ProcessSnapshot& process) {
 void DataSession::answer_ready() {
   if (node_.topology.remembered() != nullptr) {
     error("NOTREADY the topology restored from the backup is not confirmed yet");
-  } else if (node_.is_misplaced) {
+  } else if (node_.shard.placement().is_misplaced()) {
     error("NOTREADY this server does not take part in the cluster: " + node_.leadership().trouble);
   } else if (node_.ownership.count() == 0) {
     error("NOTREADY this server has no slots: no topology lists it");
@@ -111,55 +111,19 @@ void DataSession::answer_ready() {
 // SAVE, BGSAVE [SCHEDULE] and LASTSAVE. Both kinds of saving go on beside everything else; SAVE answers at
 // the end.
 void DataSession::execute_backup(const CommandRow& row, Args args) {
-  if (node_.replica != nullptr) {
-    save_replica(row);
-    return;
-  }
-  if (node_.backup == nullptr) {
-    error("ERR this server makes no backups: start it with --backup FILE");
-    return;
-  }
-  BackupJob& backup = *node_.backup;
-  if (row.id == CommandId::kLastsave) {
-    reply().integer(backup.figures().last_success_s);
-  } else if (row.id == CommandId::kBgsave) {
-    if (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))) {
-      error("ERR syntax error");
-    } else if (backup.running()) {
-      error("ERR Background save already in progress");
-    } else {
-      backup.start(BackupJob::Pace::kGentle, {});
-      reply().simple("Background saving started");
-    }
-  } else {
-    wait_for_backup(defer(), node_.store.changes());
-  }
-}
-
-// All that was acknowledged is on the disk anyway; a snapshot shortens the log.
-void DataSession::save_replica(const CommandRow& row) {
-  if (row.id == CommandId::kLastsave) {
-    reply().integer(node_.replica->snapshot_figures().last_success_s);
-    return;
-  }
+  ShardBackups* backups = node_.shard.backups();
+  if (backups == nullptr) return error("ERR this server makes no backups: start it with --backup FILE");
+  if (row.id == CommandId::kLastsave) return reply().integer(backups->state().last_success_s);
   if (row.id == CommandId::kSave) {
-    return node_.replica->save(guard_.wrap(
-        [this, ticket = defer()](const Result<void>& outcome) { complete_with(ticket, outcome); }));
+    return backups->save(guard_.watch(), [this, ticket = defer()](const Result<void>& outcome) {
+      complete_with(ticket, outcome);
+    });
   }
-  node_.replica->take_snapshot();
-  reply().simple("Background saving started");
-}
-
-// One that is under way may have passed the keys that this client has just changed: then another one follows.
-void DataSession::wait_for_backup(Ticket ticket, std::uint64_t changes) {
-  node_.backup->start(BackupJob::Pace::kHurry,
-                      guard_.wrap([this, ticket, changes](const Result<void>& outcome) {
-                        if (outcome.ok() && node_.backup->covered_changes() < changes) {
-                          wait_for_backup(ticket, changes);
-                          return;
-                        }
-                        complete_with(ticket, outcome);
-                      }));
+  if (!node_.is_durable() &&
+      (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))))
+    return error("ERR syntax error");
+  backups->start() ? reply().simple("Background saving started")
+                   : error("ERR Background save already in progress");
 }
 
 void DataSession::execute_cluster(const CommandRow& row, Args args) {

@@ -11,7 +11,6 @@
 #include "common/base/text.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/wait_time.h"
-#include "dataserver/dispatch/script_job.h"
 #include "dataserver/session/server_info.h"
 #include "dataserver/store/keys_ahead.h"
 
@@ -115,7 +114,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (submitted_ > 0 && may_leave_by_channel(row)) return true;
   if (!node_.replica_leads() || !row.is_read_only()) return false;
   const bool may_be_old = node_.options.reads == Reads::kLocal && node_.replica->is_current(fresh_time());
-  return !may_be_old && !reads_.open(*node_.replica, fresh_time(), position(), received());
+  return !may_be_old && !reads_.open(node_.shard, fresh_time(), position(), received());
 }
 
 // As in Redis: the transaction could not be executed now either.
@@ -171,11 +170,11 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   // All keys of a whole database are in one place.
   const Slot home{static_cast<std::uint16_t>(first_slot(database))};
   const bool is_elsewhere = is_of_one_shard(row, database) && !node_.ownership.owns(home);
+  Call call = make_call(row, args, database);
   const bool leads = node_.leads() && !node_.follows() && !is_elsewhere;
   const Shard* own = !leads && node_.can_forward() ? node_.own_shard() : nullptr;
   if (is_elsewhere && node_.can_forward()) return forward(row, args);
-  if (leads || may_answer_as_follower(row) || (own == nullptr && row.is_read_only()))
-    return run_here({&row, args, database, {}, {}});
+  if (leads || may_answer_as_follower(row) || (own == nullptr && row.is_read_only())) return run_here(call);
   if (own == nullptr) return answer_no_leader();
   own_in_channel_ = true;
   const Ticket ticket = defer();
@@ -188,11 +187,12 @@ ClientCommand DataSession::command(const CommandRow& row, Args args, const Stamp
 
 bool DataSession::may_answer_as_follower(const CommandRow& row) const {
   return row.is_read_only() && (client().readonly || node_.options.reads == Reads::kLocal) &&
-         node_.replica != nullptr && node_.replica->is_current(fresh_time()) && !node_.is_misplaced;
+         node_.replica != nullptr && node_.replica->is_current(fresh_time()) &&
+         !node_.shard.placement().is_misplaced();
 }
 
 std::string DataSession::why_no_leader() const {
-  if (node_.is_misplaced)
+  if (node_.shard.placement().is_misplaced())
     return "CLUSTERDOWN this server does not take part in the cluster: " + node_.leadership().trouble;
   return "CLUSTERDOWN this shard has no leader at the moment; the command was not executed";
 }
@@ -205,23 +205,24 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   const bool is_spread = !alone && !database.is_whole();
   const bool redirects = client().knows_cluster && (is_spread || broken(Bug::kMovedForADatabase));
   if (awaits_topology()) return answer_no_topology();
+  Call call = make_call(row, args, database);
   // Waiting commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
     node_.reach_itself();
-  } else if (alone && !node_.is_durable()) {
-    return run_here({&row, args, database, {}, {}});
+  } else if (node_.dispatcher.takes_any_keys()) {
+    return run_here(call);
   }
-  const Result<Call> call = executor_.read(row, args, database);
-  if (!call) return error(call.error().message);
-  const bool is_owned = executor_.owns(*call);
-  const Slot first = call->slot ? *call->slot : slot_of(args[call->keys.front()], database);
+  if (const Result<void> found = node_.dispatcher.find_keys(call); !found)
+    return error(found.error().message);
+  const bool is_owned = node_.shard.placement().owns(call);
+  const Slot first = call.slot ? *call.slot : slot_of(args[call.keys.front()], database);
   const bool pops_as_follower =
       broken(Bug::kFollowerPops) && is_owned && row.has(kBlocking) && node_.follows();
-  if (is_spread && !call->slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
+  if (is_spread && !call.slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
     error(kCrossSlot);
   } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
                                   (node_.leads() || may_answer_as_follower(row)))) {
-    run_here(*call);
+    run_here(call);
   } else if (redirects && (!is_owned || !node_.leads()) && !is_being_handed_over(first)) {
     redirect(first);
   } else if (!node_.can_forward()) {
@@ -229,7 +230,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   } else {
     // This includes commands on this server's own slots while earlier ones are still in the channel, which
     // they must not overtake.
-    own_in_channel_ = own_in_channel_ || is_owned || !call->slot;
+    own_in_channel_ = own_in_channel_ || is_owned || !call.slot;
     forward(row, args);
   }
 }
@@ -256,31 +257,16 @@ void DataSession::answer_no_topology() {
       node_.options.name, node_.self.text()));
 }
 
-void DataSession::run_here(const Call& call) {
-  const CommandRow& row = *call.row;
-  if (node_.is_too_busy_for(row)) return error(is_transaction(row) ? kTransactionBusy : kBusy);
-  if (client().stamp.session != 0 && !node_.is_durable() && !row.is_read_only()) return error(kNoStamps);
-  if (node_.replica_leads() && executor_.goes_by_log(call, client().id)) {
-    const Stamp stamp = row.is_read_only() ? Stamp() : executor_.logged_stamp(call, client().stamp);
-    const ReplicaCommand command{{client().version, stamp, executor_.encode(call.args), call.database},
-                                 client().id,
-                                 call.slot,
-                                 /*is_followed=*/true,
-                                 runs_scripts(row),
-                                 executor_.growth(call)};
-    if (const std::string why = executor_.refused(call, command.command.arguments.size(), stamp);
-        !why.empty()) {
-      error(why);
-      return;
-    }
+void DataSession::run_here(Call& call) {
+  const Verdict verdict = node_.dispatcher.admit(call);
+  if (verdict.action == Action::kRefuse) return error(verdict.error);
+  if (verdict.action == Action::kRunScript) return run_script(call);
+  if (verdict.action == Action::kLog) {
     ++submitted_;
-    node_.replica->submit(command, *this, defer());
-    node_.waiters.follow(row, call.args, call.database);
-    return;
+    return node_.dispatcher.submit(call, *this, defer());
   }
-  if (runs_scripts(row)) return run_script(call);
   ReplyWriter writer = reply();
-  if (auto rest = executor_.run(call, writer, {this, may_reply_slowly(), fresh_time()})) {
+  if (auto rest = node_.dispatcher.execute(call, writer, {this, may_reply_slowly(), fresh_time()})) {
     reply_slowly(std::move(rest));
     host_.on_slow_reply(*this);
   }
@@ -288,11 +274,10 @@ void DataSession::run_here(const Call& call) {
 
 void DataSession::run_script(const Call& call) {
   const Ticket ticket = defer();
-  ScriptJob::run(node_, call, client().version, fresh_time(),
-                 guard_.wrap([this, ticket](std::string_view text) {
-                   if (was_slow(ticket)) record_slow(ticket, {});
-                   complete(ticket, text);
-                 }));
+  node_.dispatcher.run_script(call, fresh_time(), guard_.wrap([this, ticket](std::string_view text) {
+    if (was_slow(ticket)) record_slow(ticket, {});
+    complete(ticket, text);
+  }));
 }
 
 // Our own part of a split command, and what came after it, travel through the channel: until all of that is
@@ -312,7 +297,7 @@ ClientPipeline& DataSession::channel() {
 }
 
 void DataSession::forward(const CommandRow& row, Args args) {
-  ++node_.forwarded;
+  node_.forwarder.count_forwarded();
   if (channel().idle()) channel_version_ = node_.topology.version();
   const Ticket ticket = defer();
   channel().submit(command(row, args, client().stamp), *this, ticket);

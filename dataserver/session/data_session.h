@@ -17,7 +17,7 @@
 #include "common/session/resp_session.h"
 #include "dataserver/dispatch/executor.h"
 #include "dataserver/node.h"
-#include "dataserver/replica/read_gate.h"
+#include "dataserver/shard/read_gate.h"
 
 namespace ringhold {
 
@@ -80,7 +80,10 @@ class DataSession final : public RespSession,
 
   void execute_on_keys(const CommandRow& row, Args args);
   void execute_on_keyspace(const CommandRow& row, Args args);
-  void run_here(const Call& call);
+  void run_here(Call& call);
+  Call make_call(const CommandRow& row, Args args, Database database) const {
+    return {&row, args, database, client().version, &client().stamp, client().id};
+  }
   void run_script(const Call& call);
   ClientCommand command(const CommandRow& row, Args args, const Stamp& stamp) const;
   // Whether a follower may answer the command.
@@ -109,8 +112,6 @@ class DataSession final : public RespSession,
   void answer_metrics(const ProcessSnapshot& process);
   void answer_ready();
   void execute_backup(const CommandRow& row, Args args);
-  void save_replica(const CommandRow& row);
-  void wait_for_backup(Ticket ticket, std::uint64_t changes);
   void error(std::string_view text) { reply().error(text); }
 
   Node& node_;

@@ -95,16 +95,13 @@ void add_node_parameters(Node& node) {
         [&node](std::int64_t ms) { node.work.set_patience(std::chrono::milliseconds(ms)); }));
   }
   node.config.add(config_memory(
-      "maxmemory", [&node] { return node.options.max_memory; },
-      [&node](std::uint64_t bytes) {
-        node.options.max_memory = bytes;
-        if (node.on_load) node.on_load();
-      }));
+      "maxmemory", [&node] { return node.shard.memory().bytes_max(); },
+      [&node](std::uint64_t bytes) { node.shard.memory().set_bytes_max(bytes); }));
   node.config.add(config_choice(
       "maxmemory-policy",
       {eviction_name(Eviction::kNone), eviction_name(Eviction::kLru), eviction_name(Eviction::kVolatileLru)},
-      [&node] { return eviction_name(node.options.eviction); },
-      [&node](std::string_view word) { node.options.eviction = eviction_of(word); }));
+      [&node] { return eviction_name(node.shard.memory().eviction()); },
+      [&node](std::string_view word) { node.shard.memory().set_eviction(eviction_of(word)); }));
   add_encoding_parameter(node, "hash-max-listpack-entries", &EncodingLimits::hash_entries);
   add_encoding_parameter(node, "hash-max-listpack-value", &EncodingLimits::hash_value_bytes);
   add_encoding_parameter(node, "set-max-intset-entries", &EncodingLimits::set_integers);

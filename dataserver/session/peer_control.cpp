@@ -81,7 +81,7 @@ void PeerSession::write_pong(std::uint64_t ping) {
                    node_.store.used_bytes(),
                    node_.stats.traffic().client_commands(),
                    {stats.hits, stats.misses, stats.expired, stats.evicted},
-                   node_.replica_id,
+                   node_.identity().replica,
                    node_.shard_id(),
                    knows_keys ? node_.applied() : 0,
                    follower_lags(node_),
@@ -91,8 +91,8 @@ void PeerSession::write_pong(std::uint64_t ping) {
                    node_.mover.why_waiting(),
                    node_.store.whole_figures()};
   if (peer_level_ >= kLevelOfDatabases) {
-    pong.max_memory = node_.options.max_memory;
-    pong.eviction = eviction_name(node_.options.eviction);
+    pong.max_memory = node_.shard.memory().bytes_max();
+    pong.eviction = eviction_name(node_.shard.memory().eviction());
   }
   pong.is_busy = node_.work.is_busy();
   pong.refuses_keys = node_.work.is_long();

@@ -13,7 +13,6 @@
 #include "common/base/log.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/blocking/stream_waits.h"
-#include "dataserver/dispatch/script_job.h"
 #include "dataserver/membership/member_commands.h"
 #include "dataserver/store/keys_ahead.h"
 
@@ -154,14 +153,14 @@ bool PeerSession::must_wait(const Frame& frame) {
   if (static_cast<PeerMessage>(frame.type) != PeerMessage::kCommand) return false;
   const bool leads = node_.replica_leads();
   const bool reads_wait = leads && !node_.replica->may_read(timer_.read_at());
-  if (!reads_wait && !node_.somebody_may_wait()) return false;
+  if (!reads_wait && !node_.backpressure.is_possible()) return false;
   CommandMessage message;
   if (!read_message(frame.body, message) || !decode_peer_arguments(message.arguments, args_)) return false;
   const CommandLookup found = find_command(args_);
   if (found.row == nullptr) return false;
   if (node_.must_wait(*found.row, message.database)) return true;
   return reads_wait && found.row->is_read_only() &&
-         !reads_.open(*node_.replica, timer_.read_at(), consumed_, consumed_ + stream_->input().size());
+         !reads_.open(node_.shard, timer_.read_at(), consumed_, consumed_ + stream_->input().size());
 }
 
 bool PeerSession::handle(const Frame& frame) {
@@ -198,28 +197,26 @@ bool PeerSession::handle_command(std::string_view body) {
     show_topology();
   }
   Verdict verdict = judge(message);
-  if (verdict.call && node_.is_too_busy_for(*verdict.call->row))
-    verdict = Verdict::refuse(std::string(is_transaction(*verdict.call->row) ? kTransactionBusy : kBusy));
-  if (verdict.call && node_.replica != nullptr && !verdict.call->row->is_read_only() &&
-      verdict.call->row->id != CommandId::kSendMessage && !verdict.call->row->is_for_process()) {
-    std::string why = executor_.refused(*verdict.call, message.arguments.size(), stamp_of(message));
-    if (!why.empty()) verdict = Verdict::refuse(std::move(why));
-  }
-  if (verdict.call && verdict.call->row->id == CommandId::kSendMessage) {
-    send_message(message);
-    return true;
-  }
-  if (verdict.call && verdict.call->row->has(kBlocking)) {
-    wait_for_turn(message);
-    return true;
-  }
-  if (verdict.call && submit(*verdict.call, message)) return true;
-  if (verdict.call && runs_scripts(*verdict.call->row)) {
-    run_script(*verdict.call, message);
-  } else if (message.sharing == StampSharing::kNumbered && node_.cache_moves != nullptr) {
-    const Stamp stamp = stamp_of(message);
-    verdict.shared_stamp = &stamp;
+  const Stamp stamp = stamp_of(message);
+  if (!verdict.call) {
     answer(message.request, message.resp, verdict);
+    return true;
+  }
+  Call& call = *verdict.call;
+  call.stamp = &stamp;
+  const ringhold::Verdict admitted = node_.dispatcher.admit(call);
+  if (admitted.action == Action::kRefuse) {
+    answer(message.request, message.resp, Verdict::refuse(admitted.error));
+  } else if (admitted.action == Action::kWait) {
+    wait_for_turn(message);
+  } else if (admitted.action == Action::kLog) {
+    note_submitted(call, message);
+    if (is_merged_by_keys(*call.row)) submitted_.back().arguments = message.arguments;
+    node_.dispatcher.submit(call, *this, message.request);
+  } else if (admitted.action == Action::kRunScript) {
+    run_script(call, message);
+  } else if (call.row->id == CommandId::kSendMessage) {
+    send_message(message);
   } else {
     answer(message.request, message.resp, verdict);
   }
@@ -228,10 +225,10 @@ bool PeerSession::handle_command(std::string_view body) {
 
 void PeerSession::run_script(const Call& call, const CommandMessage& message) {
   note_submitted(call, message);
-  ScriptJob::run(node_, call, message.resp, timer_.read_at(),
-                 guard_.wrap([this, request = message.request](std::string_view text) {
-                   if (!gone_) on_end(request, CommandEnd::kDone, text, {});
-                 }));
+  node_.dispatcher.run_script(call, timer_.read_at(),
+                              guard_.wrap([this, request = message.request](std::string_view text) {
+                                if (!gone_) on_end(request, CommandEnd::kDone, text, {});
+                              }));
 }
 
 bool PeerSession::is_done() {
@@ -248,7 +245,7 @@ void PeerSession::answer(std::uint64_t request, RespVersion resp, const Verdict&
     ReplyWriter reply(out, resp);
     set_reply_status(out, status_at, verdict.status);
     if (verdict.call) {
-      run(*verdict.call, reply, verdict.shared_stamp);
+      run(*verdict.call, reply);
     } else if (!verdict.error.empty()) {
       reply.error(verdict.error);
     }
@@ -286,15 +283,18 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
   if (message.role < row.role) {
     return Verdict::refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
   }
-  const Result<Call> call = executor_.read(row, args_, message.database);
-  if (!call) return Verdict::refuse(call.error().message);
-  if (executor_.has_too_many_words(*call)) return Verdict::refuse(std::string(kTooManyWords));
+  Call call{
+      &row, args_, message.database, message.resp, &kUnstamped, link_ ^ message.client, message.arguments};
+  if (const Result<void> keys = node_.dispatcher.find_keys(call); !keys)
+    return Verdict::refuse(keys.error().message);
+  if (has_too_many_words(call, node_.shard.state().level()))
+    return Verdict::refuse(std::string(kTooManyWords));
   const bool is_spread = !message.database.is_whole();
-  if (!call->keys.empty()) {
-    const bool may_run = executor_.owned_since(*call, message.version);
+  if (!call.keys.empty()) {
+    const bool may_run = node_.shard.placement().owned_since(call, message.version);
     // A sender without a topology assumes that this is the only shard.
     if (may_run && message.version.is_none() && node_.topology.current() != nullptr && is_spread &&
-        row.routing == Routing::kKeys && !call->slot)
+        row.routing == Routing::kKeys && !call.slot)
       return Verdict::refuse(std::string(kCrossSlot));
     // A command over several keys is refused as a whole, although this shard may still own some of their
     // slots: later commands of its client that were sent by the same topology must not overtake it there.
@@ -317,7 +317,7 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
     if (!is_covered || (changes_what_moves(row) && node_.awaits_hand_over()))
       return {std::nullopt, ReplyStatus::kNotOwner, {}};
   }
-  return {*call, ReplyStatus::kDone, {}};
+  return {call, ReplyStatus::kDone, {}};
 }
 
 // The reply follows: see on_end().
@@ -329,32 +329,6 @@ void PeerSession::note_submitted(const Call& call, const CommandMessage& message
                         {},
                         message.version,
                         call.database});
-}
-
-// True: the replica has it, and the reply follows.
-bool PeerSession::submit(const Call& call, const CommandMessage& message) {
-  const CommandRow& row = *call.row;
-  const bool is_for_store =
-      row.routing == Routing::kKeys || row.routing == Routing::kSplit || row.routing == Routing::kScatter;
-  if (node_.replica == nullptr || !is_for_store || row.group == CommandGroup::kPubsub) return false;
-  const std::uint64_t sender = link_ ^ message.client;
-  if (!executor_.goes_by_log(call, sender)) return false;
-  // Of a write this is known already.
-  const std::string why =
-      row.is_read_only() ? executor_.refused(call, message.arguments.size(), {}) : std::string();
-  if (!why.empty()) {
-    answer(message.request, message.resp, Verdict::refuse(why));
-    return true;
-  }
-  ReplicaCommand command{{message.resp, {}, message.arguments, call.database}, sender, call.slot};
-  command.runs_scripts = runs_scripts(row);
-  command.growth = executor_.growth(call);
-  if (!row.is_read_only()) command.command.stamp = executor_.logged_stamp(call, stamp_of(message));
-  note_submitted(call, message);
-  if (is_merged_by_keys(row)) submitted_.back().arguments = message.arguments;
-  node_.replica->submit(command, *this, message.request);
-  node_.waiters.follow(row, call.args, call.database);
-  return true;
 }
 
 void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view text,
@@ -373,7 +347,7 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
     // The command had its place after its client's writes; the caller is known only here.
     INVARIANT(decode_arguments(command.arguments, args_));
     timer_.begin();
-    const Call call{command.row, args_, command.database, {}, {}};
+    const Call call{command.row, args_, command.database};
     answer(request, command.resp, {call, ReplyStatus::kDone, {}});
     timer_.settle();
   } else {
@@ -399,7 +373,7 @@ void PeerSession::reply(const Submitted& command, CommandEnd end, std::string_vi
   }
 }
 
-void PeerSession::run(const Call& call, ReplyWriter& reply, const Stamp* shared_stamp) {
+void PeerSession::run(const Call& call, ReplyWriter& reply) {
   const CommandRow& row = *call.row;
   const std::size_t start = reply.out().size();
   if (row.id == CommandId::kClusterCountkeysinslot || row.id == CommandId::kClusterGetkeysinslot) {
@@ -419,7 +393,7 @@ void PeerSession::run(const Call& call, ReplyWriter& reply, const Stamp* shared_
   } else if (row.gather == Gather::kRandom) {
     executor_.run_randomkey_with_size(call, reply);
   } else {
-    executor_.run(call, reply, {this, false, timer_.read_at(), shared_stamp});
+    node_.dispatcher.execute(call, reply, {this, false, timer_.read_at()});
   }
   const std::int64_t usec = timer_.end(row.id);
   node_.stats.record_reply(row.id, reply.out().view().substr(start));

@@ -21,7 +21,7 @@
 #include "dataserver/dispatch/executor.h"
 #include "dataserver/node.h"
 #include "dataserver/pubsub/held_messages.h"
-#include "dataserver/replica/read_gate.h"
+#include "dataserver/shard/read_gate.h"
 
 namespace ringhold {
 
@@ -104,12 +104,10 @@ class PeerSession final : private StreamHandler,
     std::optional<Call> call;  // nullopt: it is not executed, but answered with the status or the error
     ReplyStatus status = ReplyStatus::kDone;
     std::string error;
-    const Stamp* shared_stamp = nullptr;  // see Executor::Caller
     static Verdict refuse(std::string error) { return {std::nullopt, ReplyStatus::kDone, std::move(error)}; }
   };
   Verdict judge(const CommandMessage& message);
   void note_submitted(const Call& call, const CommandMessage& message);
-  bool submit(const Call& call, const CommandMessage& message);
   void run_script(const Call& call, const CommandMessage& message);
   void wait_for_turn(const CommandMessage& message);
   void on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
@@ -137,7 +135,7 @@ class PeerSession final : private StreamHandler,
   void reply(const Submitted& command, CommandEnd end, std::string_view text);
   void forget_submitted();
   void say_goodbye();
-  void run(const Call& call, ReplyWriter& reply, const Stamp* shared_stamp);
+  void run(const Call& call, ReplyWriter& reply);
   LargeBytes take(std::string_view bytes) override;
   void refuse(const std::string& reason);
 

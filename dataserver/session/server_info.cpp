@@ -15,16 +15,9 @@ bool is_heard(const Node& node, const raft::Progress& progress) {
 }
 
 BackupState backup_state(const Node& node) {
+  if (const ShardBackups* backups = node.shard.backups(); backups != nullptr) return backups->state();
   BackupState state;
-  if (node.backup != nullptr) {
-    state = node.backup->figures();
-  } else if (node.replica != nullptr) {
-    state = node.replica->snapshot_figures();
-  } else {
-    state.changes_since = node.store.changes();
-  }
-  state.keys_loaded = node.keys_loaded;
-  state.keys_expired = node.keys_expired;
+  state.changes_since = node.store.changes();
   return state;
 }
 
@@ -36,7 +29,7 @@ ReplicationFigures replication_figures(const Node& node) {
     const Result<Address> leader = parse_address(node.leadership().leader);
     if (leader.ok()) {
       figures.leader = *leader;
-    } else if (!node.is_durable() && !node.is_misplaced) {
+    } else if (!node.is_durable() && !node.shard.placement().is_misplaced()) {
       figures.leader = node.own_shard()->replicas.front();  // of a cache, that one serves
     }
   } else if (node.replica_leads()) {
@@ -69,8 +62,8 @@ NodeFigures node_figures(Node& node) {
   figures.store.scripts = node.scripts.scripts();
   figures.store.script_bytes = node.scripts.script_bytes();
   figures.store.lua_bytes = node.scripts.memory_bytes();
-  figures.store.max_memory = node.options.max_memory;
-  figures.store.eviction = eviction_name(node.options.eviction);
+  figures.store.max_memory = node.shard.memory().bytes_max();
+  figures.store.eviction = eviction_name(node.shard.memory().eviction());
   figures.store.is_durable = node.is_durable();
   if (const TopologyPtr& topology = node.topology.current(); topology != nullptr) {
     figures.cluster.enabled = true;
@@ -85,7 +78,7 @@ NodeFigures node_figures(Node& node) {
                    {"replica_leader", leadership.leader},
                    {"replica_term", std::to_string(leadership.term)},
                    {"release_level", std::to_string(node.log_level())},
-                   {"forwarded_commands", std::to_string(node.forwarded)},
+                   {"forwarded_commands", std::to_string(node.forwarder.forwarded())},
                    {"log_time_ahead_ms", std::to_string(node.log_time_ahead().count())},
                    {"freeing_bytes", std::to_string(store.freeing_bytes())}};
   if (node.replica != nullptr) {
@@ -120,16 +113,6 @@ std::vector<ShardHealth> all_health(const Node& node) {
   return all;
 }
 
-BackupHeader about_backup(const Node& node) {
-  BackupHeader header;
-  header.shard = node.ownership.shard().empty() ? node.options.name : node.ownership.shard();
-  if (const TopologyPtr& topology = node.topology.newest(); topology != nullptr) {
-    header.cluster = topology->cluster;
-    header.topology = encode_topology(*topology);
-  }
-  return header;
-}
-
 namespace {
 
 // The status of one of the shard's replicas, as this one knows it.
@@ -162,7 +145,7 @@ ReplicaStatus replica_status(const Node& node, const raft::Member& member) {
 }
 
 std::vector<ReplicaStatus> replica_statuses(const Node& node) {
-  if (node.replica == nullptr && node.is_misplaced)
+  if (node.replica == nullptr && node.shard.placement().is_misplaced())
     return {{node.self.text(), "unknown", "down: " + node.leadership().trouble}};
   if (node.replica == nullptr || node.replica->core() == nullptr) return {{node.self.text(), "leader", "up"}};
   std::vector<ReplicaStatus> replicas;
@@ -184,7 +167,7 @@ ClusterStatus cluster_status(Node& node) {
     if (node.topology.current() != nullptr && shard.name != node.ownership.shard()) continue;
     shard.keys = node.store.size();
     shard.bytes = node.store.used_bytes();
-    shard.max_bytes = node.options.max_memory;
+    shard.max_bytes = node.shard.memory().bytes_max();
     shard.databases = node.store.whole_figures();
     shard.ops = node.stats.rates().client_commands;
     const StoreStats& stats = node.store.stats();

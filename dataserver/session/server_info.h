@@ -27,8 +27,6 @@ NodeFigures node_figures(Node& node);
 // this server knows. Precondition: there is a topology.
 ShardHealth shard_health(const Node& node, const Shard& shard);
 std::vector<ShardHealth> all_health(const Node& node);
-// The header for this server's backups.
-BackupHeader about_backup(const Node& node);
 // The cluster as this server sees it: figures of its own shard only.
 ClusterStatus cluster_status(Node& node);
 // How far the followers are behind; empty if this server does not lead.

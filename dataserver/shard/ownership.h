@@ -19,7 +19,7 @@ class Ownership {
   // Serves everything, until there is a topology.
   void serve_alone();
   // `topology` is the newest that is known, `self` this server's advertised address. Of the slots that it
-  // gives to this server, only those in `ready` are served: see Node::update_ownership.
+  // gives to this server, only those in `ready` are served: see Placement::update_ownership.
   void update(const Topology& topology, const Address& self, const SlotSet& ready = SlotSet().set());
 
   bool owns(Slot slot) const { return owned_[unit_of(slot)]; }

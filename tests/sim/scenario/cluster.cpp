@@ -158,7 +158,8 @@ void SimCluster::compare_state(SimServer& server) {
                               (hidden == nullptr || hidden->size() == 0 ? 0 : hash_of_state(*hidden, 0));
   const std::array held = {
       hash_of_state(*view.store, view.log_time),
-      std::uint64_t{plan_.keeps_layout_replies ? view.state->records().size() : view.reply_bytes}, moves};
+      std::uint64_t{plan_.keeps_layout_replies ? view.state->shard().records().size() : view.reply_bytes},
+      moves};
   const auto [known, is_first] = states_.try_emplace({server.shard, server.compared}, State{held});
   State& first = known->second;
   if (is_first && plan_.mixed_clients > 0) first.keys = hashes_of_keys(*view.store, view.log_time);

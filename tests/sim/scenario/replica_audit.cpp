@@ -91,15 +91,18 @@ std::string differing_part(const ReplicatedStore& a, const Store& a_keys, const 
                            const Store& b_keys, const Plan& plan) {
   if (hash_of_state(a_keys, a.log_time()) != hash_of_state(b_keys, b.log_time()))
     return name_differing_key(hashes_of_keys(a_keys, a.log_time()), hashes_of_keys(b_keys, b.log_time()));
-  if (a.records().size() != b.records().size() ||
-      (!plan.keeps_layout_replies && !have_same_bytes(bytes_of(a.records()), bytes_of(b.records()))))
+  if (a.shard().records().size() != b.shard().records().size() ||
+      (!plan.keeps_layout_replies &&
+       !have_same_bytes(bytes_of(a.shard().records()), bytes_of(b.shard().records()))))
     return "kept replies";
-  if (a.functions().all() != b.functions().all()) return "functions";
-  if (a.changed_keys().is_idle() != b.changed_keys().is_idle() ||
-      (!a.changed_keys().is_idle() && bytes_of(a.changed_keys()) != bytes_of(b.changed_keys())))
+  if (a.shard().functions().all() != b.shard().functions().all()) return "functions";
+  if (a.shard().changed_keys().is_idle() != b.shard().changed_keys().is_idle() ||
+      (!a.shard().changed_keys().is_idle() &&
+       bytes_of(a.shard().changed_keys()) != bytes_of(b.shard().changed_keys())))
     return "watches";
-  const std::uint64_t arriving = hash_of_arriving_keys(a.moves());
-  if (a.moves().served() != b.moves().served() || arriving != hash_of_arriving_keys(b.moves()))
+  const std::uint64_t arriving = hash_of_arriving_keys(a.shard().moves());
+  if (a.shard().moves().served() != b.shard().moves().served() ||
+      arriving != hash_of_arriving_keys(b.shard().moves()))
     return "moves";
   // This covers whatever else a snapshot holds; but it has arriving keys in the order of their layout.
   const bool is_comparable = arriving == 0 && !plan.keeps_layout_replies;
@@ -121,7 +124,8 @@ Audit audit_replica(SimServer& server, const Plan& plan) {
 
   Store keys({.seed = view.store->options().seed});
   Bystander bystander((*identity)->shard);
-  ReplicatedStore fresh(world, keys, bystander, server.level);
+  ShardState state(keys);
+  ReplicatedStore fresh(world, state, bystander, server.level);
   const Result<bool> is_replayed = replay(world.disk, **identity, {.index = applied, .term = *term}, fresh);
   if (!is_replayed.ok())
     return {true, fmt::format("{} could not start again: {}", server.name, is_replayed.error().message)};

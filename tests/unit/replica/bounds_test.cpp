@@ -191,8 +191,8 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
     stamps = true;
     apply(repeated({"GETEX", "k"}));
-    CHECK(follower->state.records().size() == 40);
-    CHECK(follower->state.records().bytes() < 4 * kLarge);
+    CHECK(follower->shard.records().size() == 40);
+    CHECK(follower->shard.records().bytes() < 4 * kLarge);
     CHECK(agree());
   }
   SUBCASE("for clients, but what is popped is delivered") {

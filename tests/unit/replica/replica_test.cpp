@@ -50,7 +50,7 @@ class Server {
     options.driver.founders =
         raft::Membership({{options.driver.identity.replica, "10.0.0.1:9501", raft::MemberRole::kVoter}});
     run([&] {
-      replica_ = std::make_unique<Replica>(loop_.world(), store_, std::move(options), owner_);
+      replica_ = std::make_unique<Replica>(loop_.world(), state_, std::move(options), owner_);
       replica_->start([](const Result<void>& outcome) { REQUIRE(outcome.ok()); });
     });
     REQUIRE(until([&] { return replica_->leads(); }));
@@ -77,6 +77,7 @@ class Server {
   sim::SimProcess& process_ = sim_.add_process({.name = "r1", .host = "10.0.0.1", .role = Role::kNode});
   sim::SimLoop& loop_ = process_.add_loop("main");
   Store store_{{}};
+  ShardState state_{store_};
   Owner owner_;
   LongWork work_{loop_.world()};
   std::unique_ptr<Replica> replica_;

@@ -56,10 +56,11 @@ TEST_CASE("replicated store: what was there before a snapshot takes no memory be
       sim.add_process({.name = "r1", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
   Store store({});
   NobodyAsks nobody;
+  ShardState shard(store);
   std::optional<ReplicatedStore> state;
   std::optional<Result<void>> saved;
   sim.run_on(loop, [&] {
-    state.emplace(loop.world(), store, nobody);
+    state.emplace(loop.world(), shard, nobody);
     for (int i = 0; i < 5000; ++i) strings::set(store, std::to_string(i), std::string(100, 'x'), {}, 1);
     state->save(
         "snapshot", [] { return std::string(); }, [&](const Result<void>& outcome) { saved = outcome; });
@@ -81,7 +82,7 @@ struct StateWorld {
   StateWorld() { log::set_level(log::Level::kOff); }
   // Whose release understands `known`.
   void make(ReleaseLevel known) {
-    sim.run_on(loop, [&] { state.emplace(loop.world(), store, taker, known); });
+    sim.run_on(loop, [&] { state.emplace(loop.world(), shard, taker, known); });
   }
   void apply(std::string payload) {
     sim.run_on(loop, [&] { state->apply(entry_of(++index, std::move(payload))); });
@@ -112,6 +113,7 @@ struct StateWorld {
       sim.add_process({.name = "r1", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
   Store store{{}};
   NobodyAsks taker;
+  ShardState shard{store};
   std::optional<ReplicatedStore> state;
   std::uint64_t index = 0;
 };

@@ -32,7 +32,7 @@ class Listener final : public ReplyTaker {
 
 struct ScriptReplica {
   explicit ScriptReplica(sim::SimLoop& loop)
-      : work(loop.world()), state(loop.world(), store, listener, kOwnLevel, {&scripts, &work}) {}
+      : work(loop.world()), state(loop.world(), shard, listener, kOwnLevel, {&scripts, &work}) {}
 
   void apply(std::uint64_t index, std::uint64_t term, const std::string& payload) {
     state.apply(
@@ -47,6 +47,7 @@ struct ScriptReplica {
   Listener listener;
   LongWork work;
   ScriptEngine scripts{{.is_full = [] { return false; }, .on_slice_end = [this] { work.pause(); }}};
+  ShardState shard{store};
   ReplicatedStore state;
 };
 

@@ -27,7 +27,7 @@ struct ReplicaState final : ReplyTaker {
   ReplicaState(sim::SimLoop& loop, bool is_leader)
       : leads(is_leader),
         work(loop.world()),
-        state(loop.world(), store, *this, kOwnLevel, {&scripts, &work, [this] { return memory; }}) {}
+        state(loop.world(), shard, *this, kOwnLevel, {&scripts, &work, [this] { return memory; }}) {}
 
   bool is_own(const BatchHead& /*head*/) override { return leads; }
   void take(ReplyStatus status, std::string_view reply) override {
@@ -53,8 +53,8 @@ struct ReplicaState final : ReplyTaker {
     ByteBuffer out;
     encode_arguments(out, std::vector<std::string_view>(keys.begin(), keys.end()));
     WireWriter writer(out);
-    state.changed_keys().write(writer);
-    state.records().write(writer);
+    shard.changed_keys().write(writer);
+    shard.records().write(writer);
     return std::string(out.view());
   }
 
@@ -64,6 +64,7 @@ struct ReplicaState final : ReplyTaker {
   Store store{{}};
   LongWork work;
   ScriptEngine scripts{{.is_full = [] { return false; }, .on_slice_end = [] {}}};
+  ShardState shard{store};
   ReplicatedStore state;
 };
 

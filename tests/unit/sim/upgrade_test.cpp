@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "common/base/limits.h"
-#include "dataserver/dispatch/executor.h"
+#include "common/reactor/draw_id.h"
+#include "dataserver/dispatch/dispatcher.h"
+#include "dataserver/shard/durable_shard.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
@@ -125,20 +127,36 @@ TEST_CASE("regression: a command that waits for the level goes on as soon as the
 TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
   SimWorld sim(1);
   SimLoop& loop = sim.add_process({.name = "d0", .host = "10.0.0.1", .role = Role::kNode}).add_loop("main");
+  const DataServerOptions options{.data_dir = "data", .level = kFirstLevel};
+  std::optional<DurableShard> shard;
   sim.run_on(loop, [&] {
-    Node node(loop.world(), {});
-    Executor executor(node);
+    shard.emplace(loop.world(), options);
+    shard->placement().set_self({"10.0.0.1", 9443});
+    raft_io::Identity identity;
+    identity.replica.value = draw_id(loop.world().rng);
+    identity.shard = draw_id(loop.world().rng);
+    REQUIRE(loop.world().disk.make_directory("data").ok());
+    const raft::Membership alone({{identity.replica, "10.0.0.1:9443", raft::MemberRole::kVoter}});
+    shard->open_replica("data", identity, alone, [](const Result<void>& outcome) { CHECK(outcome.ok()); });
+  });
+  REQUIRE(sim.run_until([&] { return shard->serving_term() != 0; }, seconds(5)));
+  sim.run_on(loop, [&] {
+    Backpressure backpressure(*shard, [] {});
+    Dispatcher dispatcher(loop.world().clock, *shard, backpressure);
     const std::vector<std::string_view> args = {"get", "key"};
     CommandRow row = *find_command(args).row;
-    const auto call = executor.read(row, args, {}).value();
-    CHECK(executor.refused(call, 100, {}).empty());
-    CHECK(executor.refused(executor.read(row, args, Database{1}).value(), 100, {}) ==
+    const auto refusal = [&](Database database) {
+      Call call{.row = &row, .args = args, .database = database};
+      REQUIRE(dispatcher.find_keys(call).ok());
+      return dispatcher.admit(call).error;
+    };
+    CHECK(refusal({}).empty());
+    // A read, too, though it need not be in the log: else it would work now and then.
+    CHECK(refusal(Database{1}) ==
           "ERR not all replicas of this shard know numbered databases yet: upgrade the others first");
     row.level = kNextLevel;
-    CHECK(executor.refused(call, 100, {}) ==
-          "ERR not all replicas of this shard know 'get' yet: upgrade the others first");
-    // A read, too, though it need not stand in the log: else it would work now and then.
-    CHECK(executor.goes_by_log(call, 1));
+    CHECK(refusal({}) == "ERR not all replicas of this shard know 'get' yet: upgrade the others first");
+    shard.reset();
   });
 }
 

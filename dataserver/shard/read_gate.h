@@ -12,7 +12,7 @@
 
 #include "common/base/guard.h"
 #include "common/reactor/scheduler.h"
-#include "dataserver/replica/replica.h"
+#include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
 
@@ -24,11 +24,11 @@ class ReadGate {
 
   // Whether a read can be served that is at byte `position` of this connection's input, of which `received`
   // bytes have arrived. Precondition: `fresh_now` was read from the clock after that.
-  bool open(Replica& replica, MonoTime fresh_now, std::uint64_t position, std::uint64_t received) {
-    if (position < granted_ || replica.may_read(fresh_now)) return true;
+  bool open(LocalShard& shard, MonoTime fresh_now, std::uint64_t position, std::uint64_t received) {
+    if (position < granted_ || shard.may_read(fresh_now)) return true;
     if (std::exchange(asking_, true)) return false;
     // Not during this call: the caller is not finished.
-    replica.confirm_reads([this, received, life = guard_.watch()](bool may) {
+    shard.confirm_reads([this, received, life = guard_.watch()](bool may) {
       if (life.expired()) return;
       if (may) granted_ = received;
       scheduler_.defer([this, life] {

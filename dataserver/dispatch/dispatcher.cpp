@@ -1,0 +1,115 @@
+#include "dataserver/dispatch/dispatcher.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/peer/messages.h"
+#include "common/base/bug.h"
+#include "common/base/check.h"
+#include "dataserver/commands/functions.h"
+#include "dataserver/replica/shared_stamps.h"
+
+namespace ringhold {
+
+namespace {
+
+// A script's own copy of its command, and its reply.
+struct ScriptJob {
+  ByteBuffer bytes;
+  std::vector<std::string_view> args;
+  ByteBuffer reply;
+};
+
+}  // namespace
+
+Result<void> Dispatcher::find_keys(Call& call) {
+  const CommandRow& row = *call.row;
+  if (row.routing != Routing::kKeys && row.routing != Routing::kSplit) return {};
+  if (Result<void> found = key_positions(row, call.args, positions_); !found) return found;
+  INVARIANT(!positions_.empty());
+  call.keys = positions_;
+  const Slot first = shard_.store().slot(call.args[positions_.front()], call.database);
+  const bool one_slot = std::all_of(positions_.begin() + 1, positions_.end(), [&](std::uint32_t at) {
+    return slot_of(call.args[at], call.database) == first;
+  });
+  // Without sharding, the keys that a pattern names may be in any slot.
+  if (one_slot && (!row.keys.patterns || shard_.placement().is_sharded(call.database))) call.slot = first;
+  return {};
+}
+
+std::string_view Dispatcher::encode(const Call& call) {
+  constexpr std::size_t kKeptBytes = 64 * limits::kKiB;
+  encoded_.clear();
+  if (encoded_.capacity() > kKeptBytes) encoded_.release_if_empty();
+  encode_arguments(encoded_, call.args);
+  return encoded_.view();
+}
+
+Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
+  const CommandRow& row = *call.row;
+  ShardState& state = shard_.state();
+  if (call.encoded.empty()) call.encoded = encode(call);
+  // A write that was executed before takes no room, and gets the reply that it had.
+  const auto is_repeated = [&] { return !row.is_read_only() && state.records().has(*call.stamp); };
+  facts.level = state.level();
+  facts.has_room = has_room(call) || is_repeated();
+  Verdict verdict = ringhold::admit(call, facts);
+  const bool adds_functions = row.id == CommandId::kFunctionLoad || row.id == CommandId::kFunctionRestore;
+  if (adds_functions && verdict.action == Action::kLog && !is_repeated()) {
+    // Lua checks the code here. Only the log knows which libraries there will be: it refuses a name in use.
+    const Result<NewLibraries> added = read_new_libraries(row, call.args, FunctionLibraries());
+    verdict.error =
+        added ? check_new_libraries(*added, state.functions(), shard_.scripts()) : added.error().message;
+    if (!verdict.error.empty()) verdict.action = Action::kRefuse;
+  }
+  return verdict;
+}
+
+void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t tag) {
+  const CommandRow& row = *call.row;
+  ReplicaCommand command{{call.resp, row.is_read_only() ? Stamp() : *call.stamp, call.encoded, call.database},
+                         call.sender,
+                         call.slot,
+                         /*is_followed=*/true,
+                         runs_scripts(row),
+                         growth(call)};
+  // The log has a shared stamp only where that matters, and all replicas support it.
+  if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone) {
+    const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
+    if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))
+      sharing = StampSharing::kNone;
+  }
+  shard_.submit(command, &call, client, tag);
+}
+
+bool Dispatcher::may_run_now(const Call& call) {
+  // A shard that keeps no replies has no log to wait for.
+  return !deduplicates_ || (!shard_.needs_log(call) && !backpressure_.must_wait(*call.row, call.database) &&
+                            shard_.may_read(clock_.now()));
+}
+
+void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag) {
+  const ReplicaCommand command{{call.resp, *call.stamp, encode(call), call.database},
+                               call.sender,
+                               call.slot,
+                               /*is_followed=*/false,
+                               /*runs_scripts=*/false,
+                               growth(call)};
+  shard_.submit(command, nullptr, client, tag);
+}
+
+void Dispatcher::run_script(const Call& call, MonoTime now,
+                            const std::function<void(std::string_view reply)>& done) {
+  const auto job = std::make_shared<ScriptJob>();  // shared by the work and its end
+  encode_arguments(job->bytes, call.args);
+  INVARIANT(decode_arguments(job->bytes.view(), job->args));
+  const Call own{.row = call.row, .args = job->args, .database = call.database, .resp = call.resp};
+  const auto run = [this, job, own, now] {
+    ReplyWriter reply(job->reply, own.resp);
+    execute(own, reply, {.now = now});
+  };
+  const auto answer = [job, done] { done(job->reply.view()); };
+  if (shard_.work().run(run, answer)) answer();
+}
+
+}  // namespace ringhold

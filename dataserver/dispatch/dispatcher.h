@@ -1,0 +1,77 @@
+// Dispatcher: the one way from a client's command to the shard. A session finds the command's keys, checks
+// that this server may answer for them, asks admit(), and has the verdict carried out here.
+//
+// One per server, on its loop.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "common/base/byte_buffer.h"
+#include "dataserver/dispatch/admission.h"
+#include "dataserver/dispatch/backpressure.h"
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+class Dispatcher {
+ public:
+  Dispatcher(Clock& clock, LocalShard& shard, Backpressure& backpressure)
+      : clock_(clock), shard_(shard), backpressure_(backpressure), deduplicates_(shard.deduplicates()) {}
+
+  // Sets the call's keys and slot. The error is Redis's, for arguments that do not say which keys are meant.
+  Result<void> find_keys(Call& call);
+  // Whether find_keys() may be skipped, because no slot matters to this server.
+  bool takes_any_keys() const { return !deduplicates_ && shard_.placement().topology().current() == nullptr; }
+  // Whether the command would have to wait for a script. After Backpressure::must_wait, it is refused then.
+  bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
+
+  // Gathers the facts for ringhold::admit. May set `call.encoded`, which is valid until the next call.
+  Verdict admit(Call& call) {
+    AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = deduplicates_};
+    // A blocking read is judged when it is woken: see may_run_now.
+    const bool is_held = call.row->has(kBlocking) && call.row->is_read_only();
+    facts.needs_log = !facts.is_busy && !is_held && shard_.needs_log(call);
+    return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
+  }
+
+  // Action::kRun. Writes one reply, or returns what will write it. Precondition: the row is_for_shards().
+  std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
+    if (has_room(call)) return shard_.execute(call, reply, caller);
+    reply.error(no_room_error(*call.row));
+    return nullptr;
+  }
+  // Action::kRunScript. Calls `done` with the reply, during this call or later. The script goes on even if
+  // its session ends.
+  void run_script(const Call& call, MonoTime now, const std::function<void(std::string_view reply)>& done);
+  // Action::kLog. The outcome goes to `client`, in a later callback.
+  void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
+
+  // A command of Action::kWait that is woken is executed if may_run_now(), and else submitted. Later reads of
+  // its sender do not wait for it, and the CommandObserver is not told.
+  bool may_run_now(const Call& call);
+  void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
+
+ private:
+  Verdict admit_to_log(Call& call, AdmissionFacts facts);
+  bool has_room(const Call& call) {
+    MemoryLimit& memory = shard_.memory();
+    return memory.bytes_max() == 0 || !needs_room(*call.row, call.args) || memory.make_room(call.args);
+  }
+  Growth growth(const Call& call) const {
+    return shard_.memory().bytes_max() == 0 ? Growth::kNone : growth_of(*call.row, call.args);
+  }
+  std::string_view encode(const Call& call);
+
+  Clock& clock_;
+  LocalShard& shard_;
+  Backpressure& backpressure_;
+  const bool deduplicates_;
+  std::vector<std::uint32_t> positions_;  // Call::keys
+  ByteBuffer encoded_;                    // Call::encoded
+};
+
+}  // namespace ringhold

@@ -1,0 +1,80 @@
+// ShardState: what a shard holds beside its keys, and the one place where commands and slot migrations change
+// it. A cache applies changes at once; a durable shard applies its log (ReplicatedStore).
+//
+// It has no clock, random generator or connection, so equal calls give equal states.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "common/base/release_level.h"
+#include "dataserver/commands/command_events.h"
+#include "dataserver/commands/function_libraries.h"
+#include "dataserver/commands/handler.h"
+#include "dataserver/replica/reply_records.h"
+#include "dataserver/replica/slot_moves.h"
+#include "dataserver/store/changed_keys.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+class ShardState {
+ public:
+  using Args = std::span<const std::string_view>;
+
+  // `store` must outlive it.
+  explicit ShardState(Store& store, ReleaseLevel level = kFirstLevel) : store_(store), level_(level) {}
+
+  // Begins a command at log time `now`. The caller adds its own parts to the result, and calls execute().
+  CommandContext begin_command(Args args, Database database, bool is_write, UnixMs now, Seed seed,
+                               ReplyWriter& reply) {
+    if (is_write) changed_keys_.begin_command(now);
+    store_.select(database);
+    return {.args = args,
+            .reply = reply,
+            .store = store_,
+            .now = now,
+            .seed = seed,
+            .changed = &changed_keys_,
+            .functions = &functions_};
+  }
+  // `shared`: the stamp of a command that has parts for several shards (shared_stamps.h), or null.
+  void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
+    shared == nullptr ? run_handler(row, context) : execute_part(row, context, *shared);
+  }
+  // Whether the command concerns a slot that is being handed over. Precondition: there is a fence.
+  bool meets_fence(const CommandRow& row, Args args, Database database);
+
+  // `own` is the shard's id.
+  void apply_topology(TopologyPtr topology, const Id128& own);
+  // Applies an encoded fence or import step. True for a fence, which changes the served slots.
+  bool apply_move(std::string_view payload);
+
+  // The release level whose rules apply: the log's, or this release's own in a cache.
+  ReleaseLevel level() const { return level_; }
+  void set_level(ReleaseLevel level) { store_.set_level(level_ = level); }
+
+  Store& store() const { return store_; }
+  SlotMoves& moves() { return moves_; }
+  const SlotMoves& moves() const { return moves_; }
+  // A cache keeps only records of flushes.
+  ReplyRecords& records() { return records_; }
+  const ReplyRecords& records() const { return records_; }
+  ChangedKeys& changed_keys() { return changed_keys_; }
+  FunctionLibraries& functions() { return functions_; }
+
+ private:
+  void execute_part(const CommandRow& row, CommandContext& context, const Stamp& stamp);
+
+  Store& store_;
+  ReleaseLevel level_;
+  ReplyRecords records_;
+  SlotMoves moves_{store_};
+  ChangedKeys changed_keys_{store_};
+  FunctionLibraries functions_;
+  std::vector<std::uint32_t> positions_;  // scratch
+};
+
+}  // namespace ringhold

@@ -1,0 +1,28 @@
+// ProcessState: the counters, logs and settings of a data server that are not about its shard.
+#pragma once
+
+#include "cluster/admin/cluster_reply_cache.h"
+#include "common/process/audit_log.h"
+#include "common/process/config_table.h"
+#include "common/process/key_sample.h"
+#include "common/process/server_commands.h"
+#include "common/process/slowlog.h"
+#include "common/process/stats.h"
+#include "common/session/turn_share.h"
+
+namespace ringhold {
+
+struct ProcessState {
+  explicit ProcessState(World& world) : turns(world) {}
+
+  ServerStats stats;
+  Slowlog slowlog;
+  TurnShare turns;
+  AuditLog audit;
+  KeySample key_sample;
+  ConfigTable config;
+  ClusterReplyCache cluster_replies;
+  ProcessFacts facts;
+};
+
+}  // namespace ringhold

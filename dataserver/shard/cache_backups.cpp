@@ -1,0 +1,159 @@
+#include "dataserver/shard/cache_backups.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/log.h"
+#include "dataserver/backup/restore.h"
+
+namespace ringhold {
+
+namespace {
+
+// Null if the backup has none.
+Result<TopologyPtr> topology_in(const BackupHeader& header) {
+  if (header.topology.empty()) return TopologyPtr();
+  Result<Topology> topology = decode_topology(header.topology);
+  if (!topology) return Error{"its topology is invalid: " + topology.error().message};
+  return std::make_shared<const Topology>(std::move(*topology));
+}
+
+}  // namespace
+
+Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
+  if (const Result<void> locked = lock(); !locked) return locked.error();
+  if (!world_.disk.file_exists(options_.backup_file)) {
+    log::info("{} does not exist yet: starting empty", options_.backup_file);
+  } else if (const Result<void> read = read_file(); !read) {
+    return read.error();
+  }
+  BackupJob::Options options;
+  options.path = options_.backup_file;
+  options.about = [this] { return header(); };
+  options.log_time = [this] { return shard_.log_time(); };
+  options.served = std::move(commands);
+  options.is_settled = [this] { return !shard_.work().is_busy(); };
+  options.check_header = [](const BackupHeader& written) -> Result<void> {
+    const Result<TopologyPtr> topology = topology_in(written);
+    return topology ? Result<void>() : topology.error();
+  };
+  job_ = std::make_unique<BackupJob>(world_, shard_.store(), std::move(options));
+  job_->on_room = [this] { shard_.observers().notify(&ShardObserver::on_capacity); };
+  return {};
+}
+
+// Two servers with one backup file would overwrite each other's data. If locking is impossible, the server
+// starts nevertheless; if the file cannot be written either, the first backup reports it.
+Result<void> CacheBackups::lock() {
+  const std::string& path = options_.backup_file;
+  Result<LockAttempt> attempt = world_.disk.lock_file(path + ".lock");
+  if (!attempt) {
+    log::warn("cannot lock {}, so a second server could overwrite it: {}", path, attempt.error().message);
+    return {};
+  }
+  if (attempt->lock == nullptr) {
+    return Error{
+        fmt::format("{} is in use by another process{}: stop that one, or give each server its own --backup",
+                    path, attempt->holder.empty() ? "" : fmt::format(" ({})", attempt->holder))};
+  }
+  lock_ = std::move(attempt->lock);
+  return {};
+}
+
+Result<void> CacheBackups::read_file() {
+  const std::string& path = options_.backup_file;
+  const MonoTime started = world_.clock.now();
+  MonoTime logged_at = world_.clock.now();
+  const auto log_progress = [&](std::uint64_t bytes, std::uint64_t bytes_total) {
+    if (world_.clock.now() - logged_at < limits::kProgressInterval) return;
+    logged_at = world_.clock.now();
+    log::info("{}: {} of {} MB read ({}%)", path, bytes / 1000000, bytes_total / 1000000,
+              bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
+  };
+  const auto summary = restore_backup(world_.disk, path, shard_.store(), shard_.log_time(), log_progress);
+  if (!summary) return summary.error();
+  const Result<TopologyPtr> topology = topology_in(summary->header);
+  if (!topology) {
+    return Error{fmt::format("the backup {} cannot be used: {}; {}", path, topology.error().message,
+                             advice_on_backup(world_.disk, path, {}))};
+  }
+  remembered_ = *topology;
+  keys_loaded_ = summary->keys - summary->expired;
+  keys_expired_ = summary->expired;
+  const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);
+  log::info("{}: {} keys restored in {} ms; {} more had expired", path, keys_loaded_, took.count(),
+            keys_expired_);
+  return {};
+}
+
+void CacheBackups::remember_topology() {
+  const TopologyPtr remembered = std::exchange(remembered_, nullptr);
+  if (remembered != nullptr && shard_.placement().remember(remembered)) backed_up_ = remembered->version;
+}
+
+// A new topology counts as a change, so that the next backup has it.
+void CacheBackups::on_topology_changed() {
+  const TopologyVersion version = shard_.placement().topology().version();
+  if (std::exchange(backed_up_, version) != version) shard_.store().note_change();
+}
+
+BackupHeader CacheBackups::header() const {
+  BackupHeader header;
+  header.shard = shard_.placement().shard_name();
+  if (const TopologyPtr& topology = shard_.placement().topology().newest(); topology != nullptr) {
+    header.cluster = topology->cluster;
+    header.topology = encode_topology(*topology);
+  }
+  return header;
+}
+
+BackupState CacheBackups::state() const {
+  BackupState state = job_->figures();
+  state.keys_loaded = keys_loaded_;
+  state.keys_expired = keys_expired_;
+  return state;
+}
+
+void CacheBackups::start_timer() {
+  if (options_.backup_interval.count() <= 0) return;
+  timer_ = world_.scheduler.make_timer([this] {
+    if (job_->figures().changes_since > 0) job_->start(BackupJob::Pace::kGentle, {});
+    timer_->start(options_.backup_interval);
+  });
+  timer_->start(options_.backup_interval);
+}
+
+bool CacheBackups::start() {
+  if (job_->running()) return false;
+  job_->start(BackupJob::Pace::kGentle, {});
+  return true;
+}
+
+// A backup in progress may have passed the keys that the caller has just changed: then another one follows.
+void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
+  job_->start(BackupJob::Pace::kHurry, [this, changes, caller, done](const Result<void>& outcome) {
+    if (caller.expired()) return;
+    outcome.ok() && job_->covered_changes() < changes ? save_up_to(changes, caller, done) : done(outcome);
+  });
+}
+
+// A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.
+void CacheBackups::finish(const std::function<void()>& done) {
+  job_->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
+    if (job_->figures().changes_since == 0) {
+      done();
+    } else if (outcome.ok()) {
+      finish(done);
+    } else if (--attempts_left_ > 0) {
+      retry_timer_ = world_.scheduler.make_timer([this, done] { finish(done); });
+      retry_timer_->start(limits::kLastBackupPause);
+    } else {
+      log::error("the final backup failed: {} changes are lost", job_->figures().changes_since);
+      done();
+    }
+  });
+}
+
+}  // namespace ringhold

@@ -1,0 +1,59 @@
+// CacheBackups: the --backup file of a cache: restored at the start, written at intervals, on request, and at
+// the end. Owned by the CacheShard.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "dataserver/backup/backup_job.h"
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+class CacheBackups final : public ShardBackups {
+ public:
+  CacheBackups(const World& world, const DataServerOptions& options, LocalShard& shard)
+      : world_(world), options_(options), shard_(shard) {}
+
+  // Restores the last backup; call it before the methods below. An error leaves the file unchanged.
+  // `commands` counts the commands served, by which a backup paces itself.
+  Result<void> restore(std::function<std::uint64_t()> commands);
+  // Passes on the backup's topology. Precondition: the server's address is known.
+  void remember_topology();
+  void start_timer();
+  // Writes backups until nothing is unsaved or the attempts are used up. `done` is called in a later
+  // callback.
+  void finish(const std::function<void()>& done);
+
+  BackupState state() const override;
+  bool start() override;
+  void save(const Guard::Watch& caller, const Done& done) override {
+    save_up_to(shard_.store().changes(), caller, done);
+  }
+  bool writes_must_wait() { return job_->writes_must_wait(); }
+  // Null until restore() has succeeded.
+  const BackupJob* job() const { return job_.get(); }
+  void on_topology_changed();
+
+ private:
+  Result<void> lock();
+  Result<void> read_file();
+  BackupHeader header() const;
+  void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
+
+  World world_;
+  const DataServerOptions& options_;
+  LocalShard& shard_;
+  std::unique_ptr<FileLock> lock_;  // released after the job that writes the file
+  std::unique_ptr<BackupJob> job_;
+  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> retry_timer_;
+  TopologyPtr remembered_;     // from the file, until the server knows its address
+  TopologyVersion backed_up_;  // the topology in the last backup, or in the next one
+  std::uint64_t keys_loaded_ = 0;
+  std::uint64_t keys_expired_ = 0;  // and therefore not loaded
+  int attempts_left_ = limits::kLastBackupAttempts;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,70 @@
+#include "dataserver/shard/cache_shard.h"
+
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+CacheShard::CacheShard(const World& world, const DataServerOptions& options)
+    : LocalShard(world, options), started_at_(world.clock.wall_ms()) {
+  if (!options.backup_file.empty()) backups_ = std::make_unique<CacheBackups>(world, options, *this);
+}
+
+const Shard* CacheShard::listed_shard() const {
+  const TopologyPtr& topology = placement_.topology().current();
+  return topology == nullptr ? nullptr : topology->find_shard_at(placement_.self());
+}
+
+bool CacheShard::follows() const {
+  const Shard* shard = listed_shard();
+  return placement_.is_misplaced() || (shard != nullptr && shard->replicas.front() != placement_.self());
+}
+
+Id128 CacheShard::served_shard() const {
+  const Shard* shard = listed_shard();
+  const bool serves =
+      shard != nullptr && !shard->is_durable() && shard->replicas.front() == placement_.self();
+  return serves ? shard->id : Id128{};
+}
+
+std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
+  // A time to live begins when the command arrives, not when a long turn began.
+  const UnixMs now = caller.now == MonoTime{} ? log_time() : clock_.at(caller.now);
+  const Stamp* shared = call.stamp->sharing == StampSharing::kNumbered ? call.stamp : nullptr;
+  if (shared != nullptr) state_.records().advance(now);
+  std::unique_ptr<ReplySource> rest = run(call, reply, caller, now, !call.row->is_read_only(), shared);
+  observers_.commands->on_executed();
+  return rest;
+}
+
+void CacheShard::submit(const ReplicaCommand& /*command*/, const Call* /*call*/, ReplicaClient& /*client*/,
+                        std::uint64_t /*tag*/) {
+  INVARIANT(false);  // no command needs_log()
+}
+
+void CacheShard::propose(std::string payload, bool /*is_behind*/, const Replica::ProposalDone& done) {
+  work_.when_idle([this, payload = std::move(payload), done] {
+    state_.apply_move(payload);
+    placement_.update_ownership();
+    world_.scheduler.defer([done] { done(true); });
+  });
+}
+
+bool CacheShard::evict() {
+  return store_.evict_slice(log_time(), memory_.bytes_max(), limits::kEvictKeysPerSlice,
+                            memory_.evictable()) > 0;
+}
+
+void CacheShard::on_topology_changed(const TopologyPtr& before) {
+  const std::uint64_t keys = store_.size();
+  state_.apply_topology(placement_.topology().current(), served_shard());
+  if (before == nullptr) state_.moves().begin_again();
+  if (store_.size() < keys)
+    log::info("deleted {} keys whose slots belong to other shards", keys - store_.size());
+  if (backups_ != nullptr) backups_->on_topology_changed();
+  LocalShard::on_topology_changed(before);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,49 @@
+// CacheShard: a shard without a log. It has one server, which applies every command at once.
+#pragma once
+
+#include "dataserver/shard/cache_backups.h"
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+class CacheShard final : public LocalShard {
+ public:
+  CacheShard(const World& world, const DataServerOptions& options);
+
+  CacheBackups* backups() override { return backups_.get(); }
+
+  bool leads() const override { return !placement_.is_misplaced(); }
+  bool follows() const override;
+  LeaderMessage leadership() const override {
+    return leads() ? LeaderMessage{} : LeaderMessage{1, "", {}, placement_.trouble()};
+  }
+  // A cache leads for all its life, and its next life begins later.
+  std::uint64_t serving_term() const override { return static_cast<std::uint64_t>(started_at_); }
+  control::Self identity() const override { return {placement_.self(), false, {}, {}}; }
+  Id128 served_shard() const override;
+
+  std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
+  void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
+              std::uint64_t tag) override;
+  void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) override;
+  bool is_paused() const override { return work_.is_busy(); }
+
+  bool stalls(const CommandRow& row, Database /*database*/) override {
+    return (is_disk_behind() && row.is_write()) || (memory_.is_overdrawn() && row.has(kDenyOom));
+  }
+  bool may_stall() override { return is_disk_behind() || memory_.is_overdrawn(); }
+  bool has_caught_up() override { return !may_stall() && !placement_.is_handing_over(); }
+  bool evict() override;
+
+  void on_topology_changed(const TopologyPtr& before) override;
+
+ private:
+  bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
+  // The shard for which the topology lists this server; null if there is none.
+  const Shard* listed_shard() const;
+
+  const UnixMs started_at_;
+  std::unique_ptr<CacheBackups> backups_;  // null without --backup
+};
+
+}  // namespace ringhold

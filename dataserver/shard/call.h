@@ -1,0 +1,47 @@
+// Call: one command with all that is known about it. A session makes it once and hands it on.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "common/base/database.h"
+#include "common/base/slot.h"
+#include "common/base/stamp.h"
+#include "common/command/command_table.h"
+#include "common/command/transact_arguments.h"
+#include "common/resp/reply_writer.h"
+
+namespace ringhold {
+
+inline constexpr Stamp kUnstamped{};
+
+struct Call {
+  const CommandRow* row = nullptr;
+  std::span<const std::string_view> args;
+  Database database;
+  RespVersion resp = RespVersion::k2;
+  const Stamp* stamp = &kUnstamped;
+  std::uint64_t sender = 0;  // the client: commands of one sender on one slot keep their order
+  std::string_view encoded;  // `args` as the log holds them; empty: not encoded yet
+  // Set by Dispatcher::find_keys, and valid until its next call: the positions of the keys in `args`.
+  std::span<const std::uint32_t> keys;
+  std::optional<Slot> slot;  // of all its keys; nullopt: they are in several, or it concerns all keys
+};
+
+// The level that the log must have before the command may enter it.
+inline ReleaseLevel level_of(const Call& call) {
+  const ReleaseLevel own = level_of(*call.row, call.args);
+  ReleaseLevel level = call.database.is_whole() ? std::max(own, kLevelOfDatabases) : own;
+  if (!is_transaction(*call.row)) return level;
+  TransactArguments arguments(call.args);
+  for (std::span<const std::string_view> args; arguments.next(args);) {
+    if (const CommandRow* row = find_command(args).row; row != nullptr)
+      level = std::max(level, level_of(*row, args));
+  }
+  return level;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,236 @@
+#include "dataserver/shard/durable_shard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/check.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+namespace {
+
+// Followers that writes wait for get what they lack from memory.
+static_assert(limits::kSnapshotLogBytes / limits::kNearFollowerShare + limits::kProposedBytesMax <=
+              raft::Bounds{}.memory_bytes);
+
+raft_io::DriverOptions driver_options(const DataServerOptions& options) {
+  raft_io::DriverOptions driver;
+  driver.reads = options.reads == Reads::kQuorum ? raft_io::ReadMode::kQuorum : raft_io::ReadMode::kLease;
+  driver.timing.heartbeat = limits::kHeartbeatInterval;
+  driver.timing.set_election_timeout(options.election_timeout);
+  driver.timing.backoff_max = limits::kElectionBackoffMax;
+  driver.timing.resend = limits::kResendAfter;
+  // With their framing, entries in flight fit into a receive buffer that needs no fresh pages each time.
+  driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
+  // A new leader counts inherited entries, too; its own proposals have the replica's bound.
+  driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
+  driver.snapshot_log_bytes = options.snapshot_log_bytes;
+  driver.level = options.level;
+  return driver;
+}
+
+// A server's script cache, parameters and channels are not part of its shard.
+bool is_local_to_server(const CommandRow& row) {
+  if (row.routing != Routing::kScatter) return !row.is_for_shards() || row.id == CommandId::kSendMessage;
+  return (row.group == CommandGroup::kScripting && !row.is_write()) || row.has(kPubSub) ||
+         row.id == CommandId::kSetParameters;
+}
+
+// Whether a read of all keys may meet one that is due at `now`, and was not at the log's time. Most due keys
+// were due by the log, too, and are only not erased yet: once they are, the store can tell.
+bool may_see_due_keys(Store& store, UnixMs logged, UnixMs now) {
+  if (!store.may_have_due(now)) return false;
+  if (!store.active_expiry() || store.expire_slice(logged, limits::kExpirySliceKeys).more) return true;
+  return store.has_due_since(logged, now);
+}
+
+}  // namespace
+
+// Turns the replica's callbacks into the shard's events, and offers its snapshots as backups.
+class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
+ public:
+  explicit Owner(DurableShard& shard) : shard_(shard), observers_(shard.observers_) {}
+
+  void on_leadership() override {
+    observers_.notify(&ShardObserver::on_election);
+    observers_.notify(&ShardObserver::on_leader_changed);
+  }
+  // Called while an entry is being applied.
+  void on_topology(std::string_view encoded) override {
+    Result<Topology> topology = decode_topology(encoded);
+    INVARIANT(topology.ok());
+    const auto newer = std::make_shared<const Topology>(std::move(*topology));
+    defer([this, newer] { shard_.placement_.topology().offer(newer); });
+  }
+  void on_slots() override {
+    shard_.placement_.update_ownership();
+    observers_.notify(&ShardObserver::on_moves_changed);
+    defer([this] { observers_.notify(&ShardObserver::on_capacity); });
+  }
+  UnixMs next_log_time() override { return shard_.clock_.fresh(); }
+  void on_replica_room() override { observers_.notify(&ShardObserver::on_log_capacity); }
+  void on_messages(const std::vector<SentMessage>& messages) override {
+    observers_.notify(&ShardObserver::on_messages, messages);
+  }
+  void on_replica_fault(const std::string& why) override { shard_.fail(why); }
+
+  // Acknowledged writes are on the disk anyway; a snapshot shortens the log.
+  BackupState state() const override { return shard_.replica_->snapshot_figures(); }
+  bool start() override {
+    shard_.replica_->take_snapshot();
+    return true;
+  }
+  void save(const Guard::Watch& caller, const Done& done) override {
+    shard_.replica_->save([caller, done](const Result<void>& outcome) {
+      if (!caller.expired()) done(outcome);
+    });
+  }
+
+ private:
+  void defer(std::function<void()> task) {
+    shard_.world_.scheduler.defer(shard_.guard_.wrap(std::move(task)));
+  }
+
+  DurableShard& shard_;
+  const ShardObservers& observers_;
+};
+
+DurableShard::DurableShard(const World& world, const DataServerOptions& options)
+    : LocalShard(world, options), owner_(std::make_unique<Owner>(*this)) {
+  store_.set_value_bytes_max(
+      std::min<std::uint64_t>(options.value_bytes_max, limits::kReplicaCommandBytesMax));
+  work_.on_idle = [this, notify = std::move(work_.on_idle)] {
+    if (replica_ != nullptr) replica_->on_idle();
+    notify();
+  };
+}
+
+DurableShard::~DurableShard() = default;
+
+void DurableShard::open_replica(const std::string& directory, const raft_io::Identity& identity,
+                                const raft::Membership& founders, std::function<void(Result<void>)> done) {
+  ReplicaOptions options{
+      driver_options(options_), options_.deadline, {&scripts_, &work_, [this] { return memory_.bound(); }}};
+  options.driver.directory = directory;
+  options.driver.address = placement_.self().text();
+  options.driver.founders = founders;
+  options.driver.identity = identity;
+  store_.reseed(Replica::store_seed(identity.shard));
+  replica_ = std::make_unique<Replica>(world_, state_, std::move(options), *owner_);
+  clock_.follow(replica_.get());
+  replica_->start(std::move(done));
+}
+
+void DurableShard::close_replica() {
+  clock_.follow(nullptr);
+  replica_.reset();
+}
+
+void DurableShard::fail(const std::string& why) {
+  log::error("this replica has stopped: {}", why);
+  observers_.notify(&ShardObserver::on_fault, why);
+}
+
+ShardBackups* DurableShard::backups() {
+  return replica_ != nullptr ? owner_.get() : nullptr;
+}
+
+LeaderMessage DurableShard::leadership() const {
+  if (placement_.is_misplaced()) return {1, "", {}, placement_.trouble()};
+  return replica_ != nullptr ? replica_->leadership() : LeaderMessage{1, ""};
+}
+
+std::uint64_t DurableShard::copies_of(raft::LogIndex index) const {
+  std::uint64_t copies = 0;
+  for (const raft::Member& member : core()->membership().members()) {
+    const raft::Progress* progress = core()->progress(member.id);
+    if (progress != nullptr && progress->match >= index) ++copies;
+  }
+  return copies;
+}
+
+// --- commands ---
+
+// Only reads come this way. They use the time by which needs_log() has judged their keys.
+std::unique_ptr<ReplySource> DurableShard::execute(const Call& call, ReplyWriter& reply,
+                                                   const Caller& caller) {
+  return run(call, reply, caller, log_time(), /*is_write=*/false, /*shared=*/nullptr);
+}
+
+bool DurableShard::needs_log(const Call& call) {
+  const CommandRow& row = *call.row;
+  if (!leads() || is_local_to_server(row)) return false;
+  // A read that is too new is refused like a write: else it would work only now and then.
+  if (!row.is_read_only() || level_of(call) > log_level() || replica_->reads_by_log(call.sender, call.slot))
+    return true;
+  if (store_.deadlines() == 0) return false;
+  const UnixMs logged = replica_->log_time();
+  const UnixMs now = log_time();
+  if (row.routing == Routing::kScatter || row.keys.patterns) return may_see_due_keys(store_, logged, now);
+  return std::any_of(call.keys.begin(), call.keys.end(), [&](std::uint32_t at) {
+    const std::string_view key = call.args[at];
+    return store_.is_due_since(key, store_.slot(key, call.database), logged, now);
+  });
+}
+
+void DurableShard::submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
+                          std::uint64_t tag) {
+  replica_->submit(command, client, tag);
+  if (call != nullptr) observers_.commands->on_submitted(*call);
+}
+
+void DurableShard::propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) {
+  is_behind ? replica_->propose_behind(std::move(payload), done)
+            : replica_->propose(std::move(payload), done);
+}
+
+// --- capacity ---
+
+// It has not applied all entries of earlier leaders; or its topology is not confirmed; or a topology that
+// changes its slots is being written to the log, so that keys are about to come or go.
+bool DurableShard::awaits_slots() const {
+  if (replica_ == nullptr || !replica_->leads()) return false;
+  if (!replica_->leads_with_all()) return true;
+  const bool is_changing =
+      replica_->topology_version() < placement_.ownership().changed_at() && !broken(Bug::kServedBeforeCommit);
+  return (is_changing || !placement_.is_confirmed()) && !placement_.is_misplaced();
+}
+
+// A follower does not evict keys, and forwards commands that add data.
+bool DurableShard::is_overdrawn() const {
+  return memory_.is_overdrawn() && (replica_ == nullptr || replica_->leads());
+}
+
+bool DurableShard::stalls(const CommandRow& row, Database database) {
+  if (is_overdrawn() && row.has(kDenyOom)) return true;
+  if (replica_ == nullptr) return false;
+  if (row.is_write() && replica_->must_wait()) return true;
+  if (!row.is_for_shards()) return false;
+  if (awaits_slots()) return true;
+  // The rest wait for a level that the log will have in a moment.
+  const ReleaseLevel level = log_level();
+  // Until then, sets of slots that have moved may have a member twice.
+  if (level < kLevelOfOneOrder && replica_->coming_level() >= kLevelOfOneOrder && store_.has_slot_seeds())
+    return true;
+  const ReleaseLevel needed = database.is_whole() ? std::max(row.level, kLevelOfDatabases) : row.level;
+  return needed > level && needed <= replica_->coming_level();
+}
+
+bool DurableShard::may_stall() {
+  return is_overdrawn() || awaits_slots() ||
+         (replica_ != nullptr && (replica_->is_loaded() || replica_->coming_level() > log_level()));
+}
+
+bool DurableShard::has_caught_up() {
+  return !is_overdrawn() && !awaits_slots() && !placement_.is_handing_over() &&
+         (replica_ == nullptr || !replica_->is_loaded());
+}
+
+bool DurableShard::evict() {
+  return replica_ != nullptr && replica_->leads() &&
+         eviction_.make_room(*replica_, memory_.bytes_max(), memory_.evictable());
+}
+
+}  // namespace ringhold

@@ -1,0 +1,92 @@
+// DurableShard: a shard with a replicated log. It owns the Replica, which exists once the Joiner has found
+// out to which shard this server belongs. Code that needs Raft takes this class.
+#pragma once
+
+#include "dataserver/replica/logged_eviction.h"
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+class DurableShard final : public LocalShard {
+ public:
+  DurableShard(const World& world, const DataServerOptions& options);
+  ~DurableShard() override;
+
+  // Null until open_replica().
+  Replica* replica() const { return replica_.get(); }
+  // Call it once the id is on the disk.
+  void set_replica_id(const Id128& id) { replica_id_ = id; }
+  // Creates and starts the replica. `founders`: the members of a shard that begins with it.
+  void open_replica(const std::string& directory, const raft_io::Identity& identity,
+                    const raft::Membership& founders, std::function<void(Result<void>)> done);
+  void close_replica();
+  // Reports that the replica has stopped.
+  void fail(const std::string& why);
+  // The last log entry that is applied to the keys.
+  std::uint64_t applied() const { return core() != nullptr ? core()->applied().value : 0; }
+
+  ShardBackups* backups() override;
+
+  bool leads() const override {
+    return replica_ != nullptr && replica_->leads() && !placement_.is_misplaced();
+  }
+  bool follows() const override {
+    return placement_.is_misplaced() || (core() != nullptr && !replica_->leads());
+  }
+  LeaderMessage leadership() const override;
+  std::uint64_t serving_term() const override {
+    return leads() && replica_->leads_with_all() ? core()->term().value : 0;
+  }
+  control::Self identity() const override { return {placement_.self(), true, replica_id_, served_shard()}; }
+  Id128 served_shard() const override { return replica_ != nullptr ? replica_->identity().shard : Id128{}; }
+  const raft::Membership* members() const override {
+    return core() != nullptr ? &core()->membership() : &no_members_;
+  }
+  ReleaseLevel log_level() const override { return state_.level(); }
+
+  std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
+  bool needs_log(const Call& call) override;
+  void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
+              std::uint64_t tag) override;
+  void forget(const ReplicaClient& client) override {
+    if (replica_ != nullptr) replica_->forget(client);
+  }
+  void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) override;
+  bool deduplicates() const override { return true; }
+
+  bool follows_write(std::uint64_t sender, std::optional<Slot> slot) const override {
+    return replica_ != nullptr && replica_->reads_by_log(sender, slot);
+  }
+  bool may_read(MonoTime fresh_now) const override { return !leads() || replica_->may_read(fresh_now); }
+  void confirm_reads(std::function<void(bool)> done) override { replica_->confirm_reads(std::move(done)); }
+  bool is_current(MonoTime fresh_now) const override {
+    return replica_ != nullptr && replica_->is_current(fresh_now) && !placement_.is_misplaced();
+  }
+  raft::LogIndex log_end() const override { return core()->log().last().index; }
+  std::uint64_t copies_of(raft::LogIndex index) const override;
+  std::uint64_t batch_ahead() const override { return replica_ != nullptr ? replica_->batch_ahead() : 0; }
+
+  bool stalls(const CommandRow& row, Database database) override;
+  bool may_stall() override;
+  bool has_caught_up() override;
+  bool evict() override;
+  bool is_evicting(const NamedKey& key) const override {
+    return (replica_ != nullptr && replica_->is_evicting()) || eviction_.is_evicting(key);
+  }
+
+ private:
+  class Owner;
+
+  const raft::Core* core() const { return replica_ != nullptr ? replica_->core() : nullptr; }
+  // Whether it leads, but does not know yet which slots it serves.
+  bool awaits_slots() const;
+  bool is_overdrawn() const;
+
+  Id128 replica_id_;
+  const raft::Membership no_members_{};
+  LoggedEviction eviction_{store_};
+  std::unique_ptr<Owner> owner_;
+  std::unique_ptr<Replica> replica_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,29 @@
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+LocalShard::LocalShard(const World& world, const DataServerOptions& options)
+    : world_(world),
+      options_(options),
+      store_(StoreOptions{.seed = world.rng.next(), .value_bytes_max = options.value_bytes_max}),
+      state_(store_, options.is_durable() ? kFirstLevel : kOwnLevel),
+      clock_(world.clock, work_, options.is_durable()),
+      scripts_({.is_full = [this] { return !memory_.make_room({}); },
+                .on_slice_end = [this] { work_.pause(); },
+                .now = [this] { return clock_.fresh(); },
+                .is_slice_over = [this] { return work_.is_slice_over(); }}) {
+  work_.on_idle = [this] {
+    observers_.notify(&ShardObserver::on_capacity);
+    observers_.notify(&ShardObserver::on_load_changed);
+  };
+}
+
+void LocalShard::on_topology_changed(const TopologyPtr& /*before*/) {
+  const bool has_new_role = placement_.on_topology_changed(identity());
+  observers_.notify(&ShardObserver::on_topology_changed);
+  // Deferred, because the session that brought the topology may be among those that resume then.
+  if (has_new_role)
+    world_.scheduler.defer(guard_.wrap([this] { observers_.notify(&ShardObserver::on_leader_changed); }));
+}
+
+}  // namespace ringhold

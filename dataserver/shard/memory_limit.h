@@ -1,0 +1,52 @@
+// MemoryLimit: --max-memory and --eviction, which CONFIG SET may change.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "dataserver/commands/memory_bound.h"
+#include "dataserver/shard/options.h"
+#include "dataserver/shard/shard_clock.h"
+#include "dataserver/shard/shard_observer.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+class MemoryLimit {
+ public:
+  MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
+              const ShardObservers& observers);
+
+  // 0: there is no limit.
+  std::uint64_t bytes_max() const { return bytes_max_; }
+  void set_bytes_max(std::uint64_t bytes);
+  Eviction eviction() const { return eviction_; }
+  void set_eviction(Eviction eviction) { eviction_ = eviction; }
+  Evictable evictable() const {
+    return eviction_ == Eviction::kVolatileLru ? Evictable::kVolatile : Evictable::kAll;
+  }
+  // Whether keys may be evicted when memory is at its limit.
+  bool can_evict() const;
+  MemoryBound bound() const { return {bytes_max_, can_evict() ? std::optional(evictable()) : std::nullopt}; }
+
+  // Call it before a command that may add to the store. False if there is no room for it.
+  bool make_room(std::span<const std::string_view> args);
+  // Whether a client that adds a small key is refused.
+  bool is_full() const;
+  bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }
+  // Whether commands that add data must wait until eviction and freeing have caught up.
+  bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above(); }
+
+ private:
+  bool is_far_above() const;
+
+  Store& store_;
+  ShardClock& clock_;
+  const ShardObservers& observers_;
+  std::uint64_t bytes_max_;
+  Eviction eviction_;
+  const bool evicts_by_log_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,90 @@
+#include "dataserver/shard/placement.h"
+
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+Placement::Placement(const DataServerOptions& options, const SlotMoves& moves,
+                     const ShardObservers& observers)
+    : options_(options),
+      moves_(moves),
+      observers_(observers),
+      is_confirmed_(!options.is_durable()),
+      ownership_(!options.name.empty()) {}
+
+void Placement::close_slots(const SlotSet& slots) {
+  if (std::exchange(closed_, slots) == slots) return;
+  is_any_closed_ = slots.any();
+  update_ownership();
+}
+
+void Placement::confirm() {
+  if (!std::exchange(is_confirmed_, true)) observers_.notify(&ShardObserver::on_capacity);
+}
+
+bool Placement::remember(TopologyPtr remembered) {
+  const Shard* shard = remembered->find_shard_at(self_);
+  if (shard == nullptr) {
+    log::warn("ignoring topology {} from the backup, which does not list {}; is --advertise right?",
+              remembered->version.text(), self_.text());
+    return false;
+  }
+  log::info("topology {} from the backup: shard '{}'; serving no slots until the topology is confirmed",
+            remembered->version.text(), shard->name);
+  ownership_.wait_for_topology();
+  topology_.remember(std::move(remembered));
+  return true;
+}
+
+bool Placement::on_topology_changed(const control::Self& identity) {
+  const std::string before = std::exchange(trouble_, trouble_of(part_of(*topology_.current(), identity)));
+  was_standalone_ = was_standalone_ || (ownership_.shard().empty() && ownership_.count() == kSlotCount);
+  update_ownership();
+  return trouble_ != before;
+}
+
+void Placement::update_ownership() {
+  if (topology_.current() == nullptr) return;
+  SlotSet ready = moves_.served() & ~closed_;
+  if (broken(Bug::kServedBehindFence)) ready.set();
+  if (broken(Bug::kServedBeforeCommit) && !is_handing_over()) ready.set();
+  ownership_.update(*topology_.current(), self_, ready);
+  observers_.notify(&ShardObserver::on_ownership_changed);
+}
+
+void Placement::log_topology(const control::Self& identity) {
+  if (topology_.current() == nullptr || logged_ == topology_.version()) return;
+  logged_ = topology_.version();
+  const Topology& now = *topology_.current();
+  const bool was_standalone = std::exchange(was_standalone_, false);
+  const Shard* own = now.find_shard_at(self_);
+  if (own == nullptr) {
+    return log::warn("topology {} does not list {}: this server serves no slots{}", now.version.text(),
+                     self_.text(), was_standalone ? "; is --advertise right?" : "");
+  }
+  // It may serve fewer yet: the shard's log is being read, or keys are on their way.
+  log::info("topology {}: shard '{}', {} of {} slots", now.version.text(), own->name, now.slots_of(own->name),
+            kSlotCount);
+  const control::Part part = part_of(now, identity);
+  if (part == control::Part::kNeedsLog) {
+    // It would serve the shard from empty memory.
+    log::error(
+        "shard '{}' is durable, but this server was started without a data directory and serves nothing: "
+        "start it with --data-dir",
+        own->name);
+  } else if (part == control::Part::kMisplaced) {
+    log::error(
+        "the topology lists this server for shard '{}', but it holds the data of another shard and serves "
+        "nothing: remove it from servers.json, or move {} away and restart it",
+        own->name, options_.data_dir);
+  }
+  if (!options_.name.empty() && options_.name != own->name) {
+    log::warn("this server was started with --name {}, but the topology calls its shard '{}'", options_.name,
+              own->name);
+  }
+}
+
+}  // namespace ringhold

@@ -1,0 +1,41 @@
+#include "dataserver/shard/shard_clock.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/log.h"
+#include "dataserver/replica/replica.h"
+#include "dataserver/scripts/long_work.h"
+
+namespace ringhold {
+
+UnixMs ShardClock::of_log(MonoTime now) {
+  const UnixMs in_turn =
+      std::chrono::duration_cast<std::chrono::milliseconds>(now - clock_.turn_time()).count();
+  if (replica_ == nullptr) return clock_.wall_ms() + in_turn;
+  const raft_io::WallTime wall = replica_->wall_time();
+  const UnixMs time =
+      log_clock_.read(replica_->log_time(), {wall.earliest + in_turn, wall.latest + in_turn}, now);
+  return broken(Bug::kWrongTimeKept) ? latest_ = std::max(latest_, time) : time;
+}
+
+UnixMs ShardClock::reclaim_time() {
+  // No key expires while a script runs.
+  if (work_.is_busy()) return 0;
+  return replica_ == nullptr || broken(Bug::kReclaimedByClock) ? turn_time() : replica_->log_time();
+}
+
+void ShardClock::check_skew() {
+  turn_time();
+  const bool is_ahead = ahead() > limits::kClockSkewMax / (is_ahead_ ? 2 : 1);
+  if (std::exchange(is_ahead_, is_ahead) == is_ahead) return;
+  if (!is_ahead) return log::info("the time by which keys expire agrees with the clock again");
+  const auto hours = std::chrono::duration_cast<std::chrono::hours>(ahead() * kLogClockLosesPart);
+  log::warn(
+      "the time by which keys expire is {} ms ahead of the clock, because a clock was wrong; it cannot go "
+      "back and will run slower for about {} h; until then, keys with an expiry date expire too early",
+      ahead().count(), hours.count() + 1);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,49 @@
+// ShardClock: the time by which a shard's keys expire. It never goes back. See LogClock.
+#pragma once
+
+#include <chrono>
+
+#include "common/reactor/clock.h"
+#include "dataserver/replica/log_clock.h"
+
+namespace ringhold {
+
+class LongWork;
+class Replica;
+
+class ShardClock {
+ public:
+  ShardClock(Clock& clock, const LongWork& work, bool is_durable)
+      : clock_(clock), work_(work), is_durable_(is_durable) {}
+  // From now on the time continues that of the replica's log.
+  void follow(const Replica* replica) { replica_ = replica; }
+
+  // `now` is in this turn.
+  UnixMs at(MonoTime now) {
+    if (is_durable_) return of_log(now);
+    // A cache uses the wall clock, until that is set back.
+    const UnixMs wall = clock_.wall_ms();
+    return latest_ = wall >= latest_ ? wall : log_clock_.read(latest_, {wall, wall}, now);
+  }
+  UnixMs turn_time() { return at(clock_.turn_time()); }
+  UnixMs fresh() { return at(clock_.now()); }
+  // Keys whose deadline is not after this may be removed: no command will meet them.
+  UnixMs reclaim_time();
+  // How far the time is ahead of all clocks because one of them was wrong; normally 0.
+  std::chrono::milliseconds ahead() const { return log_clock_.ahead(); }
+  // Logs when the time gets ahead of the clocks, and when that is over.
+  void check_skew();
+
+ private:
+  UnixMs of_log(MonoTime now);
+
+  Clock& clock_;
+  const LongWork& work_;
+  const bool is_durable_;
+  const Replica* replica_ = nullptr;
+  LogClock log_clock_;
+  UnixMs latest_ = 0;  // that a cache has returned
+  bool is_ahead_ = false;
+};
+
+}  // namespace ringhold
