@@ -19,13 +19,13 @@ Node::Node(World world_, DataServerOptions options_)
   facts.started_at = world.clock.turn_time();
   facts.started_wall_ms = world.clock.wall_ms();
   facts.clients_max = options.connections_max;
-  shard.observers() = {{&forwarder, this, &backpressure}, this};
+  shard.observers().all = {&forwarder, this, &backpressure};
 }
 
 Node::~Node() = default;
 
 void Node::on_election() {
-  mover.on_change();
+  mover.on_moves_changed();
 }
 
 void Node::on_leader_changed() {
@@ -34,28 +34,20 @@ void Node::on_leader_changed() {
 }
 
 void Node::on_topology_changed() {
-  mover.on_change();
+  mover.on_moves_changed();
 }
 
 void Node::on_ownership_changed() {
-  waiters.check_soon();
-  channels.check_soon();
+  waiters.on_ownership_changed();
+  channels.on_ownership_changed();
 }
 
 void Node::on_moves_changed() {
-  mover.on_change();
+  mover.on_moves_changed();
 }
 
 void Node::on_messages(const std::vector<SentMessage>& messages) {
-  messenger.send(messages);
-}
-
-void Node::on_submitted(const Call& call) {
-  waiters.follow(*call.row, call.args, call.database);
-}
-
-void Node::on_executed() {
-  waiters.serve();
+  messenger.on_messages(messages);
 }
 
 }  // namespace ringhold

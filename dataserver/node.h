@@ -17,13 +17,14 @@
 #include "dataserver/pubsub/keyspace_notifications.h"
 #include "dataserver/pubsub/publisher.h"
 #include "dataserver/session/process_state.h"
+#include "dataserver/session/server_info.h"
 #include "dataserver/shard/cache_shard.h"
 #include "dataserver/shard/durable_shard.h"
 #include "dataserver/shard/load_gauge.h"
 
 namespace ringhold {
 
-struct Node final : ShardObserver, CommandObserver {
+struct Node final : ShardObserver {
   Node(World world_, DataServerOptions options_);
   ~Node() override;
 
@@ -90,14 +91,21 @@ struct Node final : ShardObserver, CommandObserver {
   ProcessFacts& facts = process.facts;
 
   // --- parts ---
-  Authority authority{*this};
-  SlotMigrator mover{*this};
-  SlotImporter arrivals{*this};
-  BlockedClients waiters{*this};
-  ChannelRegistry channels{*this};
-  ReplicaAcks copies{*this};
-  KeyspaceNotifications key_events{*this};
-  Publisher messenger{*this};
+  Authority authority{world,
+                      shard,
+                      durable,
+                      {[this](Topology first, std::function<void(bool)> done) {
+                         found_cluster(std::move(first), std::move(done));
+                       },
+                       [this](ReleaseLevel level) { return older_caller(level); }}};
+  SlotMigrator mover{world, shard, authority, load};
+  SlotImporter arrivals{shard};
+  BlockedClients waiters{world, shard, dispatcher};
+  ChannelRegistry channels{world, shard};
+  ReplicaAcks copies{world.scheduler, shard};
+  KeyspaceNotifications key_events{world.scheduler, shard, channels};
+  Publisher messenger{forwarder};
+  ServerInfo info{world.clock, shard, durable, forwarder, process};
 
   std::function<void()> on_shutdown_request;
   std::function<void()> on_room;
@@ -124,8 +132,6 @@ struct Node final : ShardObserver, CommandObserver {
   void on_fault(const std::string& why) override {
     if (on_stop) on_stop(why);
   }
-  void on_submitted(const Call& call) override;
-  void on_executed() override;
 };
 
 }  // namespace ringhold

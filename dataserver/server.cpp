@@ -37,7 +37,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
                         .relay = [this](std::unique_ptr<Stream> stream) { take_relay(std::move(stream)); },
                         .other = [this](std::unique_ptr<Stream> stream) { take_peer(std::move(stream)); }}) {
     if (node_.is_durable()) {
-      enrolment_ = std::make_unique<Joiner>(node_);
+      enrolment_ = std::make_unique<Joiner>(world, node_.options, *node_.durable);
       auto& observers = node_.shard.observers().all;
       observers.insert(observers.begin(), enrolment_.get());
       node_.found_cluster = [this](Topology topology, std::function<void(bool)> done) {
@@ -47,7 +47,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
         enrolment_->members().invite(invitee, std::move(done));
       };
     }
-    add_node_parameters(node_);
+    add_parameters(node_.process, node_.options, node_.shard, node_.key_events);
     node_.topology.on_change = [this](const TopologyPtr& before) {
       node_.shard.on_topology_changed(before);
       identity_.mode = "cluster";
@@ -147,7 +147,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
             &node_.replica->state()};
   }
   void force_new_group(const std::string& confirmation, NewGroup::Done done) {
-    new_group_ = std::make_unique<NewGroup>(node_, confirmation, std::move(done));
+    new_group_ = std::make_unique<NewGroup>(world().scheduler, node_.options, node_.durable, confirmation,
+                                            std::move(done));
   }
   Id128 shard_id() const { return node_.shard_id(); }
   const BackupJob* backup_job() const { return backups_ != nullptr ? backups_->job() : nullptr; }
@@ -311,7 +312,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   std::unique_ptr<Timer> tick_timer_;
   PeerAcceptor peer_acceptor_;
   std::unique_ptr<Joiner> enrolment_;  // null: a cache
-  BootstrapSearch founder_search_{node_};
+  BootstrapSearch founder_search_{node_.world, node_.topology, node_.authority};
   std::unique_ptr<NewGroup> new_group_;  // for --force-new-group
   ServerIdentity identity_{.mode = "standalone", .kind = "dataserver"};
   Address local_;

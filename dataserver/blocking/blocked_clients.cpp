@@ -8,7 +8,6 @@
 #include "common/command/wait_time.h"
 #include "dataserver/blocking/pushed_keys.h"
 #include "dataserver/blocking/stream_waits.h"
-#include "dataserver/node.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/zset_view.h"
 
@@ -38,12 +37,17 @@ ValueType awaited_type(QueueKind kind) {
 
 }  // namespace
 
+BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher& dispatcher)
+    : world_(world), shard_(shard), store_(shard.store()), dispatcher_(dispatcher) {
+  shard.observers().commands = this;
+}
+
 BlockedClients::~BlockedClients() {
-  node_.store.stop_observing(*this);
+  store_.stop_observing(*this);
 }
 
 void BlockedClients::observe_store() {
-  node_.store.observe(*this, queues_.empty() ? Topics{} : Topics{kReadyKeys});
+  store_.observe(*this, queues_.empty() ? Topics{} : Topics{kReadyKeys});
 }
 
 // --- the beginning of a wait ---
@@ -89,9 +93,9 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
 // The store does not show yet what the client has written just before. So the command follows that write
 // through the log, unless it would overtake others that wait.
 bool BlockedClients::follows_own_write(Id id) {
-  if (node_.replica == nullptr || broken(Bug::kTimeoutBeforeLook)) return false;
+  if (broken(Bug::kTimeoutBeforeLook)) return false;
   const auto is_written = [&](const QueueName& name) {
-    return node_.replica->reads_by_log(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
+    return shard_.follows_write(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
   };
   const auto is_first = [this](const QueueName& name) { return queues_.waiting(name).size() == 1; };
   const std::vector<QueueName>& names = queues_.queues_of(id);
@@ -101,11 +105,10 @@ bool BlockedClients::follows_own_write(Id id) {
 
 // A key of another type is an error if it comes before the first key with an element.
 bool BlockedClients::has_wrong_type(Id id) {
-  const UnixMs now = node_.log_time();
+  const UnixMs now = shard_.log_time();
   const std::vector<QueueName>& names = queues_.queues_of(id);
   return std::any_of(names.begin(), names.end(), [&](const QueueName& name) {
-    const Place place =
-        node_.store.find(node_.store.hash(name.key.name, name.key.database), now, Use::kInspect);
+    const Place place = store_.find(store_.hash(name.key.name, name.key.database), now, Use::kInspect);
     return place && place.entry->type() != awaited_type(name.kind);
   });
 }
@@ -119,24 +122,24 @@ bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<con
   const auto has_elements = [this](const QueueName& name) { return count_elements(name) > 0; };
   if (std::any_of(names.begin(), names.end(), has_elements)) return false;
   Call call{.row = &row, .args = args, .database = client.database};
-  if (!node_.dispatcher.find_keys(call)) return true;
+  if (!dispatcher_.find_keys(call)) return true;
   ByteBuffer reply;
   ReplyWriter writer(reply, client.resp);
-  node_.dispatcher.execute(call, writer, {});
+  dispatcher_.execute(call, writer, {});
   return !is_nothing(reply.view());
 }
 
 // Whether the client may be asking again for an element that was taken for it, or is about to be. Then it
 // begins with a wake-up, which follows the earlier one in the log, has the same stamp and so the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
-  if (node_.replica == nullptr || stamp.session == 0) return false;
-  return lost_wakeups_.contains({stamp.session, stamp.sequence}) || node_.shard.state().records().has(stamp);
+  if (!shard_.deduplicates() || stamp.session == 0) return false;
+  return lost_wakeups_.contains({stamp.session, stamp.sequence}) || shard_.state().records().has(stamp);
 }
 
 // A wake-up is in flight, and its client will not get the result from here.
 void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
   if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
-  const MonoTime now = node_.world.clock.turn_time();
+  const MonoTime now = world_.clock.turn_time();
   for (; !lost_wakeups_by_age_.empty() && now - lost_wakeups_by_age_.front().first > limits::kTurnKnownFor;
        lost_wakeups_by_age_.pop_front())
     lost_wakeups_.erase(lost_wakeups_.find(lost_wakeups_by_age_.front().second));
@@ -149,25 +152,25 @@ void BlockedClients::on_ready(const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   if (!queues_.has_key(name)) return;
   ready_keys_.push_back(std::move(name));
-  // A cache calls serve() after each command, but keys also expire and are evicted without one.
+  // on_executed() follows each command of a cache, but keys also expire and are evicted without one.
   if (std::exchange(serves_soon_, true)) return;
-  node_.world.scheduler.defer(guard_.wrap([this] {
+  world_.scheduler.defer(guard_.wrap([this] {
     serves_soon_ = false;
-    if (node_.is_durable() || !node_.work.is_busy()) serve_ready_keys();
+    if (!shard_.is_paused()) serve_ready_keys();
   }));
 }
 
 // Wakes XREADGROUP clients whose stream was flushed.
 void BlockedClients::on_flush() {
   for (const NamedKey& key : queues_.keys_of(QueueKind::kStreamGroup))
-    on_ready(node_.store.hash(key.name, key.database));
+    on_ready(store_.hash(key.name, key.database));
 }
 
 std::size_t BlockedClients::count_elements(const QueueName& name) {
-  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
-  const UnixMs now = node_.log_time();
-  if (name.kind == QueueKind::kStreamGroup) return group_backlog(node_.store, key, name.group, now).entries;
-  const Place place = node_.store.find(key, now, Use::kInspect);
+  const HashedKey key = store_.hash(name.key.name, name.key.database);
+  const UnixMs now = shard_.log_time();
+  if (name.kind == QueueKind::kStreamGroup) return group_backlog(store_, key, name.group, now).entries;
+  const Place place = store_.find(key, now, Use::kInspect);
   if (!place || place.entry->type() != awaited_type(name.kind)) return 0;
   return name.kind == QueueKind::kList ? lists::size_of(*place.entry) : ZsetView(*place.entry).size();
 }
@@ -191,12 +194,11 @@ void BlockedClients::serve_queue(const QueueName& name) {
 
 // Wakes each XREAD client for which the stream has new entries.
 void BlockedClients::serve_readers(const QueueName& name) {
-  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
+  const HashedKey key = store_.hash(name.key.name, name.key.database);
   std::vector<Id> readers;
   for (const auto& [place, at] : queues_.waiting(name)) {
     const Id id = place.second;
-    if (entries_after(node_.store, key, clients_.at(id).after[at], node_.log_time()) > 0)
-      readers.push_back(id);
+    if (entries_after(store_, key, clients_.at(id).after[at], shard_.log_time()) > 0) readers.push_back(id);
   }
   for (const Id id : readers) {
     clients_.at(id).runs_as_sent = true;
@@ -206,8 +208,8 @@ void BlockedClients::serve_readers(const QueueName& name) {
 
 // If the group or its stream is gone, all of its clients get an error.
 void BlockedClients::serve_group(const QueueName& name) {
-  const HashedKey key = node_.store.hash(name.key.name, name.key.database);
-  const std::string_view error = group_backlog(node_.store, key, name.group, node_.log_time()).error;
+  const HashedKey key = store_.hash(name.key.name, name.key.database);
+  const std::string_view error = group_backlog(store_, key, name.group, shard_.log_time()).error;
   if (error.empty()) return serve_queue(name);
   while (!queues_.waiting(name).empty())
     finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
@@ -233,7 +235,7 @@ void BlockedClients::run_wakeups() {
   while (const std::optional<Id> id = queues_.next_woken()) {
     Client& client = clients_.at(*id);
     // Nothing is taken for a client that may be gone.
-    if (client.handler == nullptr || !client.handler->is_alive() || !node_.leads()) {
+    if (client.handler == nullptr || !client.handler->is_alive() || !shard_.leads()) {
       on_end(*id, CommandEnd::kMoved, {}, {});
       continue;
     }
@@ -253,22 +255,22 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
-  if (const Result<void> found = node_.dispatcher.find_keys(call); !found) {
+  if (const Result<void> found = dispatcher_.find_keys(call); !found) {
     ByteBuffer error;
     ReplyWriter(error, client.resp).error(found.error().message);
     return on_end(id, CommandEnd::kDone, error.view(), {});
   }
-  if (node_.dispatcher.may_run_now(call)) {
+  if (dispatcher_.may_run_now(call)) {
     ByteBuffer reply;
     ReplyWriter writer(reply, client.resp);
-    node_.dispatcher.execute(call, writer, {});
+    dispatcher_.execute(call, writer, {});
     return on_end(id, CommandEnd::kDone, reply.view(), {});
   }
   Stamp stamp = client.stamp;
   // Until then the client can ask again for the result.
-  stamp.deadline = node_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
+  stamp.deadline = shard_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
   call.stamp = &stamp;
-  node_.dispatcher.submit_wakeup(call, *this, id);
+  dispatcher_.submit_wakeup(call, *this, id);
   wake_after(row, args, database);
 }
 
@@ -330,9 +332,9 @@ void BlockedClients::forget(HeldRequestHandler& handler) {
   std::erase_if(outcomes_, [&handler](const Outcome& outcome) { return outcome.handler == &handler; });
 }
 
-void BlockedClients::check_soon() {
+void BlockedClients::on_ownership_changed() {
   if (clients_.empty() || broken(Bug::kWaiterLeftBehind) || std::exchange(checks_soon_, true)) return;
-  node_.world.scheduler.defer(guard_.wrap([this] {
+  world_.scheduler.defer(guard_.wrap([this] {
     checks_soon_ = false;
     return_unserved();
   }));
@@ -340,14 +342,14 @@ void BlockedClients::check_soon() {
 
 // Returns the commands whose keys this server no longer serves. Woken clients get their wake-up's outcome.
 void BlockedClients::return_unserved() {
-  const bool leads = node_.leads();
+  const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
     if (queues_.is_woken(id)) continue;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(client.arguments, args));
     Call call{.row = find_command(args).row, .args = args, .database = client.database};
-    if (!leads || (node_.dispatcher.find_keys(call) && !node_.shard.placement().owns(call)))
+    if (!leads || (dispatcher_.find_keys(call) && !shard_.placement().owns(call)))
       finish(id, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader, {});
   }
 }
@@ -369,7 +371,7 @@ void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
 
 void BlockedClients::notify_soon() {
   if (outcomes_.size() > 1) return;
-  node_.world.scheduler.defer([this, life = guard_.watch()] {
+  world_.scheduler.defer([this, life = guard_.watch()] {
     // A handler may add requests, close its connection or end the server.
     while (!life.expired() && !outcomes_.empty()) {
       const Outcome outcome = std::move(outcomes_.front());

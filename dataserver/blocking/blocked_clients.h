@@ -27,19 +27,20 @@
 #include "common/base/guard.h"
 #include "common/command/command_table.h"
 #include "dataserver/blocking/wait_queues.h"
+#include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
-#include "dataserver/replica/replica.h"
-#include "dataserver/store/store.h"
 #include "dataserver/store/stream_id.h"
 
 namespace ringhold {
 
-struct Call;
-struct Node;
-
-class BlockedClients final : public HeldRequests, private KeyObserver, private ReplicaClient {
+class BlockedClients final : public HeldRequests,
+                             public ShardObserver,
+                             public CommandObserver,
+                             private KeyObserver,
+                             private ReplicaClient {
  public:
-  explicit BlockedClients(Node& node) : node_(node) {}
+  // Registers itself as the shard's CommandObserver.
+  BlockedClients(const World& world, LocalShard& shard, Dispatcher& dispatcher);
   ~BlockedClients() override;
   BlockedClients(const BlockedClients&) = delete;
   BlockedClients& operator=(const BlockedClients&) = delete;
@@ -52,16 +53,15 @@ class BlockedClients final : public HeldRequests, private KeyObserver, private R
   std::size_t release(const HeldRequestHandler& handler);
   std::size_t size() const { return clients_.size(); }
 
-  // A command was submitted to the replica: submits the wake-ups for its elements right after it.
-  void follow(const CommandRow& row, std::span<const std::string_view> args, Database database) {
-    if (!queues_.empty() && !row.is_read_only()) wake_after(row, args, database);
+  // Submits the wake-ups for the command's elements right after it.
+  void on_submitted(const Call& call) override {
+    if (!queues_.empty() && !call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
   }
-  // Call it when a cache has executed a command.
-  void serve() {
+  void on_executed() override {
     if (!ready_keys_.empty() && !is_serving_) serve_ready_keys();
   }
-  // Call it when the shard's leader or slots may have changed.
-  void check_soon();
+  void on_leader_changed() override { on_ownership_changed(); }
+  void on_ownership_changed() override;
 
  private:
   using Id = WaitQueues::Id;
@@ -106,7 +106,10 @@ class BlockedClients final : public HeldRequests, private KeyObserver, private R
   void notify_soon();
   void observe_store();
 
-  Node& node_;
+  World world_;
+  LocalShard& shard_;
+  Store& store_;
+  Dispatcher& dispatcher_;
   WaitQueues queues_;
   std::map<Id, Client> clients_;  // ids ascend in the order of arrival
   Id next_id_ = 1;

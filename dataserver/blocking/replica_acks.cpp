@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "common/base/text.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
@@ -13,14 +12,12 @@ constexpr auto kAckPollInterval = std::chrono::milliseconds(2);
 
 }  // namespace
 
-ReplicaAcks::ReplicaAcks(Node& node)
-    : node_(node), timer_(node.world.scheduler.make_timer([this] { poll(); })) {}
+ReplicaAcks::ReplicaAcks(Scheduler& scheduler, const LocalShard& shard)
+    : shard_(shard), timer_(scheduler.make_timer([this] { poll(); })) {}
 
 // Acknowledged writes are in the leader's log, but a new leader may not know yet that they are committed.
 void ReplicaAcks::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
-  const raft::LogIndex index =
-      node_.is_durable() ? node_.replica->core()->log().last().index : raft::LogIndex();
-  waits_[{&handler, request}] = {index, parse_uint64(held.args[1]).value_or(0), false};
+  waits_[{&handler, request}] = {shard_.log_end(), parse_uint64(held.args[1]).value_or(0), false};
   timer_->start(std::chrono::milliseconds(0));
 }
 
@@ -35,23 +32,12 @@ void ReplicaAcks::forget(HeldRequestHandler& handler) {
   std::erase_if(waits_, [&handler](const auto& entry) { return entry.first.first == &handler; });
 }
 
-std::uint64_t ReplicaAcks::count_acks(raft::LogIndex index) const {
-  if (!node_.is_durable()) return 0;
-  const raft::Core& core = *node_.replica->core();
-  std::uint64_t acks = 0;
-  for (const raft::Member& member : core.membership().members()) {
-    const raft::Progress* progress = core.progress(member.id);
-    if (progress != nullptr && progress->match >= index) ++acks;
-  }
-  return acks;
-}
-
 // A callback may add or remove requests.
 void ReplicaAcks::poll() {
-  const bool leads = node_.leads();
+  const bool leads = shard_.leads();
   for (auto next = waits_.begin(); next != waits_.end();) {
     const auto [who, wait] = *next;
-    const std::uint64_t acks = leads ? count_acks(wait.index) : 0;
+    const std::uint64_t acks = leads ? shard_.copies_of(wait.index) : 0;
     if (leads && acks < wait.wanted && !wait.is_cancelled) {
       ++next;
       continue;

@@ -9,17 +9,14 @@
 #include <memory>
 #include <utility>
 
-#include "cluster/raft/types.h"
-#include "common/reactor/world.h"
 #include "dataserver/dispatch/held_requests.h"
+#include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
 
-struct Node;
-
 class ReplicaAcks final : public HeldRequests {
  public:
-  explicit ReplicaAcks(Node& node);
+  ReplicaAcks(Scheduler& scheduler, const LocalShard& shard);
 
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
   // The client gets the number of followers that have the writes by now.
@@ -32,10 +29,9 @@ class ReplicaAcks final : public HeldRequests {
     std::uint64_t wanted = 0;
     bool is_cancelled = false;
   };
-  std::uint64_t count_acks(raft::LogIndex index) const;
   void poll();
 
-  Node& node_;
+  const LocalShard& shard_;
   std::map<std::pair<HeldRequestHandler*, std::uint64_t>, Wait> waits_;
   std::unique_ptr<Timer> timer_;
 };

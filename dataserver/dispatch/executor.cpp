@@ -50,18 +50,4 @@ void Executor::run_randomkey_with_size(const Call& call, ReplyWriter& reply) {
   reply.integer(static_cast<std::int64_t>(node_.store.figures(call.database).keys));
 }
 
-ClusterCommandContext Executor::cluster_context(const CommandRow& row, std::span<const std::string_view> args,
-                                                ReplyWriter& reply) {
-  ClusterCommandContext context{row, args, reply, node_.topology.current().get(), false, node_.self};
-  context.count_keys_in_slot = [this](Slot slot) { return node_.store.slot_size(slot); };
-  context.keys_in_slot = [this](Slot slot, std::size_t count_max) {
-    const auto views = node_.store.keys_in_slot(slot, count_max);
-    return std::vector<std::string>(views.begin(), views.end());
-  };
-  context.status = [this] { return cluster_status(node_); };
-  if (context.topology != nullptr) context.health = all_health(node_);
-  context.cache = &node_.process.cluster_replies;
-  return context;
-}
-
 }  // namespace ringhold

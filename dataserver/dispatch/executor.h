@@ -31,10 +31,6 @@ class Executor {
   // RANDOMKEY likewise: [key or null, number of keys].
   void run_randomkey_with_size(const Call& call, ReplyWriter& reply);
 
-  // What CLUSTER … sees of this server.
-  ClusterCommandContext cluster_context(const CommandRow& row, std::span<const std::string_view> args,
-                                        ReplyWriter& reply);
-
  private:
   Node& node_;
 };

@@ -8,7 +8,6 @@
 #include <variant>
 
 #include "common/base/log.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
@@ -16,14 +15,13 @@ namespace {
 
 // Why this replica cannot create the cluster although it belongs to its first shard. `listed`: the addresses
 // of that shard.
-std::string why_not_bootstrapped(const Node& node, const std::vector<Address>& listed) {
-  const std::string leader = node.leadership().leader;
+std::string why_not_bootstrapped(LocalShard& shard, const std::vector<Address>& listed) {
+  const std::string leader = shard.leadership().leader;
   const bool is_listed = std::any_of(listed.begin(), listed.end(),
                                      [&leader](const Address& address) { return address.text() == leader; });
-  if (leader.empty() || is_listed)
-    return node.self.text() + " is not ready to create a cluster; trying again";
-  return fmt::format("the leader of {}'s shard is {}, which is not in servers.json: add it", node.self.text(),
-                     leader);
+  const std::string self = shard.placement().self().text();
+  if (leader.empty() || is_listed) return self + " is not ready to create a cluster; trying again";
+  return fmt::format("the leader of {}'s shard is {}, which is not in servers.json: add it", self, leader);
 }
 
 void log_difference(const Topology& current, const Topology& next) {
@@ -40,15 +38,20 @@ constexpr const char* kNewLeader = "the authority has changed its leader";
 
 }  // namespace
 
-Authority::Authority(Node& node)
-    : node_(node), settle_timer_(node.world.scheduler.make_timer([this] { decide_next(); })) {}
+Authority::Authority(const World& world, LocalShard& shard, DurableShard* durable, Hooks hooks)
+    : world_(world),
+      shard_(shard),
+      durable_(durable),
+      topology_(shard.placement().topology()),
+      hooks_(std::move(hooks)),
+      settle_timer_(world.scheduler.make_timer([this] { decide_next(); })) {}
 
 control::Decider Authority::decider() const {
-  return {node_.identity(), node_.topology.current(), node_.topology.remembered(), has_decided_};
+  return {shard_.identity(), topology_.current(), topology_.remembered(), has_decided_};
 }
 
 bool Authority::leads_its_log() const {
-  return !node_.is_durable() || (node_.replica != nullptr && node_.replica->leads());
+  return durable_ == nullptr || (durable_->replica() != nullptr && durable_->replica()->leads());
 }
 
 bool Authority::may_decide() const {
@@ -103,19 +106,19 @@ void Authority::decide_next() {
 void Authority::decide_edit(Edit edit) {
   edit.message.servers = edit.servers;
   // Every proxy and server that is connected is sent the topology, so all of them must understand it.
-  edit.message.know_databases = edit.message.know_databases && node_.older_caller(kLevelOfDatabases).empty();
-  const control::Decision decision = decide(decider(), edit.message, node_.world.rng);
+  edit.message.know_databases = edit.message.know_databases && hooks_.older_caller(kLevelOfDatabases).empty();
+  const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
   if (const auto* first = std::get_if<control::Found>(&decision))
     return bootstrap(first->topology, edit.reply);
   const Topology& next = std::get<control::Succeed>(decision).next;
-  const std::string old = next.wanted.empty() ? std::string() : node_.older_caller(kLevelOfMoves);
+  const std::string old = next.wanted.empty() ? std::string() : hooks_.older_caller(kLevelOfMoves);
   if (!old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
   }
-  log_difference(*node_.topology.current(), next);
+  log_difference(*topology_.current(), next);
   commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);
     // The change that came first may not be an edit, but a hand-over of slots by an earlier leader.
@@ -124,18 +127,18 @@ void Authority::decide_edit(Edit edit) {
 }
 
 void Authority::bootstrap(const Topology& topology, const Reply& reply) {
-  if (node_.is_durable()) {
+  if (durable_ != nullptr) {
     // The topology is published only once it is in the log: a server that lost it would create another
     // cluster.
-    return node_.found_cluster(topology,
-                               [this, reply, listed = topology.shards.front().replicas](bool is_created) {
-                                 reply(is_created ? EditStatus::kApplied : EditStatus::kNotAuthority,
-                                       is_created ? std::string() : why_not_bootstrapped(node_, listed));
-                               });
+    return hooks_.bootstrap_cluster(
+        topology, [this, reply, listed = topology.shards.front().replicas](bool is_created) {
+          reply(is_created ? EditStatus::kApplied : EditStatus::kNotAuthority,
+                is_created ? std::string() : why_not_bootstrapped(shard_, listed));
+        });
   }
   has_decided_ = true;
-  node_.topology.offer(std::make_shared<const Topology>(topology));
-  log::info("created cluster {} with {} shards", node_.topology.cluster().hex(), topology.shards.size());
+  topology_.offer(std::make_shared<const Topology>(topology));
+  log::info("created cluster {} with {} shards", topology_.cluster().hex(), topology.shards.size());
   reply(EditStatus::kApplied, {});
 }
 
@@ -144,7 +147,7 @@ void Authority::bootstrap(const Topology& topology, const Reply& reply) {
 // Each topology is sent to every process and many clients. So if hundreds of shards hand over slots, a few
 // topologies settle all of it.
 std::chrono::microseconds Authority::until_settling() const {
-  const MonoTime now = node_.world.clock.turn_time();
+  const MonoTime now = world_.clock.turn_time();
   const bool are_few = now - settled_at_.front() >= std::chrono::seconds(1);
   return are_few ? std::chrono::microseconds(0) : settled_at_.back() + kSettlingPause - now;
 }
@@ -158,11 +161,12 @@ void Authority::settle_hand_overs() {
     for (const auto& item : asked) item.second(is_made ? status : EditStatus::kNotReady, message);
   };
   if (!may_decide())
-    return reply(EditStatus::kNotReady, node_.self.text() + " is not the leader of the authority");
-  const std::optional<Topology> next = ringhold::settle_hand_overs(*node_.topology.current(), all);
+    return reply(EditStatus::kNotReady,
+                 shard_.placement().self().text() + " is not the leader of the authority");
+  const std::optional<Topology> next = ringhold::settle_hand_overs(*topology_.current(), all);
   if (!next) return reply(EditStatus::kApplied, {});  // settled earlier
   std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
-  settled_at_.back() = node_.world.clock.turn_time();
+  settled_at_.back() = world_.clock.turn_time();
   commit(*next, reply);
 }
 
@@ -171,28 +175,28 @@ void Authority::settle_hand_overs() {
 void Authority::commit(const Topology& next, const Reply& reply) {
   if (!leads_its_log()) {
     return reply(EditStatus::kNotAuthority,
-                 fmt::format("{} is not the leader of the authority", node_.self.text()));
+                 fmt::format("{} is not the leader of the authority", shard_.placement().self().text()));
   }
-  if (node_.is_durable()) return commit_by_log(next, reply);
+  if (durable_ != nullptr) return commit_by_log(next, reply);
   has_decided_ = true;
-  node_.topology.offer(std::make_shared<const Topology>(next));
+  topology_.offer(std::make_shared<const Topology>(next));
   reply(EditStatus::kApplied, {});
 }
 
 void Authority::commit_by_log(const Topology& next, const Reply& reply) {
-  Replica& replica = *node_.replica;
-  const TopologyVersion before = node_.topology.version();
+  Replica& replica = *durable_->replica();
+  const TopologyVersion before = topology_.version();
   // The present topology may not be in the log yet.
-  if (replica.topology_version() < before) replica.propose_topology({}, node_.topology.message().payload, {});
+  if (replica.topology_version() < before) replica.propose_topology({}, topology_.message().payload, {});
   is_deciding_ = true;
   replica.propose_topology(before, encode_topology(next), [this, reply, before, next] {
     // The server adopts the log's topology in a deferred task, which runs before this one.
-    node_.world.scheduler.defer([this, reply, before, next] {
+    world_.scheduler.defer([this, reply, before, next] {
       is_deciding_ = false;
       // An earlier leader may have had another edit with the same version in flight.
-      if (*node_.topology.current() == next) {
+      if (*topology_.current() == next) {
         reply(EditStatus::kApplied, {});
-      } else if (node_.topology.version() == before) {
+      } else if (topology_.version() == before) {
         reply(EditStatus::kNotAuthority, kNewLeader);
       } else {
         reply(EditStatus::kConflict, "the topology was changed by another edit at the same time");
@@ -208,18 +212,18 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
 // never will be.
 void Authority::report_whether_settled(TopologyVersion version, const Reply& reply) const {
   const auto answer = [this, version, reply](bool decides) {
-    if (version < node_.topology.version()) return reply(EditStatus::kConflict, {});
-    if (!decides || node_.topology.version() != version)
+    if (version < topology_.version()) return reply(EditStatus::kConflict, {});
+    if (!decides || topology_.version() != version)
       return reply(EditStatus::kNotReady, "it is not the leader of the authority");
     if (is_deciding_) return reply(EditStatus::kNotReady, "an edit is in progress");
     reply(EditStatus::kSettled, {});
   };
   const bool decides = is_of_authority(decider());
-  if (!node_.is_durable()) return answer(decides);
-  if (!decides || !node_.replica_leads()) return answer(false);
-  node_.replica->confirm_reads([this, answer](bool leads) {
+  if (durable_ == nullptr) return answer(decides);
+  if (!decides || !shard_.leads()) return answer(false);
+  shard_.confirm_reads([this, answer](bool leads) {
     // Deferred, so that a topology that has just been applied is adopted first.
-    node_.world.scheduler.defer([answer, leads] { answer(leads); });
+    world_.scheduler.defer([answer, leads] { answer(leads); });
   });
 }
 

@@ -20,16 +20,20 @@
 
 #include "cluster/control/decision.h"
 #include "cluster/peer/messages.h"
-#include "common/reactor/clock.h"
-#include "common/reactor/scheduler.h"
+#include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
 
-struct Node;
-
 class Authority {
  public:
-  explicit Authority(Node& node);
+  struct Hooks {
+    // See Joiner::bootstrap_cluster. Called at a durable shard only.
+    std::function<void(Topology topology, std::function<void(bool is_created)> done)> bootstrap_cluster;
+    // The name of a connected proxy or server that does not support that level; empty if all do.
+    std::function<std::string(ReleaseLevel level)> older_caller;
+  };
+  // `durable` is `shard`, or null at a cache.
+  Authority(const World& world, LocalShard& shard, DurableShard* durable, Hooks hooks);
 
   // Carries out the request, or refuses it; imports go to SlotImporter. `done` gets the answer, perhaps at
   // once. After kApplied and kConflict, the current topology is the one that the sender should see.
@@ -60,7 +64,11 @@ class Authority {
   void commit_by_log(const Topology& next, const Reply& reply);
   void report_whether_settled(TopologyVersion version, const Reply& reply) const;
 
-  Node& node_;
+  World world_;
+  LocalShard& shard_;
+  DurableShard* const durable_;
+  TopologyHolder& topology_;
+  Hooks hooks_;
   std::deque<Edit> edits_;                              // edits that wait for the current change
   std::vector<std::pair<HandOver, Reply>> hand_overs_;  // likewise
   std::unique_ptr<Timer> settle_timer_;                 // for hand_overs_

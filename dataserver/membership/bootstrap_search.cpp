@@ -11,8 +11,8 @@
 namespace ringhold {
 
 void BootstrapSearch::tick() {
-  if (!node_.authority.may_decide()) return servers_.clear();
-  if (std::exchange(version_, node_.topology.version()) != node_.topology.version()) {
+  if (!authority_.may_decide()) return servers_.clear();
+  if (std::exchange(version_, topology_.version()) != topology_.version()) {
     caches_.clear();
     for (const auto& item : servers_) item.second.link->show_topology();
   }
@@ -21,7 +21,7 @@ void BootstrapSearch::tick() {
   if (shards.empty() || is_appointing_) return;
   control::Servers known;
   for (const auto& [address, server] : servers_) known[address] = facts_of(*server.link, server.pong);
-  const MonoTime now = node_.world.clock.turn_time();
+  const MonoTime now = world_.clock.turn_time();
   std::vector<ShardFounder> founders = founders_of(known, shards, now);
   if (!founders.empty()) return appoint(std::move(founders));
   for (const ShardSpec& shard : shards) {
@@ -32,9 +32,8 @@ void BootstrapSearch::tick() {
 std::vector<ShardSpec> BootstrapSearch::open_shards() {
   std::vector<ShardSpec> shards;
   std::size_t links = 0;
-  for (const Shard& shard : node_.topology.current()->shards) {
-    if (shard.is_durable() || shard.name == node_.topology.current()->authority ||
-        caches_.contains(shard.name))
+  for (const Shard& shard : topology_.current()->shards) {
+    if (shard.is_durable() || shard.name == topology_.current()->authority || caches_.contains(shard.name))
       continue;
     links += shard.replicas.size();
     if (links > limits::kFounderLinks && !shards.empty()) break;
@@ -55,20 +54,20 @@ void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   for (const Address& address : wanted) {
     Server& server = servers_[address];
     if (server.link != nullptr) continue;
-    server.link = std::make_unique<PeerLink>(node_.world, PeerLinkOptions{address, "data server"},
-                                             node_.topology, handler);
+    server.link =
+        std::make_unique<PeerLink>(world_, PeerLinkOptions{address, "data server"}, topology_, handler);
   }
 }
 
 void BootstrapSearch::appoint(std::vector<ShardFounder> founders) {
-  const Topology& topology = *node_.topology.current();
+  const Topology& topology = *topology_.current();
   const std::string same = format_servers_file({topology.specs()});
   EditMessage edit;
   edit.expected = topology.version;
   edit.servers = same;
   edit.founders = std::move(founders);
   is_appointing_ = true;
-  node_.authority.handle(edit, guard_.wrap([this](const EditResultMessage& result) {
+  authority_.handle(edit, guard_.wrap([this](const EditResultMessage& result) {
     is_appointing_ = false;
     if (result.status == EditStatus::kRefused)
       log::warn("cannot choose the server that creates a new shard: {}", result.message);

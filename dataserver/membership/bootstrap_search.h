@@ -16,13 +16,14 @@
 #include "cluster/control/servers.h"
 #include "cluster/upstream/peer_link.h"
 #include "common/base/guard.h"
-#include "dataserver/node.h"
+#include "dataserver/membership/authority.h"
 
 namespace ringhold {
 
 class BootstrapSearch final : private PeerLinkHandler {
  public:
-  explicit BootstrapSearch(Node& node) : node_(node) {}
+  BootstrapSearch(const World& world, TopologyHolder& topology, Authority& authority)
+      : world_(world), topology_(topology), authority_(authority) {}
 
   // Every limits::kHousekeepingInterval.
   void tick();
@@ -40,7 +41,9 @@ class BootstrapSearch final : private PeerLinkHandler {
   void sync_links(const std::vector<ShardSpec>& shards);
   void appoint(std::vector<ShardFounder> founders);
 
-  Node& node_;
+  World world_;
+  TopologyHolder& topology_;
+  Authority& authority_;
   std::map<Address, Server> servers_;
   TopologyVersion version_;       // the topology that the next two refer to
   std::set<std::string> caches_;  // names of shards whose servers are caches

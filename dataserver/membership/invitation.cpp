@@ -7,13 +7,15 @@
 
 namespace ringhold {
 
-Invitation::Invitation(Node& node, const Address& invitee, Done done)
-    : node_(node),
+Invitation::Invitation(const World& world, Placement& placement, const Address& invitee,
+                       std::chrono::milliseconds timeout, Done done)
+    : scheduler_(world.scheduler),
+      self_(placement.self()),
       done_(std::move(done)),
-      timer_(node.world.scheduler.make_timer([this] { on_timer(); })),
-      link_(node.world, PeerLinkOptions{invitee, "data server"}, node.topology,
+      timer_(world.scheduler.make_timer([this] { on_timer(); })),
+      link_(world, PeerLinkOptions{invitee, "data server"}, placement.topology(),
             static_cast<PeerLinkHandler&>(*this)) {
-  timer_->start(node.options.deadline);
+  timer_->start(timeout);
 }
 
 void Invitation::on_link_up(PeerLink& link) {
@@ -23,7 +25,7 @@ void Invitation::on_link_up(PeerLink& link) {
   if (!link.leadership().leader.empty())
     return end(Error{
         fmt::format("{} already belongs to a shard, whose leader is {}", invitee, link.leadership().leader)});
-  write_message(link.output(), InviteMessage{node_.self.text()});
+  write_message(link.output(), InviteMessage{self_.text()});
   link.flush();
   end({});
 }
@@ -39,7 +41,7 @@ void Invitation::on_timer() {
 void Invitation::end(const Result<void>& outcome) {
   if (!done_) return;
   timer_->stop();
-  node_.world.scheduler.defer([done = std::exchange(done_, nullptr), outcome] { done(outcome); });
+  scheduler_.defer([done = std::exchange(done_, nullptr), outcome] { done(outcome); });
 }
 
 }  // namespace ringhold

@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "cluster/upstream/peer_link.h"
-#include "dataserver/node.h"
+#include "dataserver/shard/placement.h"
 
 namespace ringhold {
 
@@ -15,7 +15,8 @@ class Invitation final : private PeerLinkHandler {
   // `done` is called once, in a later callback. The message is sent at the end of that turn; after that the
   // invitation can be destroyed.
   using Done = std::function<void(const Result<void>&)>;
-  Invitation(Node& node, const Address& invitee, Done done);
+  Invitation(const World& world, Placement& placement, const Address& invitee,
+             std::chrono::milliseconds timeout, Done done);
   bool is_over() const { return !done_; }
 
  private:
@@ -24,7 +25,8 @@ class Invitation final : private PeerLinkHandler {
   void on_timer();
   void end(const Result<void>& outcome);
 
-  Node& node_;
+  Scheduler& scheduler_;
+  const Address& self_;
   Done done_;
   std::unique_ptr<Timer> timer_;
   PeerLink link_;

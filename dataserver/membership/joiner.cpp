@@ -14,11 +14,17 @@
 
 namespace ringhold {
 
-Joiner::Joiner(Node& node)
-    : node_(node), directory_(node.options.data_dir + "/raft"), members_(node, identity_) {}
+Joiner::Joiner(const World& world, const DataServerOptions& options, DurableShard& shard)
+    : world_(world),
+      options_(options),
+      shard_(shard),
+      placement_(shard.placement()),
+      join_(options.join),
+      directory_(options.data_dir + "/raft"),
+      members_(world, options, shard, identity_) {}
 
 Joiner::~Joiner() {
-  node_.durable->close_replica();
+  shard_.close_replica();
 }
 
 // --- identity and start ---
@@ -26,20 +32,20 @@ Joiner::~Joiner() {
 void Joiner::start(const Done& done) {
   if (const Result<void> opened = open_directory(); !opened) return end_start(done, opened);
   if (!identity_.replica.value.is_none()) return on_identity_saved(done);
-  identity_.replica.value = draw_id(node_.world.rng);
-  saver_ = std::make_unique<raft_io::IdentitySaver>(node_.world.disk, directory_);
+  identity_.replica.value = draw_id(world_.rng);
+  saver_ = std::make_unique<raft_io::IdentitySaver>(world_.disk, directory_);
   saver_->save(identity_, [this, done](const Result<void>& saved) {
     saved.ok() ? on_identity_saved(done) : done(saved);
   });
 }
 
 void Joiner::end_start(const Done& done, const Result<void>& outcome) {
-  node_.world.scheduler.post(guard_.wrap([done, outcome] { done(outcome); }));
+  world_.scheduler.post(guard_.wrap([done, outcome] { done(outcome); }));
 }
 
 Result<void> Joiner::open_directory() {
-  Disk& disk = node_.world.disk;
-  const std::string& data_dir = node_.options.data_dir;
+  Disk& disk = world_.disk;
+  const std::string& data_dir = options_.data_dir;
   // With this path, the directory would look empty, and the keys lost.
   if (disk.file_exists(raft_io::identity_path(data_dir))) {
     return Error{fmt::format(
@@ -62,59 +68,56 @@ Result<void> Joiner::open_directory() {
 }
 
 void Joiner::on_identity_saved(const Done& done) {
-  node_.durable->set_replica_id(identity_.replica.value);
+  shard_.set_replica_id(identity_.replica.value);
   has_identity_ = true;
-  if (identity_.has_log && node_.options.bootstrap) {
+  if (identity_.has_log && options_.bootstrap) {
     return end_start(done, Error{fmt::format("{} already holds a replica of shard {}: no shard was created",
-                                             node_.options.data_dir, identity_.shard.hex())});
+                                             options_.data_dir, identity_.shard.hex())});
   }
   if (identity_.has_log) return start_replica({}, done);
-  const bool is_standalone = node_.options.name.empty() && node_.options.join.empty();
-  if (is_standalone || node_.options.bootstrap) {
-    if (identity_.shard.is_none()) identity_.shard = draw_id(node_.world.rng);
-    identity_.shard_name = node_.options.name;
+  const bool is_standalone = options_.name.empty() && join_.empty();
+  if (is_standalone || options_.bootstrap) {
+    if (identity_.shard.is_none()) identity_.shard = draw_id(world_.rng);
+    identity_.shard_name = options_.name;
     return start_replica(only_self(), done);
   }
-  log::info("{} is empty: this server waits {}", node_.options.data_dir,
-            node_.options.join.empty()
-                ? fmt::format("until the servers.json of a proxy lists {}", node_.self.text())
-                : fmt::format("for the shard at {} to add it", node_.options.join));
+  log::info("{} is empty: this server waits {}", options_.data_dir,
+            join_.empty()
+                ? fmt::format("until the servers.json of a proxy lists {}", placement_.self().text())
+                : fmt::format("for the shard at {} to add it", join_));
   follow_topology();
   end_start(done, {});
 }
 
 raft::Membership Joiner::only_self() const {
-  return raft::Membership({{identity_.replica, node_.self.text(), raft::MemberRole::kVoter}});
+  return raft::Membership({{identity_.replica, placement_.self().text(), raft::MemberRole::kVoter}});
 }
 
 // If this server has no shard yet, the topology may assign it to one.
 void Joiner::follow_topology() {
-  const TopologyPtr& topology = node_.topology.current();
+  const TopologyPtr& topology = placement_.topology().current();
   // New slots are served only once the topology is in the log.
-  if (node_.replica_leads()) write_topology();
-  if (node_.replica != nullptr || topology == nullptr || node_.identity().replica.is_none()) return;
-  const control::Part part = part_of(*topology, node_.identity());
+  if (shard_.leads()) write_topology();
+  if (replica() != nullptr || topology == nullptr || shard_.identity().replica.is_none()) return;
+  const control::Part part = part_of(*topology, shard_.identity());
   const bool bootstraps = part == control::Part::kFounder;
   if (!bootstraps && part != control::Part::kJoiner) return;
-  const Shard* shard = topology->find_shard_at(node_.self);
+  const Shard* shard = topology->find_shard_at(placement_.self());
   identity_.cluster = topology->cluster;
   identity_.shard = shard->id;
   identity_.shard_name = shard->name;
   log::info("this server {} shard '{}' ({})", bootstraps ? "creates" : "asks to join", shard->name,
             shard->id.hex());
-  start_replica(bootstraps ? only_self() : raft::Membership(), [this](const Result<void>& outcome) {
-    if (!outcome.ok()) node_.durable->fail(outcome.error().message);
-  });
+  start_replica(bootstraps ? only_self() : raft::Membership());
 }
 
 // The shard must exist first, because the topology is written to the shard's log. If this is interrupted, the
 // next attempt continues with the same cluster id.
 void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done) {
-  if (first_topology_ || node_.identity().replica.is_none() ||
-      (node_.replica != nullptr && !node_.replica->leads()))
+  if (first_topology_ || shard_.identity().replica.is_none() || (replica() != nullptr && !replica()->leads()))
     return done(false);
-  Shard& own =
-      topology.shards[static_cast<std::size_t>(topology.find_shard_at(node_.self) - topology.shards.data())];
+  Shard& own = topology.shards[static_cast<std::size_t>(topology.find_shard_at(placement_.self()) -
+                                                        topology.shards.data())];
   if (!identity_.shard.is_none()) own.id = identity_.shard;
   if (!identity_.cluster.is_none()) topology.cluster = identity_.cluster;
   own.founder = identity_.replica.value;
@@ -123,107 +126,102 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   identity_.shard_name = own.name;
   log::info("creating cluster {}; shards: {}", topology.cluster.hex(), topology.shards.size());
   first_topology_ = FirstTopology{std::move(topology), std::move(done)};
-  if (node_.replica != nullptr) return write_first_topology();
-  start_replica(only_self(), [this](const Result<void>& outcome) {
-    if (!outcome.ok()) node_.durable->fail(outcome.error().message);
-  });
+  if (replica() != nullptr) return write_first_topology();
+  start_replica(only_self());
 }
 
 void Joiner::write_first_topology() {
-  node_.replica->propose_topology({}, encode_topology(first_topology_->topology),
-                                  [this, life = guard_.watch()] {
-                                    if (life.expired()) return;
-                                    // Deferred, so that the topology that has just been applied is adopted
-                                    // first.
-                                    node_.world.scheduler.defer([this, life] {
-                                      if (life.expired() || !first_topology_) return;
-                                      const auto done = std::move(first_topology_->done);
-                                      first_topology_.reset();
-                                      done(node_.topology.current() != nullptr);
-                                    });
-                                  });
+  const auto finish = guard_.wrap([this] {
+    if (!first_topology_) return;
+    const auto done = std::move(first_topology_->done);
+    first_topology_.reset();
+    done(placement_.topology().current() != nullptr);
+  });
+  // Deferred, so that the topology that has just been applied is adopted first.
+  replica()->propose_topology({}, encode_topology(first_topology_->topology),
+                              guard_.wrap([this, finish] { world_.scheduler.defer(finish); }));
 }
 
-// `initial`: the members of a shard that this replica creates; otherwise empty.
+// `initial`: the members of a shard that this replica creates; otherwise empty. Without `done`, an error
+// stops the server.
 void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
-  node_.durable->open_replica(directory_, identity_, initial, [this, done](const Result<void>& outcome) {
+  shard_.open_replica(directory_, identity_, initial, [this, done](const Result<void>& outcome) {
     // A standalone shard, or one made with --bootstrap, serves everything until there is a topology.
-    if (outcome.ok() && identity_.cluster.is_none() && node_.topology.current() == nullptr)
-      node_.ownership.serve_alone();
-    node_.shard.observers().notify(&ShardObserver::on_members_changed);
-    done(outcome);
+    if (outcome.ok() && identity_.cluster.is_none() && placement_.topology().current() == nullptr)
+      placement_.ownership().serve_alone();
+    shard_.observers().notify(&ShardObserver::on_members_changed);
+    if (done) return done(outcome);
+    if (!outcome.ok()) shard_.fail(outcome.error().message);
   });
 }
 
-// --- what the replica says ---
-
 void Joiner::on_election() {
-  if (const bool leads = node_.replica->leads(); leads != std::exchange(led_, leads)) {
+  if (const bool leads = replica()->leads(); leads != std::exchange(led_, leads)) {
     log::info("this server {} {} in term {}", leads ? "leads" : "is no longer the leader of",
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
-              node_.replica->leadership().term);
+              replica()->leadership().term);
   }
-  if (on_transferred_ && !node_.replica->leads()) std::exchange(on_transferred_, nullptr)();
-  if (first_topology_ && node_.replica->leads()) write_first_topology();
+  if (on_transferred_ && !replica()->leads()) std::exchange(on_transferred_, nullptr)();
+  if (first_topology_ && replica()->leads()) write_first_topology();
 }
 
 // --- members ---
 
 // A replica that was removed while it was down learns that from others: its own log still lists it.
 bool Joiner::is_member() const {
-  const raft::Core* core = node_.replica->core();
+  const raft::Core* core = replica()->core();
   if (core == nullptr || core->removed()) return false;
   const raft::Member* self = core->membership().find(identity_.replica);
-  return self != nullptr && self->address == node_.self.text();
+  return self != nullptr && self->address == placement_.self().text();
 }
 
 // The log lists this replica as a member, but that entry may not be committed, and could be lost with the
 // leader.
 bool Joiner::is_joining() const {
-  const raft::Core& core = *node_.replica->core();
+  const raft::Core& core = *replica()->core();
   return core.membership().find(identity_.replica) != nullptr &&
          core.log().membership_at(core.applied()).find(identity_.replica) == nullptr;
 }
 
 // A replica without a leader may have been removed without knowing it.
 bool Joiner::has_joined() const {
-  return is_member() && !is_joining() && node_.replica->core()->leader();
+  return is_member() && !is_joining() && replica()->core()->leader();
 }
 
 // A removed replica asks to join again only if the topology lists it or another replica invites it. It may
 // not know that its removal is committed, and its command line may still have --join.
 bool Joiner::is_wanted() const {
-  const raft::Core& core = *node_.replica->core();
+  const raft::Core& core = *replica()->core();
   const bool has_moved = !core.removed() && core.membership().find(identity_.replica) != nullptr;
-  return has_moved || is_invited_ || !node_.ownership.shard().empty();
+  return has_moved || is_invited_ || !placement_.ownership().shard().empty();
 }
 
 void Joiner::tick() {
-  const MonoTime now = node_.world.clock.turn_time();
+  const MonoTime now = world_.clock.turn_time();
   if (!has_identity_ || now < next_check_at_) return;
   next_check_at_ = now + limits::kJoinInterval;
   if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
-  if (node_.replica == nullptr) {
+  if (replica() == nullptr) {
     follow_topology();
-    if (node_.replica == nullptr && !node_.options.join.empty()) connect_to_members();
+    if (replica() == nullptr && !join_.empty()) connect_to_members();
     return;
   }
-  if (node_.replica->core() == nullptr) return;
+  if (replica()->core() == nullptr) return;
   watch_leader(now);
   // --join counts as an invitation while the log is empty.
-  is_invited_ = !has_joined() && (is_invited_ || node_.replica->core()->membership().empty() || is_joining());
-  if (!is_member() && is_wanted() && !node_.shard.placement().is_misplaced()) {
+  is_invited_ = !has_joined() && (is_invited_ || replica()->core()->membership().empty() || is_joining());
+  if (!is_member() && is_wanted() && !placement_.is_misplaced()) {
     ask_to_join();
   } else {
     join_links_.clear();
   }
-  if (node_.replica_leads()) write_topology();
+  if (shard_.leads()) write_topology();
   members_.tick();
 }
 
 // The warning names the voters, because servers.json may not list them any more.
 void Joiner::watch_leader(MonoTime now) {
-  if (!is_member() || !node_.replica->leadership().leader.empty()) {
+  if (!is_member() || !replica()->leadership().leader.empty()) {
     leaderless_since_.reset();
     is_leaderless_logged_ = false;
     return;
@@ -231,7 +229,7 @@ void Joiner::watch_leader(MonoTime now) {
   if (!leaderless_since_) leaderless_since_ = now;
   if (is_leaderless_logged_ || now - *leaderless_since_ < limits::kRecallPatience) return;
   is_leaderless_logged_ = true;
-  const raft::Membership& members = node_.replica->core()->membership();
+  const raft::Membership& members = replica()->core()->membership();
   std::vector<std::string> voters;
   for (const raft::Member& one : members.members()) {
     if (one.role == raft::MemberRole::kVoter) voters.push_back(one.address);
@@ -243,26 +241,26 @@ void Joiner::watch_leader(MonoTime now) {
 
 // Writes this server's topology to the log if that has an older one.
 void Joiner::write_topology() {
-  const TopologyVersion version = node_.topology.version();
-  if (version <= node_.replica->topology_version() || version == writing_) return;
+  const TopologyVersion version = placement_.topology().version();
+  if (version <= replica()->topology_version() || version == writing_) return;
   writing_ = version;
-  node_.replica->propose_topology({}, node_.topology.message().payload,
-                                  guard_.wrap([this] { writing_ = {}; }));
+  replica()->propose_topology({}, placement_.topology().message().payload,
+                              guard_.wrap([this] { writing_ = {}; }));
 }
 
 void Joiner::connect_to_members() {
   std::vector<Address> wanted;
-  if (const TopologyPtr& topology = node_.topology.current(); topology != nullptr) {
-    const Shard* shard = topology->find_shard_at(node_.self);
+  if (const TopologyPtr& topology = placement_.topology().current(); topology != nullptr) {
+    const Shard* shard = topology->find_shard_at(placement_.self());
     if (shard != nullptr) wanted = shard->replicas;
   }
-  if (const auto join = parse_address(node_.options.join); join.ok()) wanted.push_back(*join);
+  if (const auto join = parse_address(join_); join.ok()) wanted.push_back(*join);
   // Only the leader can add this replica, and the other replicas know the leader.
   for (const auto& link : join_links_) {
     if (const auto leader = parse_address(link->leadership().leader); link->up() && leader.ok())
       wanted.push_back(*leader);
   }
-  std::erase(wanted, node_.self);
+  std::erase(wanted, placement_.self());
   std::erase_if(join_links_, [&wanted](const auto& link) {
     return std::find(wanted.begin(), wanted.end(), link->address()) == wanted.end();
   });
@@ -271,15 +269,15 @@ void Joiner::connect_to_members() {
     const bool is_there = std::any_of(join_links_.begin(), join_links_.end(),
                                       [&address](const auto& link) { return link->address() == address; });
     if (is_there) continue;
-    join_links_.push_back(std::make_unique<PeerLink>(node_.world, PeerLinkOptions{address, "data server"},
-                                                     node_.topology, handler));
+    join_links_.push_back(std::make_unique<PeerLink>(world_, PeerLinkOptions{address, "data server"},
+                                                     placement_.topology(), handler));
   }
 }
 
 void Joiner::ask_to_join() {
-  const JoinMessage join{identity_.shard, identity_.replica.value, node_.self.text(), node_.options.level};
+  const JoinMessage join{identity_.shard, identity_.replica.value, placement_.self().text(), options_.level};
   // This replica may be the leader, at a new address.
-  if (node_.replica_leads()) return members_.on_join(join);
+  if (shard_.leads()) return members_.on_join(join);
   connect_to_members();
   for (const auto& link : join_links_) {
     if (!link->up()) continue;
@@ -290,34 +288,31 @@ void Joiner::ask_to_join() {
 
 // With --join, the first pong names the shard.
 void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
-  if (node_.replica != nullptr || node_.options.join.empty() || pong.shard.is_none()) return;
+  if (replica() != nullptr || join_.empty() || pong.shard.is_none()) return;
   identity_.shard = pong.shard;
-  identity_.shard_name = node_.options.name;
-  node_.world.scheduler.defer(guard_.wrap([this] {
-    if (node_.replica != nullptr) return;
-    start_replica({}, [this](const Result<void>& outcome) {
-      if (!outcome.ok()) node_.durable->fail(outcome.error().message);
-    });
+  identity_.shard_name = options_.name;
+  world_.scheduler.defer(guard_.wrap([this] {
+    if (replica() != nullptr) return;
+    start_replica({});
   }));
 }
 
 void Joiner::on_invite(const std::string& address) {
-  if (!has_identity_ || (is_invited_ && node_.options.join == address)) return;
-  const bool is_taken = node_.replica == nullptr ? !node_.options.join.empty()
-                                                 : node_.replica->core() == nullptr || has_joined();
+  if (!has_identity_ || (is_invited_ && join_ == address)) return;
+  const bool is_taken = replica() == nullptr ? !join_.empty() : replica()->core() == nullptr || has_joined();
   if (is_taken) return;
   log::info("the replica at {} asks this server to join its shard", address);
-  node_.options.join = address;
+  join_ = address;
   is_invited_ = true;
 }
 
 void Joiner::transfer_leadership(std::function<void()> done) {
-  const bool asked = node_.replica != nullptr && node_.replica->leads() &&
-                     node_.replica->core()->membership().voters() > 1 &&
-                     node_.replica->transfer(std::nullopt).empty();
-  if (!asked || !node_.replica->leads()) return done();
+  const bool asked = replica() != nullptr && replica()->leads() &&
+                     replica()->core()->membership().voters() > 1 &&
+                     replica()->transfer(std::nullopt).empty();
+  if (!asked || !replica()->leads()) return done();
   on_transferred_ = std::move(done);
-  transfer_deadline_ = node_.world.clock.turn_time() + limits::kHandOverPatience;
+  transfer_deadline_ = world_.clock.turn_time() + limits::kHandOverPatience;
 }
 
 }  // namespace ringhold

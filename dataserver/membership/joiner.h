@@ -4,8 +4,7 @@
 //   the directory has a log ──────────────────────────────────────────────────▶ continues with it
 //   empty, no --name ─────────────────────────────────────────────────────────▶ creates a shard of one
 //   empty, --name: waits for a topology that lists it ─┬─ as bootstrap replica ─▶ creates the shard
-//                                                      └─ else asks the others to add it, until it is a
-//                                                      member
+//                                                      └─ else asks the others to add it, until they do
 //
 // The replica's id is durable before it is sent to other processes, and a shard's bootstrap replica never
 // changes. So a replica whose directory was wiped counts as a new one, which can only join.
@@ -21,13 +20,12 @@
 #include "cluster/upstream/peer_link.h"
 #include "common/base/guard.h"
 #include "dataserver/membership/member_keeper.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
 class Joiner final : public ShardObserver, private PeerLinkHandler {
  public:
-  explicit Joiner(Node& node);
+  Joiner(const World& world, const DataServerOptions& options, DurableShard& shard);
   ~Joiner() override;
 
   // Reads the directory. `done` is called in a later turn, when the replica has started, or is waiting to
@@ -45,17 +43,18 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   void tick();
   // Transfers the leadership, if possible, before this server stops. `done` is called once, perhaps at once.
   void transfer_leadership(std::function<void()> done);
+  void on_election() override;
 
  private:
-  void on_election() override;
   // PeerLinkHandler, for join_links_
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
 
+  Replica* replica() const { return shard_.replica(); }
   Result<void> open_directory();
   void on_identity_saved(const Done& done);
   void end_start(const Done& done, const Result<void>& outcome);
   raft::Membership only_self() const;
-  void start_replica(const raft::Membership& initial, const Done& done);
+  void start_replica(const raft::Membership& initial, const Done& done = {});
   void write_topology();
   void write_first_topology();
   void connect_to_members();
@@ -66,7 +65,11 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   bool has_joined() const;
   bool is_wanted() const;
 
-  Node& node_;
+  World world_;
+  const DataServerOptions& options_;
+  DurableShard& shard_;
+  Placement& placement_;
+  std::string join_;  // --join, or the address of the last invitation
   std::string directory_;
   std::unique_ptr<FileLock> lock_;
   raft_io::Identity identity_;

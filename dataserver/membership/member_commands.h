@@ -1,5 +1,5 @@
 // MEMBER ADD, REMOVE and TRANSFER at a data server. (MEMBER LIST is in cluster/admin. In a cluster with a
-// topology, the proxy carries out ADD and REMOVE.)
+// topology, the proxy carries out ADD and REMOVE.) `shard` is null at a cache.
 #pragma once
 
 #include <span>
@@ -9,14 +9,14 @@
 #include "common/command/command_table.h"
 #include "common/reactor/address.h"
 #include "common/resp/reply_writer.h"
-#include "dataserver/node.h"
+#include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
 
 // REMOVE and TRANSFER. Writes one reply. Precondition: the client's role was checked.
-void execute_member_command(Node& node, const CommandRow& row, std::span<const std::string_view> args,
-                            ReplyWriter& reply);
-// ADD: the server to invite (Node::invite), or an error.
-Result<Address> server_to_invite(const Node& node, std::span<const std::string_view> args);
+void execute_member_command(DurableShard* shard, const CommandRow& row,
+                            std::span<const std::string_view> args, ReplyWriter& reply);
+// ADD: the server to invite (MemberKeeper::invite), or an error.
+Result<Address> server_to_invite(DurableShard* shard, std::span<const std::string_view> args);
 
 }  // namespace ringhold

@@ -6,9 +6,9 @@
 
 namespace ringhold {
 
-control::LedShard MemberKeeper::shard() const {
-  const raft::Core& core = *node_.replica->core();
-  control::LedShard shard{identity_.shard, node_.self, {}};
+control::LedShard MemberKeeper::led_shard() const {
+  const raft::Core& core = *shard_.replica()->core();
+  control::LedShard shard{identity_.shard, shard_.placement().self(), {}};
   for (const raft::Member& member : core.membership().members()) {
     const raft::Progress* progress = core.progress(member.id);
     shard.members.push_back(progress == nullptr
@@ -20,23 +20,25 @@ control::LedShard MemberKeeper::shard() const {
 
 void MemberKeeper::on_join(const JoinMessage& join) {
   if (!leads()) return;
-  const auto wish = answer(join, node_.topology.current().get(), shard(), node_.world.clock.turn_time());
+  const auto wish =
+      answer(join, shard_.placement().topology().current().get(), led_shard(), world_.clock.turn_time());
   if (wish) change(*wish);
 }
 
 void MemberKeeper::invite(const Address& invitee, Invitation::Done done) {
-  invitations_.push_back(std::make_unique<Invitation>(node_, invitee, std::move(done)));
+  invitations_.push_back(
+      std::make_unique<Invitation>(world_, shard_.placement(), invitee, options_.deadline, std::move(done)));
 }
 
 void MemberKeeper::tick() {
   std::erase_if(invitations_, [](const auto& item) { return item->is_over(); });
-  const TopologyPtr& topology = node_.topology.current();
+  const TopologyPtr& topology = shard_.placement().topology().current();
   if (!leads() || topology == nullptr) return;
-  const auto todo = plan_.step(node_.world.clock.turn_time(), *topology, shard());
+  const auto todo = plan_.step(world_.clock.turn_time(), *topology, led_shard());
   if (todo.successor) {
     log::info("shard '{}': transferring leadership to {}: this server is no longer in servers.json",
               identity_.shard_name, todo.successor->address);
-    if (node_.replica->transfer(todo.successor->id).empty()) return;
+    if (shard_.replica()->transfer(todo.successor->id).empty()) return;
   }
   if (invitations_.empty()) {
     for (const Address& invitee : todo.to_invite) {
@@ -49,7 +51,7 @@ void MemberKeeper::tick() {
 }
 
 void MemberKeeper::change(const control::MemberChange& change) {
-  const std::string refused = node_.replica->change_membership(change.change);
+  const std::string refused = shard_.replica()->change_membership(change.change);
   if (refused.empty()) {
     log::info("shard '{}': {}", identity_.shard_name, change.what);
   } else {

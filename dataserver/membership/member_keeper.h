@@ -1,4 +1,4 @@
-// MemberKeeper: the leader's part in keeping its shard's members in line with the topology. The rules are in
+// MemberKeeper: at a leader, reconciles the shard's members with the topology. The rules are in
 // cluster/control/members.h.
 #pragma once
 
@@ -8,14 +8,16 @@
 #include "cluster/control/members.h"
 #include "cluster/raft_io/identity.h"
 #include "dataserver/membership/invitation.h"
-#include "dataserver/node.h"
+#include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
 
 class MemberKeeper {
  public:
-  // `identity` names the shard, and may still change. Both must outlive the object.
-  MemberKeeper(Node& node, const raft_io::Identity& identity) : node_(node), identity_(identity) {}
+  // `identity` names the shard, and may still change.
+  MemberKeeper(const World& world, const DataServerOptions& options, DurableShard& shard,
+               const raft_io::Identity& identity)
+      : world_(world), options_(options), shard_(shard), identity_(identity) {}
 
   // A replica asks to join a shard.
   void on_join(const JoinMessage& join);
@@ -27,11 +29,13 @@ class MemberKeeper {
  private:
   // Also true while the topology lists this server for another shard: other processes are not told then, and
   // another replica has to take over.
-  bool leads() const { return node_.replica != nullptr && node_.replica->leads(); }
-  control::LedShard shard() const;
+  bool leads() const { return shard_.replica() != nullptr && shard_.replica()->leads(); }
+  control::LedShard led_shard() const;
   void change(const control::MemberChange& change);
 
-  Node& node_;
+  World world_;
+  const DataServerOptions& options_;
+  DurableShard& shard_;
   const raft_io::Identity& identity_;
   control::MemberPlan plan_;
   std::vector<std::unique_ptr<Invitation>> invitations_;

@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "dataserver/node.h"
+#include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
 
@@ -18,14 +18,15 @@ class NewGroup {
  public:
   // A line for the operator; or an error with what the operator must know first.
   using Done = std::function<void(const Result<std::string>&)>;
-  // `confirmation`: the shard's id in hex, or another text to get the explanation. Precondition: `node` has
-  // read its directory. `done` is called once, perhaps at once.
-  NewGroup(Node& node, const std::string& confirmation, Done done);
+  // `confirmation`: the shard's id in hex, or another text to get the explanation. `shard` is null at a
+  // cache. Precondition: the data directory has been read. `done` is called once, perhaps at once.
+  NewGroup(Scheduler& scheduler, const DataServerOptions& options, DurableShard* shard,
+           const std::string& confirmation, Done done);
 
  private:
   void poll();
 
-  Node& node_;
+  DurableShard* shard_;
   Done done_;
   std::unique_ptr<Timer> timer_;
 };

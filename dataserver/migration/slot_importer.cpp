@@ -6,45 +6,33 @@
 #include <cstdlib>
 
 #include "common/base/limits.h"
-#include "dataserver/node.h"
 #include "dataserver/replica/entry_codec.h"
 
 namespace ringhold {
 
-namespace {
-
-// Why a durable shard cannot append the request to its log, or empty if it can.
-std::string why_not_logged(const Node& node) {
-  if (!node.replica_leads() || !node.replica->leads_with_all())
-    return fmt::format("{} does not lead its shard, or not yet", node.self.text());
-  if (node.log_level() >= kLevelOfMoves) return {};
-  return fmt::format("not all replicas of the shard of {} know that slots can move: upgrade them",
-                     node.self.text());
-}
-
-}  // namespace
-
 std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
-  const std::string self = node_.self.text();
-  if (std::string why = node_.is_durable() ? why_not_logged(node_) : std::string(); !why.empty()) return why;
-  const TopologyPtr& topology = node_.moves()->topology();
-  if (node_.served_shard().is_none() || topology == nullptr || topology->version < arrival.version)
+  const std::string self = shard_.placement().self().text();
+  if (shard_.serving_term() == 0) return fmt::format("{} does not lead its shard, or not yet", self);
+  if (shard_.state().level() < kLevelOfMoves)
+    return fmt::format("not all replicas of the shard of {} know that slots can move: upgrade them", self);
+  const TopologyPtr& topology = shard_.state().moves().topology();
+  if (shard_.served_shard().is_none() || topology == nullptr || topology->version < arrival.version)
     return fmt::format("{} has not heard of topology {} yet", self, arrival.version.text());
   const Shard* from = topology->find_shard(arrival.from);
-  if (!node_.is_durable() && from != nullptr && from->is_durable()) {
+  if (!shard_.identity().keeps_log && from != nullptr && from->is_durable()) {
     return fmt::format(
         "{} is a cache, and cannot take over keys that are kept on disk: start it with --data-dir", self);
   }
   if (arrival.step != Arrival::Step::kKeys) return {};
-  const std::uint64_t bytes = node_.store.live_bytes() + node_.moves()->hidden_bytes();
-  const bool is_full =
-      node_.shard.memory().bytes_max() != 0 && !node_.can_evict() && bytes > node_.shard.memory().bytes_max();
+  const std::uint64_t bytes = shard_.store().live_bytes() + shard_.state().moves().hidden_bytes();
+  const MemoryLimit& memory = shard_.memory();
+  const bool is_full = memory.bytes_max() != 0 && !memory.can_evict() && bytes > memory.bytes_max();
   return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
 }
 
 // Uses the smallest of several differences, because it contains the least network delay.
 std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
-  const UnixMs ahead = node_.fresh_log_time() - open.log_time;
+  const UnixMs ahead = shard_.clock().fresh() - open.log_time;
   if (std::abs(ahead) <= limits::kSameClockMax.count()) {
     comparisons_.erase(open.from);
     return 0;
@@ -60,7 +48,7 @@ std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
 }
 
 void SlotImporter::handle(const EditMessage& request, const Done& done) {
-  const ReleaseLevel level = node_.is_durable() ? node_.log_level() : kOwnLevel;
+  const ReleaseLevel level = shard_.state().level();
   const auto answer = [done, number = request.request, level](EditStatus status, const std::string& text) {
     done({number, status, text, EditAsk::kArrival, level});
   };
@@ -84,12 +72,13 @@ void SlotImporter::handle(const EditMessage& request, const Done& done) {
   step.from = arrival->from;
   step.attempt = arrival->attempt;
   step.place = arrival->place;
-  node_.log_move(std::move(entry), /*is_behind=*/false, [&node = node_, answer, step](bool is_applied) {
-    if (!is_applied) return answer(EditStatus::kNotReady, "its shard has changed its leader");
-    const bool has_it = node.moves()->has(step);
-    answer(has_it ? EditStatus::kApplied : EditStatus::kRefused,
-           has_it ? "" : "the other shard knows nothing of this attempt");
-  });
+  shard_.propose(std::move(entry), /*is_behind=*/false,
+                 [&moves = shard_.state().moves(), answer, step](bool is_applied) {
+                   if (!is_applied) return answer(EditStatus::kNotReady, "its shard has changed its leader");
+                   const bool has_it = moves.has(step);
+                   answer(has_it ? EditStatus::kApplied : EditStatus::kRefused,
+                          has_it ? "" : "the other shard knows nothing of this attempt");
+                 });
 }
 
 }  // namespace ringhold

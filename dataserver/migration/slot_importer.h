@@ -8,17 +8,13 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/peer/messages.h"
-#include "cluster/topology/topology.h"
-#include "dataserver/replica/entry_codec.h"
+#include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
 
-struct Node;
-
 class SlotImporter {
  public:
-  explicit SlotImporter(Node& node) : node_(node) {}
+  explicit SlotImporter(LocalShard& shard) : shard_(shard) {}
 
   // Imports one step (EditAsk::kArrival). kApplied: the step has taken effect, now or before; kRefused: this
   // shard knows nothing of the attempt, which has to begin again; kNotReady: not yet, and the message says
@@ -39,7 +35,7 @@ class SlotImporter {
   // How far this shard's log time is ahead of the sender's; nothing if the message may just have taken long.
   std::optional<UnixMs> time_ahead(const Arrival& open);
 
-  Node& node_;
+  LocalShard& shard_;
   std::map<Id128, Comparison> comparisons_;  // by the shard that hands over
 };
 

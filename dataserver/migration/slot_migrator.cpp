@@ -8,7 +8,6 @@
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "dataserver/migration/leader_client.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
@@ -26,12 +25,17 @@ constexpr std::chrono::milliseconds kHandshakeSpread{800};
 
 }  // namespace
 
-SlotMigrator::SlotMigrator(Node& node)
-    : node_(node),
-      topology_timer_(node.world.scheduler.make_timer([this] {
+SlotMigrator::SlotMigrator(const World& world, LocalShard& shard, Authority& authority, const LoadGauge& load)
+    : world_(world),
+      shard_(shard),
+      placement_(shard.placement()),
+      moves_(shard.state().moves()),
+      authority_(authority),
+      load_(load),
+      topology_timer_(world.scheduler.make_timer([this] {
         for (const auto& [id, leader] : leaders_) leader->show_topology();
       })),
-      pause_timer_(node.world.scheduler.make_timer([this] {
+      pause_timer_(world.scheduler.make_timer([this] {
         is_paused_ = false;
         reconcile();
       })) {}
@@ -41,22 +45,21 @@ SlotMigrator::~SlotMigrator() = default;
 
 MoveFacts SlotMigrator::facts() const {
   MoveFacts facts;
-  const SlotMoves* moves = node_.moves();
-  facts.shard = node_.served_shard();
-  facts.term = term();
-  if (moves == nullptr || facts.shard.is_none() || facts.term == 0) return facts;
-  facts.topology = moves->topology().get();
-  if (const auto& fence = moves->fence(); fence)
+  facts.shard = shard_.served_shard();
+  facts.term = shard_.serving_term();
+  if (facts.shard.is_none() || facts.term == 0) return facts;
+  facts.topology = moves_.topology().get();
+  if (const auto& fence = moves_.fence(); fence)
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
-  if (broken(Bug::kFenceNotLogged) && fenced_.any() && mover_.set() != nullptr)
+  if (broken(Bug::kFenceNotLogged) && placement_.closed().any() && mover_.set() != nullptr)
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
   facts.bytes_of = [this](std::uint32_t unit) {
     std::uint64_t bytes = 0;
-    for_each_slot_of(unit, [&](Slot slot) { bytes += node_.store.slot_bytes(slot); });
+    for_each_slot_of(unit, [&](Slot slot) { bytes += shard_.store().slot_bytes(slot); });
     return bytes;
   };
   if (copy_ != nullptr) {
-    const bool is_late = walked_at_ && node_.world.clock.turn_time() - *walked_at_ >= limits::kMovePatience &&
+    const bool is_late = walked_at_ && world_.clock.turn_time() - *walked_at_ >= limits::kMovePatience &&
                          !copy_->is_within_value();
     facts.left = copy_->is_done()                     ? MoveFacts::Left::kNothing
                  : copy_->is_nearly_done() || is_late ? MoveFacts::Left::kLittle
@@ -70,56 +73,45 @@ MoveFacts SlotMigrator::facts() const {
   return facts;
 }
 
-// A cache leads as long as it runs, so its start time serves as its term.
-std::uint64_t SlotMigrator::term() const {
-  if (!node_.is_durable()) return static_cast<std::uint64_t>(node_.facts.started_wall_ms);
-  const bool leads = node_.replica_leads() && node_.replica->leads_with_all();
-  return leads ? node_.replica->core()->term().value : 0;
-}
-
-bool SlotMigrator::is_handing_over() const {
-  return is_any_fenced_ || (node_.moves() != nullptr && node_.moves()->fence());
-}
-
 std::string SlotMigrator::why_waiting() const {
   const auto leader = leaders_.find(asked_);
-  const bool is_slow = node_.world.clock.turn_time() - asked_since_ >= kSlowAnswer;
+  const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
   return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();
 }
 
 // --- steps ---
 
-void SlotMigrator::on_change() {
+void SlotMigrator::on_moves_changed() {
   if (!leaders_.empty() && !topology_timer_->active()) topology_timer_->start(kTopologyPushDelay);
-  node_.world.scheduler.defer(guard_.wrap([this] { reconcile(); }));
+  world_.scheduler.defer(guard_.wrap([this] { reconcile(); }));
 }
 
 // The authority sends its topology on every new link.
 bool SlotMigrator::is_topology_confirmed() const {
-  if (!node_.is_durable()) return true;
-  if (!node_.replica_leads()) return node_.follows() && !node_.leadership().leader.empty();
-  const TopologyPtr& topology = node_.moves()->topology();
+  if (!needs_confirmation_) return true;
+  if (!shard_.leads()) return shard_.follows() && !shard_.leadership().leader.empty();
+  const TopologyPtr& topology = moves_.topology();
   const Shard* authority = topology == nullptr ? nullptr : topology->find_shard(topology->authority);
-  if (authority == nullptr || authority->id == node_.served_shard()) return true;
+  if (authority == nullptr || authority->id == shard_.served_shard()) return true;
   const auto leader = leaders_.find(authority->id);
   return leader != leaders_.end() && leader->second->has_leader();
 }
 
 void SlotMigrator::confirm_topology() {
   if (is_confirmed_) return;
-  const MonoTime now = node_.world.clock.turn_time();
-  if (node_.replica_leads() && !led_since_) led_since_ = now;
+  const MonoTime now = world_.clock.turn_time();
+  if (shard_.leads() && !led_since_) led_since_ = now;
   is_confirmed_ = is_topology_confirmed();
   const bool is_over = is_confirmed_ || (led_since_ && now - *led_since_ >= limits::kNewsPatience);
-  if (is_over) node_.shard.placement().confirm();
+  if (is_over) placement_.confirm();
 }
 
 void SlotMigrator::tick() {
   confirm_topology();
   is_paused_ = false;
   const bool asks_target = !asked_.is_none() && !asks_authority_;
-  if (asks_target && is_handing_over() &&
-      node_.world.clock.turn_time() - asked_since_ >= limits::kFencePatience) {
+  if (asks_target && placement_.is_handing_over() &&
+      world_.clock.turn_time() - asked_since_ >= limits::kFencePatience) {
     log::warn("migration aborted; this shard serves the slots again: {}",
               leaders_.at(asked_)->why_unanswered());
     mover_.on_refused();
@@ -132,7 +124,7 @@ void SlotMigrator::tick() {
 void SlotMigrator::reconcile() {
   const MoveFacts now = facts();
   // The topology must be in the log first, because the log's topology decides what is handed over.
-  if (now.topology != nullptr && now.topology->version != node_.topology.version()) return;
+  if (now.topology != nullptr && now.topology->version != placement_.topology().version()) return;
   if (is_request_obsolete(now)) {
     // The last keys may or may not have arrived.
     if (!asks_authority_) mover_.on_refused();
@@ -144,7 +136,7 @@ void SlotMigrator::reconcile() {
   sync_leader_clients();
   if (mover_.set() == nullptr || mover_.set()->attempt != copied_) {
     copy_.reset();
-    set_fenced({});
+    placement_.close_slots({});
   }
   if (step != MoveStep::kNone) carry_out(step);
 }
@@ -166,9 +158,10 @@ void SlotMigrator::end_step() {
 
 // Keeps clients for the authority and the present target, and for a past target until it has the topology.
 void SlotMigrator::sync_leader_clients() {
-  const Topology* topology = node_.moves() == nullptr ? nullptr : node_.moves()->topology().get();
+  const Topology* topology = moves_.topology().get();
   // Followers see the fence, too, but have nothing to ask.
-  const bool is_needed = mover_.set() != nullptr || (is_handing_over() && term() != 0) || !is_confirmed_;
+  const bool is_needed = mover_.set() != nullptr ||
+                         (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_;
   const auto is_wanted = [&](const Id128& id, const LeaderClient& leader) {
     const Shard* shard = !is_needed || topology == nullptr ? nullptr : topology->find_shard(id);
     return shard != nullptr && leader.matches(*shard) &&
@@ -183,11 +176,12 @@ void SlotMigrator::sync_leader_clients() {
   if (!is_needed || topology == nullptr) return;
   const Shard* target = mover_.set() == nullptr ? nullptr : topology->find_shard(mover_.set()->to);
   // Not while commands wait for the answer.
-  const bool may_spread = node_.load.is_high() && !is_handing_over() && is_confirmed_;
+  const bool may_spread = load_.is_high() && !placement_.is_handing_over() && is_confirmed_;
   const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
-    if (shard == nullptr || shard->id == node_.served_shard() || leaders_.contains(shard->id)) continue;
-    leaders_.emplace(shard->id, std::make_unique<LeaderClient>(node_.world, node_.topology, *shard, spread));
+    if (shard == nullptr || shard->id == shard_.served_shard() || leaders_.contains(shard->id)) continue;
+    leaders_.emplace(shard->id,
+                     std::make_unique<LeaderClient>(world_, placement_.topology(), *shard, spread));
   }
 }
 
@@ -197,25 +191,25 @@ void SlotMigrator::carry_out(MoveStep step) {
   const control::MoveSet* set = mover_.set();
   switch (step) {
     case MoveStep::kOpen: {
-      const Shard& to = *node_.topology.current()->find_shard(set->to);
+      const Shard& to = *placement_.topology().current()->find_shard(set->to);
       log::info("{} slots move to shard '{}'", set->slots.count(), to.name);
       copied_ = set->attempt;
       next_place_ = 0;
       walked_at_.reset();
-      copy_ = std::make_unique<SlotCopy>(node_.store, set->slots);
+      copy_ = std::make_unique<SlotCopy>(shard_.store(), set->slots);
       return send(step, [this, set = *set](Arrival& open) {
         open.number = set.number;
         open.slots = set.slots;
         for_each_unit(set.slots, [&](std::uint32_t unit) {
-          open.seeds.push_back(node_.store.seed(first_slot_of(unit)));
+          open.seeds.push_back(shard_.store().seed(first_slot_of(unit)));
         });
         return encode_payload(open);
       });
     }
     case MoveStep::kCopy: {
-      SlotCopy::Piece piece = copy_->next(node_.log_time());
-      if (copy_->is_walked() && !walked_at_) walked_at_ = node_.world.clock.turn_time();
-      return send_keys(std::move(piece), is_handing_over() && copy_->is_done());
+      SlotCopy::Piece piece = copy_->next(shard_.log_time());
+      if (copy_->is_walked() && !walked_at_) walked_at_ = world_.clock.turn_time();
+      return send_keys(std::move(piece), placement_.is_handing_over() && copy_->is_done());
     }
     case MoveStep::kFence:
       return fence();
@@ -230,15 +224,16 @@ void SlotMigrator::carry_out(MoveStep step) {
 }
 
 void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
-  if (is_last) leaders_.at(mover_.set()->to)->send_scripts(node_.scripts.texts(limits::kMoveScriptBytesMax));
+  if (is_last)
+    leaders_.at(mover_.set()->to)->send_scripts(shard_.scripts().texts(limits::kMoveScriptBytesMax));
   send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
     ByteBuffer replies;
     ByteBuffer functions;
     if (is_last) {
       WireWriter writer(replies);
-      node_.shard.state().records().write(writer);
+      shard_.state().records().write(writer);
       WireWriter functions_writer(functions);
-      if (!node_.functions().all().empty()) node_.functions().write(functions_writer);
+      if (!shard_.state().functions().all().empty()) shard_.state().functions().write(functions_writer);
     }
     keys.step = is_last ? Arrival::Step::kEnd : Arrival::Step::kKeys;
     keys.replies = replies.view();
@@ -250,15 +245,15 @@ void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
 
 void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)>& encode) {
   const control::MoveSet& set = *mover_.set();
-  const Topology& topology = *node_.moves()->topology();
+  const Topology& topology = *moves_.topology();
   Arrival common;
-  common.from = node_.served_shard();
+  common.from = shard_.served_shard();
   common.version = topology.version;
   common.attempt = set.attempt;
   common.place = next_place_++;
   const auto payload = [this, encode, common] {
     Arrival arrival = common;
-    arrival.log_time = node_.fresh_log_time();
+    arrival.log_time = shard_.clock().fresh();
     return encode(arrival);
   };
   ask(*topology.find_shard(set.to), EditAsk::kArrival, payload,
@@ -280,10 +275,10 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
 // Clients get two thirds of the time, also at the target, which may import from several shards at once. The
 // pause delays no command, because the slots are still served.
 void SlotMigrator::pause_for_clients() {
-  const std::uint64_t commands = node_.stats.traffic().client_commands();
+  const std::uint64_t commands = load_.client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
-  if (!has_clients || is_handing_over() || copy_ == nullptr || copy_->is_behind_edits()) return;
-  const auto took = node_.world.clock.turn_time() - asked_since_;
+  if (!has_clients || placement_.is_handing_over() || copy_ == nullptr || copy_->is_behind_edits()) return;
+  const auto took = world_.clock.turn_time() - asked_since_;
   const auto pause = 2 * static_cast<std::int64_t>(mover_.set()->givers) * took;
   if (walked_at_ && !catches_up(took + pause)) return;
   is_paused_ = true;
@@ -293,33 +288,33 @@ void SlotMigrator::pause_for_clients() {
 // Changed keys have to be sent faster than clients change them, and well within limits::kMovePatience.
 bool SlotMigrator::catches_up(std::chrono::microseconds per_piece) const {
   const auto pieces = static_cast<std::int64_t>(copy_->pieces_to_catch_up().value_or(0));
-  const MonoTime done_at = node_.world.clock.turn_time() + pieces * per_piece;
+  const MonoTime done_at = world_.clock.turn_time() + pieces * per_piece;
   return pieces > 0 && done_at - *walked_at_ <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
 }
 
 void SlotMigrator::fence() {
   const control::MoveSet& set = *mover_.set();
-  set_fenced(set.slots);
+  placement_.close_slots(set.slots);
   const auto resume = guard_.wrap([this, step = steps_](bool /*is_applied*/) {
     if (step != steps_) return;
     end_step();
     reconcile();
   });
-  if (broken(Bug::kFenceNotLogged)) return node_.world.scheduler.defer([resume] { resume(true); });
+  if (broken(Bug::kFenceNotLogged)) return world_.scheduler.defer([resume] { resume(true); });
   const Fence fence{set.attempt, set.number, set.slots};
-  node_.log_move(encode_payload(fence), /*is_behind=*/true, resume);
+  shard_.propose(encode_payload(fence), /*is_behind=*/true, resume);
 }
 
 void SlotMigrator::request_hand_over(MoveStep step) {
-  const Topology& topology = *node_.moves()->topology();
+  const Topology& topology = *moves_.topology();
   HandOver hand_over;
-  hand_over.from = node_.served_shard();
+  hand_over.from = shard_.served_shard();
   if (step == MoveStep::kCommit) {
     hand_over.number = mover_.set()->number;
     hand_over.to = mover_.set()->to;
     hand_over.slots = mover_.set()->slots;
   } else {
-    hand_over.number = node_.moves()->fence()->number;
+    hand_over.number = moves_.fence()->number;
   }
   // The authority sends its topology before the answer, so the outcome is soon in the log.
   ask(
@@ -334,29 +329,24 @@ void SlotMigrator::request_hand_over(MoveStep step) {
 void SlotMigrator::ask(const Shard& shard, EditAsk ask, const std::function<std::string()>& payload,
                        std::function<void(const EditResultMessage&)> then) {
   asked_ = shard.id;
-  asked_since_ = node_.world.clock.turn_time();
+  asked_since_ = world_.clock.turn_time();
   asks_authority_ = ask == EditAsk::kHandOver;
   const auto on_answer = [this, then = std::move(then), step = steps_,
                           life = guard_.watch()](const EditResultMessage& result) {
     if (!life.expired() && step == steps_) then(result);
   };
-  const TopologyVersion version = node_.moves()->topology()->version;
-  if (shard.id != node_.served_shard()) return leaders_.at(shard.id)->ask({ask, version, payload}, on_answer);
+  const TopologyVersion version = moves_.topology()->version;
+  if (shard.id != shard_.served_shard())
+    return leaders_.at(shard.id)->ask({ask, version, payload}, on_answer);
   // This shard is the authority.
   EditMessage message;
   message.expected = version;
   message.ask = ask;
   const std::string encoded = payload();
   message.payload = encoded;
-  node_.authority.handle(message, guard_.wrap([this, on_answer](const EditResultMessage& result) {
-    node_.world.scheduler.defer([on_answer, result] { on_answer(result); });
+  authority_.handle(message, guard_.wrap([this, on_answer](const EditResultMessage& result) {
+    world_.scheduler.defer([on_answer, result] { on_answer(result); });
   }));
-}
-
-void SlotMigrator::set_fenced(const SlotSet& slots) {
-  if (std::exchange(fenced_, slots) == slots) return;
-  is_any_fenced_ = slots.any();
-  node_.shard.placement().close_slots(slots);
 }
 
 }  // namespace ringhold

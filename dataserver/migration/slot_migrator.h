@@ -11,39 +11,30 @@
 #include <string>
 
 #include "cluster/control/mover.h"
-#include "cluster/peer/messages.h"
-#include "cluster/topology/topology.h"
 #include "common/base/guard.h"
-#include "common/reactor/scheduler.h"
+#include "dataserver/membership/authority.h"
 #include "dataserver/migration/slot_copy.h"
-#include "dataserver/replica/entry_codec.h"
+#include "dataserver/shard/load_gauge.h"
 
 namespace ringhold {
 
-struct Node;
 class LeaderClient;
 
-class SlotMigrator {
+class SlotMigrator final : public ShardObserver {
  public:
-  explicit SlotMigrator(Node& node);
-  ~SlotMigrator();
+  SlotMigrator(const World& world, LocalShard& shard, Authority& authority, const LoadGauge& load);
+  ~SlotMigrator() override;
 
-  // The topology, the log or the leadership has changed.
-  void on_change();
+  void on_election() override { on_moves_changed(); }
+  void on_topology_changed() override { on_moves_changed(); }
+  void on_moves_changed() override;
   // Every limits::kHousekeepingInterval.
   void tick();
-
-  // Slots for which this server takes no commands any more, because a fence for them is on its way into the
-  // log.
-  const SlotSet& closed() const { return fenced_; }
-  // Slots are being handed over at this moment: a command on all keys has to wait.
-  bool is_handing_over() const;
   // Why the migration is stuck; empty if it is not, or there is none.
   std::string why_waiting() const;
 
  private:
   control::MoveFacts facts() const;
-  std::uint64_t term() const;
   void reconcile();
   void carry_out(control::MoveStep step);
   // The last piece also carries the scripts, functions and kept replies.
@@ -64,16 +55,18 @@ class SlotMigrator {
   // Whether the request in flight will get no answer, or needs none any more.
   bool is_request_obsolete(const control::MoveFacts& now) const;
   void end_step();
-  void set_fenced(const SlotSet& slots);
 
-  Node& node_;
+  World world_;
+  LocalShard& shard_;
+  Placement& placement_;
+  const SlotMoves& moves_;
+  Authority& authority_;
+  const LoadGauge& load_;
   control::Mover mover_;
   std::unique_ptr<SlotCopy> copy_;     // of mover_.set()
   MoveAttempt copied_;                 // the attempt that copy_ belongs to
   std::uint64_t next_place_ = 0;       // the number of that attempt's next step
   std::optional<MonoTime> walked_at_;  // when every key had been sent once
-  SlotSet fenced_;
-  bool is_any_fenced_ = false;
   bool is_in_step_ = false;
   std::uint64_t steps_ = 0;  // begun or ended so far; late answers to earlier steps are ignored
   Id128 asked_;              // the shard that the step's question is for; none: no question
@@ -84,7 +77,8 @@ class SlotMigrator {
   std::unique_ptr<Timer> pause_timer_;
   std::uint64_t commands_seen_ = 0;
   std::map<Id128, std::unique_ptr<LeaderClient>> leaders_;
-  bool is_confirmed_ = false;
+  const bool needs_confirmation_ = !placement_.is_confirmed();
+  bool is_confirmed_ = false;          // unlike Placement::is_confirmed, never by a timeout
   std::optional<MonoTime> led_since_;  // for the first time
   Guard guard_;
 };

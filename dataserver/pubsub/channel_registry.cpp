@@ -4,7 +4,6 @@
 
 #include "common/base/limits.h"
 #include "common/base/slot.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
@@ -38,7 +37,7 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
   requests_[{&handler, request}] = name;
   if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
     subscribers.matches_key_events = true;
-    node_.key_events.set_wanted(++key_event_names_ > 0);
+    on_key_subscribers(++key_event_names_ > 0);
   }
 }
 
@@ -51,7 +50,7 @@ void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
   group->requests.erase(who.second);
   if (group->requests.empty()) groups.erase(group);
   if (groups.empty()) {
-    if (subscribers->second.matches_key_events) node_.key_events.set_wanted(--key_event_names_ > 0);
+    if (subscribers->second.matches_key_events) on_key_subscribers(--key_event_names_ > 0);
     names_.erase(subscribers);
   }
   requests_.erase(request);
@@ -96,7 +95,7 @@ std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, st
 
 // If all servers know the channel, only one of them sends the message.
 bool ChannelRegistry::is_served_here(const ChannelName& name, const Subscribers& subscribers) const {
-  return !subscribers.is_everywhere || node_.ownership.owns(slot_of(name.text));
+  return !subscribers.is_everywhere || shard_.placement().ownership().owns(slot_of(name.text));
 }
 
 std::size_t ChannelRegistry::count(ChannelKind kind, std::string_view name) const {
@@ -176,24 +175,24 @@ void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::s
 
 // --- changes of leader and slots ---
 
-void ChannelRegistry::check_soon() {
+void ChannelRegistry::on_ownership_changed() {
   if (std::exchange(checks_soon_, true)) return;
-  node_.world.scheduler.defer(guard_.wrap([this] {
+  world_.scheduler.defer(guard_.wrap([this] {
     checks_soon_ = false;
     return_unserved();
   }));
 }
 
 void ChannelRegistry::return_unserved() {
-  const bool leads = node_.leads();
-  const bool is_new = leads && (!has_led_ || served_since_ != node_.ownership.changed_at());
+  const bool leads = shard_.leads();
+  const bool is_new = leads && (!has_led_ || served_since_ != shard_.placement().ownership().changed_at());
   has_led_ = leads;
-  served_since_ = node_.ownership.changed_at();
-  if (is_new) settled_at_ = node_.world.clock.turn_time() + limits::kListenersReturn;
+  served_since_ = shard_.placement().ownership().changed_at();
+  if (is_new) settled_at_ = world_.clock.turn_time() + limits::kListenersReturn;
   for (auto next = requests_.begin(); next != requests_.end();) {
     const auto request = next++;
     const bool is_here = names_.find(request->second)->second.is_everywhere ||
-                         node_.ownership.owns(slot_of(request->second.text));
+                         shard_.placement().ownership().owns(slot_of(request->second.text));
     if (leads && is_here) continue;
     const Request who = request->first;
     remove(request);

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -22,14 +23,13 @@
 #include "common/command/command_table.h"
 #include "common/resp/reply_writer.h"
 #include "dataserver/dispatch/held_requests.h"
+#include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
 
-struct Node;
-
-class ChannelRegistry final : public HeldRequests {
+class ChannelRegistry final : public HeldRequests, public ShardObserver {
  public:
-  explicit ChannelRegistry(Node& node) : node_(node) {}
+  ChannelRegistry(const World& world, LocalShard& shard) : world_(world), shard_(shard) {}
 
   // Subscribes: the command is LISTEN or LISTEN_EVERYWHERE.
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
@@ -51,8 +51,11 @@ class ChannelRegistry final : public HeldRequests {
   void add_own(const ChannelName& name) { ++own_[name]; }
   void remove_own(const ChannelName& name);
 
-  // Call it when the shard's leader or slots may have changed.
-  void check_soon();
+  void on_leader_changed() override { on_ownership_changed(); }
+  void on_ownership_changed() override;
+
+  // Reports whether any subscription may match a keyspace notification. KeyspaceNotifications sets it.
+  std::function<void(bool has_subscribers)> on_key_subscribers;
 
  private:
   // The subscriptions of one connection to one name.
@@ -76,7 +79,8 @@ class ChannelRegistry final : public HeldRequests {
   void list(ChannelKind kind, std::span<const std::string_view> pattern, ReplyWriter& reply) const;
   void return_unserved();
 
-  Node& node_;
+  World world_;
+  LocalShard& shard_;
   std::map<ChannelName, Subscribers> names_;
   std::size_t key_event_names_ = 0;  // number of names that may match channels of key events
   std::map<Request, ChannelName> requests_;

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "common/base/log.h"
-#include "dataserver/node.h"
 
 namespace ringhold {
 
@@ -44,15 +43,16 @@ int shown_number(Database database) {
 
 }  // namespace
 
-KeyspaceNotifications::KeyspaceNotifications(Node& node)
-    : node_(node), timer_(node.world.scheduler.make_timer([this] { publish(); })) {}
-
-KeyspaceNotifications::~KeyspaceNotifications() {
-  node_.store.set_event_queue(nullptr);
+KeyspaceNotifications::KeyspaceNotifications(Scheduler& scheduler, LocalShard& shard,
+                                             ChannelRegistry& channels)
+    : shard_(shard), channels_(channels), timer_(scheduler.make_timer([this] { publish(); })) {
+  channels.on_key_subscribers = [this](bool has_subscribers) {
+    shard_.store().set_event_queue(has_subscribers ? this : nullptr);
+  };
 }
 
-void KeyspaceNotifications::set_wanted(bool wanted) {
-  if (std::exchange(is_wanted_, wanted) != wanted) node_.store.set_event_queue(wanted ? this : nullptr);
+KeyspaceNotifications::~KeyspaceNotifications() {
+  shard_.store().set_event_queue(nullptr);
 }
 
 void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
@@ -60,7 +60,7 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts by deleting.
-  if (what == KeyEvent::kDel && node_.shard.is_evicting(name)) what = KeyEvent::kEvicted;
+  if (what == KeyEvent::kDel && shard_.is_evicting(name)) what = KeyEvent::kEvicted;
   const auto [event, which] = name_and_class(what);
   add(event, which, std::move(name), events_.size());
 }
@@ -78,7 +78,7 @@ void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, Name
     return;
   }
   bytes_ += sizeof(Event) + key.name.size();
-  const std::uint64_t ahead = node_.replica != nullptr ? node_.replica->batch_ahead() : 0;
+  const std::uint64_t ahead = shard_.batch_ahead();
   if (std::exchange(ahead_, ahead) != ahead) committed_ = events_.size();
   events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
                  {name, which, std::move(key)});
@@ -94,7 +94,7 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
 // A leader may be ahead of its log all the time, with one batch after the other.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
-  if (ahead_ != 0 && node_.replica != nullptr && node_.replica->batch_ahead() == ahead_) {
+  if (ahead_ != 0 && shard_.batch_ahead() == ahead_) {
     const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_);
     events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
     events.erase(rest, events.end());
@@ -107,22 +107,19 @@ std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed(
 
 void KeyspaceNotifications::publish() {
   // A command that has paused relies on the positions of events.
-  if (node_.replica != nullptr && node_.replica->is_ahead() && node_.work.is_busy())
-    return timer_->start(kScriptPause);
+  if (shard_.batch_ahead() != 0 && shard_.work().is_busy()) return timer_->start(kScriptPause);
   const std::vector<Event> events = take_committed();
   const std::uint64_t dropped = std::exchange(dropped_, 0);
-  if (!node_.leads()) return;
+  if (!shard_.leads()) return;
   if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
   for (const auto& [event, which, key] : events) {
     const int database = shown_number(key.database);
     if (by_key)
-      node_.channels.send(ChannelKind::kChannel, fmt::format("__keyspace@{}__:{}", database, key.name),
-                          event);
+      channels_.send(ChannelKind::kChannel, fmt::format("__keyspace@{}__:{}", database, key.name), event);
     if (by_event)
-      node_.channels.send(ChannelKind::kChannel, fmt::format("__keyevent@{}__:{}", database, event),
-                          key.name);
+      channels_.send(ChannelKind::kChannel, fmt::format("__keyevent@{}__:{}", database, event), key.name);
   }
 }
 

@@ -11,21 +11,17 @@
 #include <utility>
 #include <vector>
 
-#include "common/reactor/world.h"
-#include "dataserver/store/store.h"
+#include "dataserver/pubsub/channel_registry.h"
 
 namespace ringhold {
 
-struct Node;
-
 class KeyspaceNotifications final : private KeyEventQueue {
  public:
-  explicit KeyspaceNotifications(Node& node);
+  KeyspaceNotifications(Scheduler& scheduler, LocalShard& shard, ChannelRegistry& channels);
   ~KeyspaceNotifications() override;
   KeyspaceNotifications(const KeyspaceNotifications&) = delete;
   KeyspaceNotifications& operator=(const KeyspaceNotifications&) = delete;
 
-  void set_wanted(bool wanted);
   // notify-keyspace-events: some of `AKEg$lshzxetmn`.
   const std::string& classes() const { return classes_; }
   void set_classes(std::string classes) { classes_ = std::move(classes); }
@@ -46,14 +42,14 @@ class KeyspaceNotifications final : private KeyEventQueue {
   std::vector<Event> take_committed();
   void publish();
 
-  Node& node_;
+  LocalShard& shard_;
+  ChannelRegistry& channels_;
   std::vector<Event> events_;
   std::size_t bytes_ = 0;      // of events_
   std::uint64_t dropped_ = 0;  // beyond limits::kKeyEventsBytesMax, and not logged yet
-  std::uint64_t ahead_ = 0;    // Replica::batch_ahead() at the last event
+  std::uint64_t ahead_ = 0;    // LocalShard::batch_ahead() at the last event
   std::size_t committed_ = 0;  // the events before that batch
   std::unique_ptr<Timer> timer_;
-  bool is_wanted_ = false;
   bool overwrites_ = false;  // the next key that is created has just been removed for that
   std::string classes_ = "AKE";
 };

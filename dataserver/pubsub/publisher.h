@@ -6,22 +6,20 @@
 #include <vector>
 
 #include "cluster/upstream/client_pipeline.h"
-#include "dataserver/commands/sent_message.h"
+#include "dataserver/dispatch/forwarder.h"
 
 namespace ringhold {
 
-struct Node;
-
-class Publisher final : private ReplySink {
+class Publisher final : public ShardObserver, private ReplySink {
  public:
-  explicit Publisher(Node& node) : node_(node) {}
-  void send(const std::vector<SentMessage>& messages);
+  explicit Publisher(Forwarder& forwarder) : forwarder_(forwarder) {}
+  void on_messages(const std::vector<SentMessage>& messages) override;
 
  private:
   void on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/, std::string_view /*arguments*/) override {}
 
-  Node& node_;
-  std::unique_ptr<ClientPipeline> channel_;  // created for the first message
+  Forwarder& forwarder_;
+  std::unique_ptr<ClientPipeline> pipeline_;  // created for the first message
 };
 
 }  // namespace ringhold

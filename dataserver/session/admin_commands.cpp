@@ -30,21 +30,21 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
     execute_cluster(row, args);
   } else if (row.id == CommandId::kMemberList) {
     ReplyWriter writer = reply();
-    write_member_list(writer, cluster_status(node_), args);
+    write_member_list(writer, node_.info.cluster_status(), args);
   } else if (row.id == CommandId::kMemberAdd) {
     invite(args);
   } else if (row.id == CommandId::kMemberTransfer && node_.follows() && node_.can_forward()) {
     ask_leader(row, args);
   } else if (row.routing == Routing::kMember) {
     ReplyWriter writer = reply();
-    execute_member_command(node_, row, args, writer);
+    execute_member_command(node_.durable, row, args, writer);
   } else if (row.id == CommandId::kSave || row.id == CommandId::kBgsave || row.id == CommandId::kLastsave) {
     execute_backup(row, args);
   } else {
     const bool metrics = row.id == CommandId::kMetrics;
     const WorkerSnapshot workers =
         host_.snapshot(metrics ? ServerNeeds{.stats = true} : server_command_needs(row));
-    const NodeFigures figures = node_figures(node_);
+    const ServerInfo::Snapshot figures = node_.info.snapshot();
     const ProcessSnapshot process{node_.facts,
                                   workers,
                                   figures.store,
@@ -75,7 +75,7 @@ void DataSession::complete_with(Ticket ticket, const Result<void>& outcome) {
 }
 
 void DataSession::invite(Args args) {
-  const Result<Address> invitee = server_to_invite(node_, args);
+  const Result<Address> invitee = server_to_invite(node_.durable, args);
   if (!invitee) return error("ERR " + invitee.error().message);
   node_.invite(*invitee, guard_.wrap([this, ticket = defer()](const Result<void>& outcome) {
     complete_with(ticket, outcome);
@@ -90,7 +90,7 @@ void DataSession::answer_metrics(const ProcessSnapshot& process) {
       .family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
               "Commands that were forwarded to another server.")
       .sample(static_cast<double>(node_.forwarder.forwarded()));
-  if (node_.replica != nullptr && node_.replica->core() != nullptr) write_replica_metrics(metrics, node_);
+  node_.info.write_replica_metrics(metrics);
   reply().verbatim(metrics.take());
 }
 
@@ -135,7 +135,7 @@ void DataSession::execute_cluster(const CommandRow& row, Args args) {
   // none would give up.
   if (!is_clustered && needs_topology(row) && awaits_topology()) return answer_no_topology();
   const auto answer = [this, asked = &row](Args words, ReplyWriter& writer) {
-    ClusterCommandContext context = executor_.cluster_context(*asked, words, writer);
+    ClusterCommandContext context = node_.info.cluster_context(*asked, words, writer);
     execute_cluster_command(context);
   };
   // These have no arguments.

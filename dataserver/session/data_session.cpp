@@ -393,7 +393,7 @@ void DataSession::answer_with_leaders(const std::function<void(ReplyWriter&)>& a
 void DataSession::redirect(Slot slot) {
   answer_with_leaders([this, slot](ReplyWriter& reply) {
     const Shard& owner = node_.topology.current()->owner(slot);
-    const ShardHealth health = shard_health(node_, owner);
+    const ShardHealth health = node_.info.shard_health(owner);
     const Address& leader = replica_to_ask(owner, health);
     reply.error(leader == node_.self && !health.leader
                     ? why_no_leader()

@@ -3,11 +3,14 @@
 
 #include <string>
 
-#include "dataserver/node.h"
+#include "dataserver/pubsub/keyspace_notifications.h"
+#include "dataserver/session/process_state.h"
 
 namespace ringhold {
 
-void add_node_parameters(Node& node);
+// Adds them to `process.config`. All arguments must outlive its use.
+void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
+                    KeyspaceNotifications& notifications);
 
 // Redis's name of the eviction policy.
 std::string eviction_name(Eviction eviction);

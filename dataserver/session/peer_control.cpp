@@ -84,7 +84,7 @@ void PeerSession::write_pong(std::uint64_t ping) {
                    node_.identity().replica,
                    node_.shard_id(),
                    knows_keys ? node_.applied() : 0,
-                   follower_lags(node_),
+                   node_.info.follower_lags(),
                    node_.store.deadlines(),
                    static_cast<std::uint64_t>(average_ttl_ms),
                    node_.log_level(),

@@ -302,7 +302,7 @@ PeerSession::Verdict PeerSession::judge(const CommandMessage& message) {
     if (!may_run) {
       // If a slot is being handed over, a newer topology will say what has come of that.
       const bool is_news_to_come =
-          message.version < node_.topology.version() || node_.mover.is_handing_over();
+          message.version < node_.topology.version() || node_.shard.placement().is_handing_over();
       // A held message may be judged when its sender has that topology already.
       if (is_news_to_come && message.version >= sent_version_) bounced_.insert(message.client);
       return {std::nullopt, ReplyStatus::kNotOwner, {}};
@@ -377,12 +377,12 @@ void PeerSession::run(const Call& call, ReplyWriter& reply) {
   const CommandRow& row = *call.row;
   const std::size_t start = reply.out().size();
   if (row.id == CommandId::kClusterCountkeysinslot || row.id == CommandId::kClusterGetkeysinslot) {
-    ClusterCommandContext context = executor_.cluster_context(row, args_, reply);
+    ClusterCommandContext context = node_.info.cluster_context(row, args_, reply);
     execute_cluster_command(context);
   } else if (row.group == CommandGroup::kPubsub) {
     node_.channels.answer(row, args_, reply);
   } else if (row.id == CommandId::kMemberTransfer) {
-    execute_member_command(node_, row, args_, reply);
+    execute_member_command(node_.durable, row, args_, reply);
   } else if (row.id == CommandId::kSetParameters) {
     const Result<void> outcome = node_.config.set(std::span<const std::string_view>(args_).subspan(1));
     outcome ? reply.ok() : reply.error(outcome.error().message);

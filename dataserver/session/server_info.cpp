@@ -2,122 +2,109 @@
 
 #include <algorithm>
 
-#include "cluster/topology/topology_codec.h"
 #include "common/base/limits.h"
 #include "dataserver/session/parameters.h"
 
 namespace ringhold {
 
-namespace {
-
-bool is_heard(const Node& node, const raft::Progress& progress) {
-  return node.world.clock.turn_time() - progress.heard_at < limits::kPeerHeardOfLate;
+bool ServerInfo::is_alive(const raft::Progress& follower) const {
+  return clock_.turn_time() - follower.heard_at < limits::kPeerHeardOfLate;
 }
 
-BackupState backup_state(const Node& node) {
-  if (const ShardBackups* backups = node.shard.backups(); backups != nullptr) return backups->state();
+BackupState ServerInfo::backup_state() const {
+  if (const ShardBackups* backups = shard_.backups(); backups != nullptr) return backups->state();
   BackupState state;
-  state.changes_since = node.store.changes();
+  state.changes_since = shard_.store().changes();
   return state;
 }
 
-ReplicationFigures replication_figures(const Node& node) {
-  ReplicationFigures figures;
-  figures.follows = node.follows();
-  figures.applied = node.applied();
-  if (figures.follows) {
-    const Result<Address> leader = parse_address(node.leadership().leader);
+ReplicationFigures ServerInfo::replication_info() const {
+  ReplicationFigures info;
+  info.follows = shard_.follows();
+  info.applied = durable_ != nullptr ? durable_->applied() : 0;
+  if (info.follows) {
+    const Result<Address> leader = parse_address(shard_.leadership().leader);
     if (leader.ok()) {
-      figures.leader = *leader;
-    } else if (!node.is_durable() && !node.shard.placement().is_misplaced()) {
-      figures.leader = node.own_shard()->replicas.front();  // of a cache, that one serves
+      info.leader = *leader;
+    } else if (durable_ == nullptr && !shard_.placement().is_misplaced()) {
+      info.leader = forwarder_.own_shard()->replicas.front();  // a cache's first replica serves
     }
-  } else if (node.replica_leads()) {
-    const raft::Core& core = *node.replica->core();
+  } else if (durable_ != nullptr && durable_->leads()) {
+    const raft::Core& core = *replica()->core();
     for (const raft::Member& member : core.membership().members()) {
       const raft::Progress* progress = core.progress(member.id);
       const Result<Address> address = parse_address(member.address);
-      if (member.id != core.self() && progress != nullptr && is_heard(node, *progress) && address.ok())
-        figures.followers.push_back({*address, progress->match.value});
+      if (member.id != core.self() && progress != nullptr && is_alive(*progress) && address.ok())
+        info.followers.push_back({*address, progress->match.value});
     }
   }
-  return figures;
+  return info;
 }
 
-}  // namespace
-
-NodeFigures node_figures(Node& node) {
-  NodeFigures figures;
-  const Store& store = node.store;
-  figures.store.keys = store.size();
-  figures.store.expires = store.deadlines();
-  figures.store.avg_ttl_ms =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(0, store.average_ttl_ms(node.log_time())));
-  figures.store.used_bytes = store.used_bytes();
-  figures.store.hits = store.stats().hits;
-  figures.store.misses = store.stats().misses;
-  figures.store.expired = store.stats().expired;
-  figures.store.evicted = store.stats().evicted;
-  figures.store.databases = store.whole_figures();
-  figures.store.scripts = node.scripts.scripts();
-  figures.store.script_bytes = node.scripts.script_bytes();
-  figures.store.lua_bytes = node.scripts.memory_bytes();
-  figures.store.max_memory = node.shard.memory().bytes_max();
-  figures.store.eviction = eviction_name(node.shard.memory().eviction());
-  figures.store.is_durable = node.is_durable();
-  if (const TopologyPtr& topology = node.topology.current(); topology != nullptr) {
-    figures.cluster.enabled = true;
-    figures.cluster.cluster_id = topology->cluster.hex();
-    figures.cluster.generation = topology->version.generation;
-    figures.cluster.epoch = topology->version.epoch.value;
-    figures.cluster.shards = topology->shards.size();
+ServerInfo::Snapshot ServerInfo::snapshot() const {
+  Snapshot info;
+  const Store& store = shard_.store();
+  info.store.keys = store.size();
+  info.store.expires = store.deadlines();
+  info.store.avg_ttl_ms =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(0, store.average_ttl_ms(shard_.log_time())));
+  info.store.used_bytes = store.used_bytes();
+  info.store.hits = store.stats().hits;
+  info.store.misses = store.stats().misses;
+  info.store.expired = store.stats().expired;
+  info.store.evicted = store.stats().evicted;
+  info.store.databases = store.whole_figures();
+  info.store.scripts = shard_.scripts().scripts();
+  info.store.script_bytes = shard_.scripts().script_bytes();
+  info.store.lua_bytes = shard_.scripts().memory_bytes();
+  info.store.max_memory = shard_.memory().bytes_max();
+  info.store.eviction = eviction_name(shard_.memory().eviction());
+  info.store.is_durable = durable_ != nullptr;
+  if (const TopologyPtr& topology = shard_.placement().topology().current(); topology != nullptr) {
+    info.cluster.enabled = true;
+    info.cluster.cluster_id = topology->cluster.hex();
+    info.cluster.generation = topology->version.generation;
+    info.cluster.epoch = topology->version.epoch.value;
+    info.cluster.shards = topology->shards.size();
   }
-  figures.cluster.slots_owned = node.ownership.count();
-  const LeaderMessage leadership = node.leadership();
-  figures.extra = {{"shard", node.ownership.shard()},
-                   {"replica_leader", leadership.leader},
-                   {"replica_term", std::to_string(leadership.term)},
-                   {"release_level", std::to_string(node.log_level())},
-                   {"forwarded_commands", std::to_string(node.forwarder.forwarded())},
-                   {"log_time_ahead_ms", std::to_string(node.log_time_ahead().count())},
-                   {"freeing_bytes", std::to_string(store.freeing_bytes())}};
-  if (node.replica != nullptr) {
-    const raft_io::Consistency consistency = node.replica->consistency();
-    figures.extra.emplace_back("replica_differs", consistency.differs ? "1" : "0");
-    figures.extra.emplace_back("replica_differences", std::to_string(consistency.differences));
-    figures.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
+  info.cluster.slots_owned = shard_.placement().ownership().count();
+  const LeaderMessage leadership = shard_.leadership();
+  info.extra = {{"shard", shard_.placement().ownership().shard()},
+                {"replica_leader", leadership.leader},
+                {"replica_term", std::to_string(leadership.term)},
+                {"release_level", std::to_string(shard_.log_level())},
+                {"forwarded_commands", std::to_string(forwarder_.forwarded())},
+                {"log_time_ahead_ms", std::to_string(shard_.clock().ahead().count())},
+                {"freeing_bytes", std::to_string(store.freeing_bytes())}};
+  if (replica() != nullptr) {
+    const raft_io::Consistency consistency = replica()->consistency();
+    info.extra.emplace_back("replica_differs", consistency.differs ? "1" : "0");
+    info.extra.emplace_back("replica_differences", std::to_string(consistency.differences));
+    info.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
   }
-  figures.backup = backup_state(node);
-  figures.replication = replication_figures(node);
-  return figures;
+  info.backup = backup_state();
+  info.replication = replication_info();
+  return info;
 }
 
-ShardHealth shard_health(const Node& node, const Shard& shard) {
-  ShardHealth health = node.router.health(shard);
+ShardHealth ServerInfo::shard_health(const Shard& shard) const {
+  ShardHealth health = forwarder_.router().health(shard);
   const auto& replicas = shard.replicas;
-  if (std::find(replicas.begin(), replicas.end(), node.self) == replicas.end()) return health;
+  if (std::find(replicas.begin(), replicas.end(), shard_.placement().self()) == replicas.end()) return health;
   // For its own shard, this server knows the leader from its replica.
-  std::erase(health.dead, node.self);
-  const Result<Address> leader = parse_address(node.leadership().leader);
-  if (node.leads() && !node.follows()) {
-    health.leader = node.self;
+  std::erase(health.dead, shard_.placement().self());
+  const Result<Address> leader = parse_address(shard_.leadership().leader);
+  if (shard_.leads() && !shard_.follows()) {
+    health.leader = shard_.placement().self();
   } else if (leader.ok() && !health.is_dead(*leader)) {
     health.leader = *leader;
   }
   return health;
 }
 
-std::vector<ShardHealth> all_health(const Node& node) {
-  std::vector<ShardHealth> all;
-  for (const Shard& shard : node.topology.current()->shards) all.push_back(shard_health(node, shard));
-  return all;
-}
-
-namespace {
-
 // The status of one of the shard's replicas, as this one knows it.
-ReplicaStatus replica_status(const Node& node, const raft::Member& member) {
-  const raft::Core& core = *node.replica->core();
+ReplicaStatus ServerInfo::replica_status(const raft::Member& member) const {
+  const raft::Core& core = *replica()->core();
   ReplicaStatus status{member.address, "follower", "unknown"};
   if (core.leader() == member.id) {
     status.role = "leader";
@@ -130,72 +117,92 @@ ReplicaStatus replica_status(const Node& node, const raft::Member& member) {
   if (member.id == core.self()) {
     status.state = "up";
     status.match = core.applied().value;
-    status.differs = node.replica->consistency().differs;
-    status.differences = node.replica->consistency().differences;
+    status.differs = replica()->consistency().differs;
+    status.differences = replica()->consistency().differences;
     status.lag = static_cast<std::int64_t>(core.commit().value - core.applied().value);
   } else if (progress != nullptr) {
-    status.state = is_heard(node, *progress) ? "up" : "down";
+    status.state = is_alive(*progress) ? "up" : "down";
     status.match = progress->match.value;
     status.lag = std::max<std::int64_t>(
         0, static_cast<std::int64_t>(core.commit().value) - static_cast<std::int64_t>(progress->match.value));
-    status.lag_bytes = node.replica->missing(progress->match);
+    status.lag_bytes = replica()->missing(progress->match);
   }
   status.term = core.term().value;
   return status;
 }
 
-std::vector<ReplicaStatus> replica_statuses(const Node& node) {
-  if (node.replica == nullptr && node.shard.placement().is_misplaced())
-    return {{node.self.text(), "unknown", "down: " + node.leadership().trouble}};
-  if (node.replica == nullptr || node.replica->core() == nullptr) return {{node.self.text(), "leader", "up"}};
+std::vector<ReplicaStatus> ServerInfo::replica_statuses() const {
+  if (replica() == nullptr && shard_.placement().is_misplaced())
+    return {{shard_.placement().self().text(), "unknown", "down: " + shard_.leadership().trouble}};
+  if (replica() == nullptr || replica()->core() == nullptr)
+    return {{shard_.placement().self().text(), "leader", "up"}};
   std::vector<ReplicaStatus> replicas;
-  for (const raft::Member& member : node.replica->core()->membership().members())
-    replicas.push_back(replica_status(node, member));
+  for (const raft::Member& member : replica()->core()->membership().members())
+    replicas.push_back(replica_status(member));
   std::sort(replicas.begin(), replicas.end(),
             [](const ReplicaStatus& a, const ReplicaStatus& b) { return a.addr < b.addr; });
   return replicas;
 }
 
-}  // namespace
-
-ClusterStatus cluster_status(Node& node) {
-  ClusterStatus status = status_of_topology(node.topology.current().get());
+ClusterStatus ServerInfo::cluster_status() const {
+  ClusterStatus status = status_of_topology(shard_.placement().topology().current().get());
   // Without a topology, there is only this shard.
-  if (status.shards.empty() && node.replica != nullptr)
-    status.shards.push_back({.name = node.options.name, .slots = kSlotCount});
+  if (status.shards.empty() && replica() != nullptr)
+    status.shards.push_back({.name = process_.facts.shard, .slots = kSlotCount});
   for (ShardStatus& shard : status.shards) {
-    if (node.topology.current() != nullptr && shard.name != node.ownership.shard()) continue;
-    shard.keys = node.store.size();
-    shard.bytes = node.store.used_bytes();
-    shard.max_bytes = node.shard.memory().bytes_max();
-    shard.databases = node.store.whole_figures();
-    shard.ops = node.stats.rates().client_commands;
-    const StoreStats& stats = node.store.stats();
+    if (shard_.placement().topology().current() != nullptr &&
+        shard.name != shard_.placement().ownership().shard())
+      continue;
+    shard.keys = shard_.store().size();
+    shard.bytes = shard_.store().used_bytes();
+    shard.max_bytes = shard_.memory().bytes_max();
+    shard.databases = shard_.store().whole_figures();
+    shard.ops = process_.stats.rates().client_commands;
+    const StoreStats& stats = shard_.store().stats();
     shard.use = {stats.hits, stats.misses, stats.expired, stats.evicted};
-    shard.replicas = replica_statuses(node);
-    shard.release_level = node.log_level();
-    if (node.log_time_ahead() > limits::kClockSkewMax) shard.time_ahead_ms = node.log_time_ahead().count();
+    shard.replicas = replica_statuses();
+    shard.release_level = shard_.log_level();
+    if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
   return status;
 }
 
-std::vector<FollowerLag> follower_lags(const Node& node) {
+ClusterCommandContext ServerInfo::cluster_context(const CommandRow& row,
+                                                  std::span<const std::string_view> args,
+                                                  ReplyWriter& reply) const {
+  ClusterCommandContext context{
+      row, args, reply, shard_.placement().topology().current().get(), false, shard_.placement().self()};
+  context.count_keys_in_slot = [this](Slot slot) { return shard_.store().slot_size(slot); };
+  context.keys_in_slot = [this](Slot slot, std::size_t count_max) {
+    const auto views = shard_.store().keys_in_slot(slot, count_max);
+    return std::vector<std::string>(views.begin(), views.end());
+  };
+  context.status = [this] { return cluster_status(); };
+  if (context.topology != nullptr) {
+    for (const Shard& shard : context.topology->shards) context.health.push_back(shard_health(shard));
+  }
+  context.cache = &process_.cluster_replies;
+  return context;
+}
+
+std::vector<FollowerLag> ServerInfo::follower_lags() const {
   std::vector<FollowerLag> lags;
-  if (node.replica == nullptr || !node.replica->leads()) return lags;
-  const raft::Core& core = *node.replica->core();
+  if (replica() == nullptr || !replica()->leads()) return lags;
+  const raft::Core& core = *replica()->core();
   for (const raft::Member& member : core.membership().members()) {
     const raft::Progress* progress = core.progress(member.id);
     if (progress != nullptr)
       lags.push_back(
-          {member.id.value, node.replica->missing(progress->match), core.is_settled_voter(member.id)});
+          {member.id.value, replica()->missing(progress->match), core.is_settled_voter(member.id)});
   }
   return lags;
 }
 
-void write_replica_metrics(MetricsWriter& out, const Node& node) {
+void ServerInfo::write_replica_metrics(MetricsWriter& out) const {
+  if (replica() == nullptr || replica()->core() == nullptr) return;
   using Kind = MetricsWriter::Kind;
-  const raft::Core& core = *node.replica->core();
-  const raft_io::LogFigures log = node.replica->log_store().figures();
+  const raft::Core& core = *replica()->core();
+  const raft_io::LogFigures log = replica()->log_store().figures();
   const auto write = [&out](std::string_view name, Kind kind, std::string_view help, auto value) {
     out.family(name, kind, help).sample(static_cast<double>(value));
   };
@@ -204,10 +211,10 @@ void write_replica_metrics(MetricsWriter& out, const Node& node) {
   write("ringhold_replica_term", Kind::kGauge, "The latest Raft term that it knows of.", core.term().value);
   out.family("ringhold_replica_clock_ahead_seconds", Kind::kGauge,
              "How far its clock is ahead of the median of its shard's voters.")
-      .sample(std::chrono::duration<double>(node.replica->clock_ahead()).count());
+      .sample(std::chrono::duration<double>(replica()->clock_ahead()).count());
   out.family("ringhold_replica_time_ahead_seconds", Kind::kGauge,
              "How far the time by which keys expire is ahead of the real time because a clock was wrong.")
-      .sample(std::chrono::duration<double>(node.log_time_ahead()).count());
+      .sample(std::chrono::duration<double>(shard_.clock().ahead()).count());
   write("ringhold_replica_log_committed", Kind::kGauge, "The last log entry known to be committed.",
         core.commit().value);
   write("ringhold_replica_log_applied", Kind::kGauge, "The last log entry that is applied to its keys.",
@@ -216,13 +223,13 @@ void write_replica_metrics(MetricsWriter& out, const Node& node) {
   write("ringhold_replica_log_written_bytes_total", Kind::kCounter, "Bytes written to the log.",
         log.bytes_written);
   write("ringhold_replica_log_syncs_total", Kind::kCounter, "Syncs of the log to disk.", log.syncs);
-  const BackupState snapshots = node.replica->snapshot_figures();
+  const BackupState snapshots = replica()->snapshot_figures();
   write("ringhold_replica_snapshot_last_failed", Kind::kGauge,
         "Whether its last snapshot could not be written or read back, so that its log is not shortened.",
         snapshots.last_ok ? 0 : 1);
   write("ringhold_replica_snapshot_failures_total", Kind::kCounter,
         "Snapshots that could not be written or read back.", snapshots.failed);
-  const raft_io::Consistency consistency = node.replica->consistency();
+  const raft_io::Consistency consistency = replica()->consistency();
   write("ringhold_replica_differs", Kind::kGauge, "Whether its keys differ from those of other replicas.",
         consistency.differs ? 1 : 0);
   write("ringhold_replica_differences_total", Kind::kCounter,
@@ -232,7 +239,7 @@ void write_replica_metrics(MetricsWriter& out, const Node& node) {
   if (!core.is_leader()) return;
   out.family("ringhold_replica_behind_bytes", Kind::kGauge,
              "Bytes of the log that another replica has not received yet; reported by the leader.");
-  for (const FollowerLag& follower : follower_lags(node)) {
+  for (const FollowerLag& follower : follower_lags()) {
     const raft::Member* member = core.membership().find(raft::ReplicaId{follower.replica});
     out.sample({{"replica", member->address}}, static_cast<double>(follower.bytes));
   }

@@ -1,37 +1,59 @@
-// What a data server reports about itself: the figures of INFO, CLUSTER STATUS and METRICS.
+// ServerInfo: what a data server reports about itself in INFO, CLUSTER and METRICS. It only reads.
 #pragma once
 
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "cluster/admin/cluster_commands.h"
 #include "cluster/admin/cluster_status.h"
-#include "cluster/peer/messages.h"
-#include "cluster/topology/shard_health.h"
 #include "common/process/metrics_text.h"
-#include "common/process/server_commands.h"
-#include "dataserver/node.h"
+#include "dataserver/dispatch/forwarder.h"
+#include "dataserver/session/process_state.h"
+#include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
 
-struct NodeFigures {
-  StoreFigures store;
-  ClusterFigures cluster;
-  std::vector<std::pair<std::string, std::string>> extra;
-  BackupState backup;
-  ReplicationFigures replication;
-};
+class ServerInfo {
+ public:
+  struct Snapshot {
+    StoreFigures store;
+    ClusterFigures cluster;
+    std::vector<std::pair<std::string, std::string>> extra;
+    BackupState backup;
+    ReplicationFigures replication;
+  };
 
-NodeFigures node_figures(Node& node);
-// The leader and the dead replicas of one shard, or of all shards in the order of the topology, as far as
-// this server knows. Precondition: there is a topology.
-ShardHealth shard_health(const Node& node, const Shard& shard);
-std::vector<ShardHealth> all_health(const Node& node);
-// The cluster as this server sees it: figures of its own shard only.
-ClusterStatus cluster_status(Node& node);
-// How far the followers are behind; empty if this server does not lead.
-std::vector<FollowerLag> follower_lags(const Node& node);
-// The replica's metrics. Precondition: it has started.
-void write_replica_metrics(MetricsWriter& out, const Node& node);
+  // `durable` is `shard`, or null at a cache.
+  ServerInfo(const Clock& clock, LocalShard& shard, const DurableShard* durable, const Forwarder& forwarder,
+             ProcessState& process)
+      : clock_(clock), shard_(shard), durable_(durable), forwarder_(forwarder), process_(process) {}
+
+  Snapshot snapshot() const;
+  // The leader and the dead replicas of a shard, as far as this server knows.
+  ShardHealth shard_health(const Shard& shard) const;
+  // The cluster as this server sees it, with the stats of its own shard only.
+  ClusterStatus cluster_status() const;
+  ClusterCommandContext cluster_context(const CommandRow& row, std::span<const std::string_view> args,
+                                        ReplyWriter& reply) const;
+  // Empty if this server does not lead.
+  std::vector<FollowerLag> follower_lags() const;
+  // Writes nothing unless there is a replica that has started.
+  void write_replica_metrics(MetricsWriter& out) const;
+
+ private:
+  const Replica* replica() const { return durable_ != nullptr ? durable_->replica() : nullptr; }
+  bool is_alive(const raft::Progress& follower) const;
+  BackupState backup_state() const;
+  ReplicationFigures replication_info() const;
+  ReplicaStatus replica_status(const raft::Member& member) const;
+  std::vector<ReplicaStatus> replica_statuses() const;
+
+  const Clock& clock_;
+  LocalShard& shard_;
+  const DurableShard* durable_;
+  const Forwarder& forwarder_;
+  ProcessState& process_;
+};
 
 }  // namespace ringhold
