@@ -125,7 +125,10 @@ bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<con
   if (!dispatcher_.find_keys(call)) return true;
   ByteBuffer reply;
   ReplyWriter writer(reply, client.resp);
+  // The trial must not serve ready keys: a stream that has just expired would end this wait during add().
+  is_serving_ = true;
   dispatcher_.execute(call, writer, {});
+  is_serving_ = false;
   return !is_nothing(reply.view());
 }
 

@@ -7,7 +7,7 @@ import redis
 
 from harness import workspace
 from harness.case import case, note
-from harness.cluster import Cluster, dataserver, keys_of
+from harness.cluster import Cluster, dataserver, keys_of, standalone
 from harness.replicas import SLOWER, ReplicatedCluster
 from harness.wait import eventually
 
@@ -321,3 +321,16 @@ def they_move_with_their_slots(make):
             [[_, [[_, fields]]]] = reader.reply()
             assert fields == [b"n", b"100"], fields
             reader.close()
+
+
+@case()
+def waiting_for_a_stream_that_has_just_expired_is_an_error():
+    """The command itself removes the expired stream, while its client is being enqueued."""
+    with standalone() as server, server.connect("admin") as admin:
+        admin.command("DEBUG", "SET-ACTIVE-EXPIRE", "0")
+        admin.command("XGROUP", "CREATE", "stream", GROUP, "$", "MKSTREAM")
+        admin.command("PEXPIRE", "stream", "1")
+        time.sleep(0.02)
+        reply = admin.command("XREADGROUP", "GROUP", GROUP, "ann", "BLOCK", "0", "STREAMS", "stream", ">")
+        assert str(reply).startswith("NOGROUP"), reply
+        assert admin.command("DBSIZE") == 0
