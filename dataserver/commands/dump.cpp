@@ -10,9 +10,9 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/lookup_error.h"
+#include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/dump_payload.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/set_members.h"
@@ -33,7 +33,7 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
   switch (entry.type()) {
     case ValueType::kList: {
       const lists::List list(context.store, key, context.now, Use::kLook);
-      writer.begin(entry.type(), list.size());
+      writer.begin(dumps::Type::kList, list.size());
       return list.walk(0, ListEnd::kBack, [&write](const StringValue& item) {
         write(item);
         return true;
@@ -41,7 +41,7 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
     }
     case ValueType::kHash: {
       const hashes::Fields fields(entry);
-      writer.begin(entry.type(), fields.size());
+      writer.begin(dumps::Type::kHash, fields.size());
       return fields.for_each([&write](const StringValue& field, const StringValue& value) {
         write(field);
         write(value);
@@ -49,12 +49,12 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
     }
     case ValueType::kSet: {
       const SetMembers members(entry, context.store.member_seed(key));
-      writer.begin(entry.type(), members.size());
+      writer.begin(dumps::Type::kSet, members.size());
       return members.for_each(write);
     }
     case ValueType::kZset: {
       const ZsetView members(entry);
-      writer.begin(entry.type(), members.size());
+      writer.begin(dumps::Type::kZset, members.size());
       return members.walk(0, members.size(), Direction::kForward,
                           [&writer](std::string_view member, double score) {
                             writer.text(member);
@@ -62,11 +62,29 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
                           });
     }
     case ValueType::kString:
-      writer.begin(entry.type(), 1);
+      writer.begin(dumps::Type::kString, 1);
       return writer.text(entry.text(scratch));
     case ValueType::kStream:
       return;  // cannot be dumped
   }
+}
+
+ValueType value_type_of(dumps::Type type) {
+  switch (type) {
+    case dumps::Type::kString:
+      return ValueType::kString;
+    case dumps::Type::kList:
+      return ValueType::kList;
+    case dumps::Type::kSet:
+      return ValueType::kSet;
+    case dumps::Type::kZset:
+      return ValueType::kZset;
+    case dumps::Type::kHash:
+      return ValueType::kHash;
+    case dumps::Type::kStream:
+      break;
+  }
+  return ValueType::kStream;
 }
 
 // Puts items into a key that is absent at first.
@@ -198,22 +216,24 @@ void restore(CommandContext& context) {
   if (!deadline) return;
   const dumps::Reader payload(context.args[3], context.store.options().value_bytes_max);
   if (!payload.is_intact()) return context.reply.error("ERR DUMP payload version or checksum are wrong");
-  const auto type = payload.type();
-  if (type && !type_row(*type).can_be_dumped)
-    return context.reply.error(fmt::format("ERR {} cannot be restored", type_row(*type).plural));
+  const std::optional<dumps::Type> dumped_type = payload.type();
+  if (!dumped_type) return context.reply.error(kBadData);
+  const ValueType type = value_type_of(*dumped_type);
+  if (!type_row(type).can_be_dumped)
+    return context.reply.error(fmt::format("ERR {} cannot be restored", type_row(type).plural));
   // Nothing is changed for a payload that turns out to be wrong in the middle.
   std::uint64_t bytes = 0;  // a small payload may unpack to much
   const auto count = [&bytes, type](const dumps::Item& item) {
     constexpr std::size_t kMemberBytes = 32;
     bytes += item.name.size() + item.value.size() + (type == ValueType::kList ? 1 : kMemberBytes);
   };
-  if (!type || !payload.read(count)) return context.reply.error(kBadData);
+  if (!payload.read(count)) return context.reply.error(kBadData);
   if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
 
   const bool is_over = *deadline != kNoDeadline && *deadline <= context.now;
   if (before) context.store.erase(key, before, is_over ? KeyEvent::kDel : KeyEvent::kNone);
   if (!is_over) {
-    Builder builder(context, *type);
+    Builder builder(context, type);
     payload.read([&builder](const dumps::Item& item) { builder.add(item); });
     Place place = context.store.find(key, context.now, Use::kWrite);
     if (*deadline != kNoDeadline) context.store.set_deadline(key, place, *deadline);

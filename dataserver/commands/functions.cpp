@@ -13,9 +13,9 @@
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "common/command/script_names.h"
+#include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/dump_payload.h"
 
 namespace ringhold {
 

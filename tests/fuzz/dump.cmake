@@ -1,1 +1,1 @@
-ringhold_fuzzer(dump LINKS rh_store)
+ringhold_fuzzer(dump LINKS rh_formats)

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "dataserver/store/dump_payload.h"
+#include "common/formats/dump_payload.h"
 
 namespace {
 
@@ -32,13 +32,13 @@ std::optional<std::vector<OwnItem>> read_items(std::string_view payload) {
   return items;
 }
 
-std::string write_items(ValueType type, const std::vector<OwnItem>& items) {
+std::string write_items(dumps::Type type, const std::vector<OwnItem>& items) {
   dumps::Writer writer;
   writer.begin(type, items.size());
   for (const OwnItem& item : items) {
     writer.text(item.name);
-    if (type == ValueType::kHash) writer.text(item.value);
-    if (type == ValueType::kZset) writer.score(item.score);
+    if (type == dumps::Type::kHash) writer.text(item.value);
+    if (type == dumps::Type::kZset) writer.score(item.score);
   }
   return std::move(writer).finish();
 }
@@ -51,7 +51,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const dumps::Reader reader(payload, kItemBytesMax);
   (void)reader.is_intact();
   const auto type = reader.type();
-  if (!type || !type_row(*type).can_be_dumped) return 0;
+  if (!type || type == dumps::Type::kStream) return 0;
   const auto items = read_items(payload);
   if (!items || items->empty()) return 0;
   const std::string again = write_items(*type, *items);

@@ -9,7 +9,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/sha1.h"
-#include "dataserver/store/dump_payload.h"
+#include "common/formats/dump_payload.h"
 #include "tests/sim/everything/lua_texts.h"
 
 namespace ringhold::sim {

@@ -8,7 +8,8 @@
 #include <limits>
 #include <utility>
 
-#include "dataserver/store/dump_payload.h"
+#include "common/formats/dump_payload.h"
+#include "dataserver/store/value_type.h"
 
 namespace ringhold::sim {
 
@@ -150,18 +151,18 @@ std::string Vocabulary::pattern(const Spot& spot) {
 }
 
 std::string Vocabulary::payload(std::string_view type) {
-  const ValueType kind = type == "list"         ? ValueType::kList
-                         : type == "set"        ? ValueType::kSet
-                         : type == "hash"       ? ValueType::kHash
-                         : type == "sorted-set" ? ValueType::kZset
-                                                : ValueType::kString;
-  const std::size_t items = kind == ValueType::kString ? 1 : rng_.below(options_.members) + 1;
+  const dumps::Type kind = type == "list"         ? dumps::Type::kList
+                           : type == "set"        ? dumps::Type::kSet
+                           : type == "hash"       ? dumps::Type::kHash
+                           : type == "sorted-set" ? dumps::Type::kZset
+                                                  : dumps::Type::kString;
+  const std::size_t items = kind == dumps::Type::kString ? 1 : rng_.below(options_.members) + 1;
   dumps::Writer writer;
   writer.begin(kind, items);
   for (std::size_t i = 0; i < items; ++i) {
     writer.text(fmt::format("{}{}", has_integers_ ? "" : "m", i));
-    if (kind == ValueType::kHash) writer.text(value());
-    if (kind == ValueType::kZset) writer.score(static_cast<double>(rng_.below(5)));
+    if (kind == dumps::Type::kHash) writer.text(value());
+    if (kind == dumps::Type::kZset) writer.score(static_cast<double>(rng_.below(5)));
   }
   return std::move(writer).finish();
 }

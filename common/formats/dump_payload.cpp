@@ -1,4 +1,4 @@
-#include "dataserver/store/dump_payload.h"
+#include "common/formats/dump_payload.h"
 
 #include <array>
 #include <bit>
@@ -352,15 +352,15 @@ using Visit = Reader::Visit;
 
 // Gives each item of a compact collection, or each two that belong together.
 template <typename Items>
-bool visit_items(Items items, ValueType type, const Visit& visit) {
+bool visit_items(Items items, Type type, const Visit& visit) {
   Text name;
   Text value;
   while (items.next(name)) {
     Item item{name.view()};
-    if (type_row(type).has_pairs) {
+    if (type == Type::kHash || type == Type::kZset) {
       if (!items.next(value)) return false;
-      if (type == ValueType::kHash) item.value = value.view();
-      if (type == ValueType::kZset && !parse_score(value.view(), item.score)) return false;
+      if (type == Type::kHash) item.value = value.view();
+      if (type == Type::kZset && !parse_score(value.view(), item.score)) return false;
     }
     visit(item);
   }
@@ -378,8 +378,8 @@ bool visit_pieces(Values& values, Form form, const Visit& visit) {
     if (!values.ok() || (kind != kOneItem && kind != kManyItems)) return false;
     if (kind == kOneItem) {
       visit({piece.view()});
-    } else if (!(form == Form::kListpacks ? visit_items(Listpack(piece.view()), ValueType::kList, visit)
-                                          : visit_items(Ziplist(piece.view()), ValueType::kList, visit))) {
+    } else if (!(form == Form::kListpacks ? visit_items(Listpack(piece.view()), Type::kList, visit)
+                                          : visit_items(Ziplist(piece.view()), Type::kList, visit))) {
       return false;
     }
   }
@@ -405,7 +405,7 @@ bool visit_one_by_one(Values& values, Form form, const Visit& visit) {
   return values.ok();
 }
 
-bool visit_all(std::string_view bytes, Form form, ValueType type, std::uint64_t item_bytes_max,
+bool visit_all(std::string_view bytes, Form form, Type type, std::uint64_t item_bytes_max,
                const Visit& visit) {
   Values values(bytes, item_bytes_max);
   switch (form) {
@@ -450,31 +450,31 @@ bool Reader::is_intact() const {
              crc64(payload_.substr(0, payload_.size() - kChecksumBytes));
 }
 
-std::optional<ValueType> Reader::type() const {
+std::optional<Type> Reader::type() const {
   if (payload_.size() <= kFooterBytes) return std::nullopt;
   switch (static_cast<Form>(payload_[0])) {
     case Form::kString:
-      return ValueType::kString;
+      return Type::kString;
     case Form::kList:
     case Form::kListInZiplist:
     case Form::kZiplists:
     case Form::kListpacks:
-      return ValueType::kList;
+      return Type::kList;
     case Form::kSet:
     case Form::kIntegers:
-      return ValueType::kSet;
+      return Type::kSet;
     case Form::kHash:
     case Form::kHashInZiplist:
     case Form::kHashInListpack:
-      return ValueType::kHash;
+      return Type::kHash;
     case Form::kZset:
     case Form::kZsetOfTexts:
     case Form::kZsetInZiplist:
     case Form::kZsetInListpack:
-      return ValueType::kZset;
+      return Type::kZset;
     case Form::kOldStream:
     case Form::kStream:
-      return ValueType::kStream;
+      return Type::kStream;
   }
   return std::nullopt;
 }
@@ -490,25 +490,25 @@ bool Reader::read(const Visit& visit) const {
   return is_read && !is_empty;
 }
 
-void Writer::begin(ValueType type, std::size_t items) {
+void Writer::begin(Type type, std::size_t items) {
   switch (type) {
-    case ValueType::kList:
+    case Type::kList:
       out_ += static_cast<char>(Form::kList);
       break;
-    case ValueType::kSet:
+    case Type::kSet:
       out_ += static_cast<char>(Form::kSet);
       break;
-    case ValueType::kHash:
+    case Type::kHash:
       out_ += static_cast<char>(Form::kHash);
       break;
-    case ValueType::kZset:
+    case Type::kZset:
       out_ += static_cast<char>(Form::kZset);
       break;
-    case ValueType::kString:
+    case Type::kString:
       out_ += static_cast<char>(Form::kString);
       return;
-    case ValueType::kStream:
-      INVARIANT(type_row(type).can_be_dumped);
+    case Type::kStream:
+      INVARIANT(false);
   }
   length(items);
 }

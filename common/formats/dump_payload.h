@@ -1,4 +1,4 @@
-// What DUMP returns and RESTORE takes: a value as Redis 7.0 has it in its RDB files, which tools and other
+// The payload of DUMP and RESTORE: a value as Redis 7.0 has it in its RDB files, which tools and other
 // servers understand, too.
 //
 //   | form, 1 byte | value | version, 2 bytes | CRC-64, 8 bytes |
@@ -15,9 +15,10 @@
 #include <vector>
 
 #include "common/base/result.h"
-#include "dataserver/store/entry.h"
 
 namespace ringhold::dumps {
+
+enum class Type : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream };
 
 // One element of a collection; `value` is used by hashes, `score` by sorted sets.
 struct Item {
@@ -36,7 +37,7 @@ class Reader {
   // Whether the checksum is right, and the version known.
   bool is_intact() const;
   // None: the form is unknown.
-  std::optional<ValueType> type() const;
+  std::optional<Type> type() const;
   // Gives all items to `visit`, in order; a string is one. Their bytes are valid during the visit only.
   // False: they are not well-formed; `visit` has been given those before the mistake. Precondition: type(),
   // and that it is no stream.
@@ -48,11 +49,11 @@ class Reader {
   std::uint64_t item_bytes_max_;
 };
 
-// Writes a payload: its items behind begin(), in order.
+// Writes a payload: its items after begin(), in order.
 class Writer {
  public:
-  // A string is its only item.
-  void begin(ValueType type, std::size_t items);
+  // A string is its only item. Precondition: the type is no stream.
+  void begin(Type type, std::size_t items);
   void text(std::string_view text);
   void score(double score);
   void library(std::string_view code);
