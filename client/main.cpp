@@ -3,18 +3,18 @@
 
 #include <algorithm>
 
-#include "client/batch_mode.h"
-#include "client/bigkeys_mode.h"
-#include "client/cluster_mode.h"
-#include "client/interactive_mode.h"
-#include "client/latency_mode.h"
-#include "client/options.h"
-#include "client/password.h"
-#include "client/scan_mode.h"
-#include "client/session.h"
-#include "client/stat_mode.h"
-#include "client/status_mode.h"
-#include "client/whole_input.h"
+#include "client/modes/batch_mode.h"
+#include "client/modes/bigkeys_mode.h"
+#include "client/modes/cluster_mode.h"
+#include "client/modes/interactive_mode.h"
+#include "client/modes/latency_mode.h"
+#include "client/modes/options.h"
+#include "client/modes/password.h"
+#include "client/modes/scan_mode.h"
+#include "client/modes/session.h"
+#include "client/modes/stat_mode.h"
+#include "client/modes/status_mode.h"
+#include "client/modes/whole_input.h"
 
 namespace ringhold::client {
 namespace {

@@ -106,7 +106,7 @@ ringhold_merge(rh_merged_server rh_process_probe rh_server_cli)
 ringhold_merge(rh_merged_topology rh_topology rh_cluster_admin)
 ringhold_merge(rh_merged_raft rh_raft_log rh_raft rh_raft_formats rh_raft_io)
 ringhold_merge(rh_merged_replica rh_lua rh_scripts rh_backup rh_replica)
-ringhold_merge(rh_merged_client rh_client_view rh_client_modes)
+ringhold_merge(rh_merged_client rh_client_text rh_client_editor rh_client_modes)
 ringhold_merge(rh_merged_sim_load rh_sim_world rh_sim_load)
 ringhold_merge(rh_merged_sim_scenario rh_sim_everything rh_sim_scenario rh_sim_raft)
 

@@ -5,7 +5,7 @@ set(library_sources attempts.cpp channel.cpp client.cpp command_traits.cpp excha
 # As the unit tests of this tree link it: on top of the layers.
 ringhold_library(rh_client_library
   SOURCES ${library_sources}
-  LINKS rh_client rh_command
+  LINKS rh_client_connection rh_command
   INCLUDES ${PROJECT_SOURCE_DIR}/client/include)
 
 # As it is installed: one archive that holds what it needs of the layers, so that a program which links it needs
@@ -16,7 +16,7 @@ if(RINGHOLD_SANITIZE OR RINGHOLD_FUZZERS)
 endif()
 list(TRANSFORM library_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(layer_sources
-  client/connection client/tcp_connect client/tls_connection
+  client/connection/connection client/connection/tcp_connect client/connection/tls_connection
   common/base/byte_buffer common/base/check common/base/ids common/base/json_text common/base/large_bytes
   common/base/text common/base/text_file
   common/command/command_table common/command/lookup_error common/command/absent_commands

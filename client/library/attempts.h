@@ -4,7 +4,7 @@
 #include <chrono>
 #include <functional>
 
-#include "client/tls_connection.h"
+#include "client/connection/tls_connection.h"
 #include "ringhold/client.h"
 
 namespace ringhold::client {

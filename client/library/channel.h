@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/connection.h"
+#include "client/connection/connection.h"
 #include "client/library/attempts.h"
 #include "client/library/stamper.h"
 #include "ringhold/client.h"

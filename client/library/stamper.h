@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "client/connection.h"
+#include "client/connection/connection.h"
 
 namespace ringhold::client {
 

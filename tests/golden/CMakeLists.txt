@@ -3,7 +3,7 @@ add_library(golden_main STATIC EXCLUDE_FROM_ALL golden_main.cpp golden_report.cp
 target_link_libraries(golden_main PUBLIC rh_base)
 
 add_executable(golden-commands golden_commands.cpp golden_session.cpp)
-target_link_libraries(golden-commands PRIVATE golden_main rh_commands rh_command rh_resp rh_client_view)
+target_link_libraries(golden-commands PRIVATE golden_main rh_commands rh_command rh_resp rh_client_text)
 add_test(NAME golden-commands COMMAND golden-commands WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
 add_executable(golden-raft golden_raft.cpp raft_disk.cpp raft_disk_lines.cpp raft_notes.cpp raft_requests.cpp raft_script.cpp

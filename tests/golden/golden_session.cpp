@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "client/format_redis_cli.h"
+#include "client/text/format_redis_cli.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_parser.h"

@@ -1,10 +1,10 @@
-#include "client/characters.h"
+#include "client/text/characters.h"
 
 #include <doctest/doctest.h>
 
 #include <vector>
 
-#include "client/style.h"
+#include "client/text/style.h"
 
 namespace ringhold::client {
 namespace {

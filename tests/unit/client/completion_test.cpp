@@ -1,11 +1,11 @@
-#include "client/completion.h"
+#include "client/editor/completion.h"
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <string>
 
-#include "client/help_view.h"
+#include "client/text/help_view.h"
 #include "common/command/command_table.h"
 
 namespace ringhold::client {

@@ -2,11 +2,11 @@
 #include <doctest/doctest.h>
 #include <unistd.h>
 
-#include "client/characters.h"
-#include "client/latency_histogram.h"
-#include "client/line_reader.h"
-#include "client/progress.h"
-#include "client/style.h"
+#include "client/text/characters.h"
+#include "client/text/latency_histogram.h"
+#include "client/text/line_reader.h"
+#include "client/text/progress.h"
+#include "client/text/style.h"
 
 namespace ringhold::client {
 namespace {

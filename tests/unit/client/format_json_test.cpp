@@ -1,10 +1,10 @@
-#include "client/format_json.h"
+#include "client/text/format_json.h"
 
 #include <doctest/doctest.h>
 
 #include <nlohmann/json.hpp>
 
-#include "client/output.h"
+#include "client/text/output.h"
 #include "common/resp/reply_parser.h"
 
 namespace ringhold::client {

@@ -1,5 +1,5 @@
 // The expected texts were printed by redis-cli 7.0.15 for the same replies.
-#include "client/format_redis_cli.h"
+#include "client/text/format_redis_cli.h"
 
 #include <doctest/doctest.h>
 

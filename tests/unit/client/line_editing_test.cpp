@@ -9,11 +9,11 @@
 #include <fstream>
 #include <sstream>
 
-#include "client/edit_buffer.h"
-#include "client/history.h"
-#include "client/key_reader.h"
-#include "client/line_view.h"
-#include "client/style.h"
+#include "client/editor/edit_buffer.h"
+#include "client/editor/history.h"
+#include "client/editor/key_reader.h"
+#include "client/editor/line_view.h"
+#include "client/text/style.h"
 #include "common/base/limits.h"
 #include "common/base/text_file.h"
 

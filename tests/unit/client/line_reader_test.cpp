@@ -1,5 +1,5 @@
 // Commands as people save them, and as programs write them.
-#include "client/line_reader.h"
+#include "client/text/line_reader.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

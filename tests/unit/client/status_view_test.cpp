@@ -1,8 +1,8 @@
-#include "client/status_view.h"
+#include "client/text/status_view.h"
 
 #include <doctest/doctest.h>
 
-#include "client/text_table.h"
+#include "client/text/text_table.h"
 
 namespace ringhold::client {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/typed_command.h"
+#include "client/text/typed_command.h"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,144 @@
+#include "client/connection/connection.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+Result<std::unique_ptr<Connection>> Connection::open(const TlsContextPtr& context,
+                                                     const ConnectionOptions& options) {
+  auto transport = TlsConnection::connect(
+      context, {.address = options.address, .timeout = options.timeout, .interrupt = options.interrupt});
+  if (!transport) return transport.error();
+  std::unique_ptr<Connection> connection(new Connection(std::move(*transport), options));
+  if (const auto greeted = connection->greet(); !greeted) return greeted.error();
+  if (const auto selected = connection->select(); !selected) return selected.error();
+  return connection;
+}
+
+Result<void> Connection::greet() {
+  std::vector<std::string> command;
+  if (options_.version == RespVersion::k3) command = {"HELLO", "3"};
+  if (options_.credentials) {
+    command.emplace_back("AUTH");
+    // The form with a user is not known to servers before Redis 6; HELLO always wants it.
+    if (options_.version == RespVersion::k3 || options_.credentials->user != "default") {
+      command.push_back(options_.credentials->user);
+    }
+    command.push_back(options_.credentials->password);
+  }
+  if (command.empty()) return {};
+  const auto reply = call(command);
+  if (!reply) return reply.error();
+  if (!reply->is_error()) return {};
+  if (!options_.credentials && reply->text.starts_with("NOAUTH")) {
+    return describe("the server wants a password: give --user, or --password-file");
+  }
+  return describe(reply->text);
+}
+
+Result<void> Connection::select() {
+  if (options_.database == 0) return {};
+  const std::string database = std::to_string(options_.database);
+  const auto reply = call(std::vector<std::string>{"SELECT", database});
+  if (!reply) return reply.error();
+  if (reply->is_error()) return describe("SELECT " + database + " was refused: " + reply->text);
+  return {};
+}
+
+Result<ReplyValue> Connection::call(std::span<const std::string> args) {
+  queue(args);
+  if (const auto flushed = flush(); !flushed) return flushed.error();
+  return receive();
+}
+
+void Connection::queue(std::span<const std::string> args) {
+  if (!args.empty() && equals_ignore_case(args[0], "shutdown")) shutdown_ = queued_;
+  ++queued_;
+  write(args);
+}
+
+Result<void> Connection::send(std::span<const std::string> args) {
+  write(args);
+  return flush();
+}
+
+void Connection::write(std::span<const std::string> args) {
+  // A request is written like a reply: an array of bulk strings.
+  ReplyWriter writer(unsent_, RespVersion::k2);
+  writer.array(args.size());
+  for (const std::string& arg : args) writer.bulk(arg);
+}
+
+Result<void> Connection::flush() {
+  // In pieces, so that a large value is not held twice more, and each piece has its time.
+  constexpr std::size_t kPieceBytes = 256 * limits::kKiB;
+  Result<void> sent;
+  while (sent.ok() && !unsent_.empty()) {
+    const std::string_view piece = unsent_.view().substr(0, kPieceBytes);
+    sent = transport_->send(piece, patience());
+    unsent_.consume(piece.size());
+  }
+  unsent_.clear();
+  unsent_.release_if_empty();
+  return sent;
+}
+
+Result<ReplyValue> Connection::receive() {
+  while (true) {
+    auto reply = receive_any();
+    if (!reply || reply->kind != ReplyValue::Kind::kPush) {
+      ++received_;
+      return reply;
+    }
+    if (on_push_) on_push_(*reply);
+  }
+}
+
+Result<ReplyValue> Connection::receive_any() {
+  ByteBuffer& input = transport_->input();
+  while (true) {
+    const auto status = parser_.next(input.view());
+    if (status == ReplyParser::Status::kError) {
+      return describe(fmt::format("what came is no reply: {}", parser_.error()));
+    }
+    if (status == ReplyParser::Status::kNeedMore) {
+      const auto received = transport_->receive(patience());
+      if (!received && has_ended_as_asked())
+        return ReplyValue{.kind = ReplyValue::Kind::kSimple, .text = "OK"};
+      if (!received) return received.error();
+      continue;
+    }
+    auto reply = decode_reply(input.view().substr(0, parser_.consumed()));
+    input.consume(parser_.consumed());
+    // One large reply must not cost its memory for as long as the connection lives.
+    if (input.capacity() > limits::kMiB) input.release_if_empty();
+    return reply;
+  }
+}
+
+bool Connection::has_ended_as_asked() const {
+  return shutdown_ == received_ && transport_->said_goodbye();
+}
+
+bool Connection::check() {
+  return transport_->take_arrived().ok();
+}
+
+Deadline Connection::patience() const {
+  const Deadline silence = deadline_after(options_.timeout);
+  if (!silence || !deadline_) return silence ? silence : deadline_;
+  return std::min(silence, deadline_);
+}
+
+Error Connection::describe(std::string_view what) const {
+  return Error{fmt::format("{}: {}", options_.address.text(), what)};
+}
+
+}  // namespace ringhold::client

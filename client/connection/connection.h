@@ -1,0 +1,93 @@
+// One connection to a Ringhold server (or any Redis) over TLS: commands in, replies out, in order.
+//
+// The heart of the C++ client library. Blocking; one thread. A reply that says -ERR is a reply: Result's
+// error means that the connection is lost, or was never made, and that nothing more can be done with it.
+// Whether commands whose replies are missing took effect is then unknown.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "client/connection/tls_connection.h"
+#include "common/base/byte_buffer.h"
+#include "common/base/result.h"
+#include "common/resp/reply_parser.h"
+#include "common/resp/reply_writer.h"
+
+namespace ringhold::client {
+
+struct Credentials {
+  std::string user = "default";
+  std::string password;
+};
+
+struct ConnectionOptions {
+  Address address;
+  // For connecting, and for a server that is silent while a reply is due; 0: for ever.
+  std::chrono::milliseconds timeout{0};
+  RespVersion version = RespVersion::k2;
+  std::optional<Credentials> credentials;
+  std::uint32_t database = 0;
+  const std::atomic<bool>* interrupt = nullptr;  // while true, what waits gives up; may be null
+};
+
+class Connection {
+ public:
+  // Connects, chooses the protocol's version, authenticates and selects the database. What the server says
+  // against that is the error.
+  static Result<std::unique_ptr<Connection>> open(const TlsContextPtr& context,
+                                                  const ConnectionOptions& options);
+
+  // Sends one command and waits for its reply.
+  Result<ReplyValue> call(std::span<const std::string> args);
+
+  // Pipelining: queue commands, flush them, then receive as many replies.
+  void queue(std::span<const std::string> args);
+  Result<void> flush();
+  // SHUTDOWN has no reply: the server ends and says goodbye. That counts as OK.
+  Result<ReplyValue> receive();
+
+  // For commands that have not one reply each, as SUBSCRIBE: sends one, then receives whatever comes, pushes
+  // included. Precondition: no reply is due.
+  Result<void> send(std::span<const std::string> args);
+  Result<ReplyValue> receive_any();
+
+  // Whether the connection still stands, as far as is known without sending anything.
+  bool check();
+
+  // For the replies from now on; 0: for ever.
+  void set_timeout(std::chrono::milliseconds timeout) { options_.timeout = timeout; }
+  // Nothing is waited for beyond it, not even the rest of a reply that is coming.
+  void set_deadline(Deadline deadline) { deadline_ = deadline; }
+  // What the server sends of its own accord (RESP3 pushes); without a function it is dropped.
+  void on_push(std::function<void(const ReplyValue&)> handler) { on_push_ = std::move(handler); }
+
+ private:
+  Connection(std::unique_ptr<TlsConnection> transport, const ConnectionOptions& options)
+      : transport_(std::move(transport)), options_(options) {}
+
+  void write(std::span<const std::string> args);
+  Result<void> greet();
+  Result<void> select();
+  // For what is waited for now.
+  Deadline patience() const;
+  Error describe(std::string_view what) const;
+  bool has_ended_as_asked() const;
+
+  std::unique_ptr<TlsConnection> transport_;
+  ConnectionOptions options_;
+  Deadline deadline_;
+  ByteBuffer unsent_;
+  ReplyParser parser_;
+  std::uint64_t queued_ = 0;               // commands
+  std::uint64_t received_ = 0;             // replies
+  std::optional<std::uint64_t> shutdown_;  // which command was the last SHUTDOWN
+  std::function<void(const ReplyValue&)> on_push_;
+};
+
+}  // namespace ringhold::client

@@ -1,0 +1,65 @@
+#include "client/modes/message_mode.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+namespace {
+
+constexpr std::string_view kSubscribing[] = {"subscribe", "psubscribe", "ssubscribe"};
+constexpr std::string_view kUnsubscribing[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
+
+bool is_one_of(std::span<const std::string_view> names, std::span<const std::string> args) {
+  return !args.empty() && std::any_of(names.begin(), names.end(), [&args](std::string_view name) {
+    return equals_ignore_case(name, args[0]);
+  });
+}
+
+// ["subscribe", "news", 1], and not -ERR, or +QUEUED within MULTI.
+bool confirms(const ReplyValue& answer, const std::string& command) {
+  return !answer.elements.empty() && equals_ignore_case(answer.elements[0].text, command);
+}
+
+}  // namespace
+
+bool is_about_channels(std::span<const std::string> args) {
+  return is_one_of(kSubscribing, args) || is_one_of(kUnsubscribing, args);
+}
+
+bool confirms_subscription(std::span<const std::string> args, const ReplyValue& answer) {
+  return is_one_of(kSubscribing, args) && confirms(answer, args[0]);
+}
+
+Result<bool> ask_about_channels(Connection& connection, std::span<const std::string> args,
+                                const MessageSink& show) {
+  if (const auto sent = connection.send(args); !sent) return sent.error();
+  const bool listens = is_one_of(kSubscribing, args);
+  // Without a channel, UNSUBSCRIBE has one answer if there is nothing to end. Those to SUBSCRIBE may have
+  // messages between them: the first one is enough.
+  std::size_t missing = listens ? 1 : std::max<std::size_t>(args.size() - 1, 1);
+  while (missing > 0) {
+    const auto answer = connection.receive_any();
+    if (!answer) return answer.error();
+    const bool confirmed = confirms(*answer, args[0]);
+    if (!confirmed && answer->kind == ReplyValue::Kind::kPush) continue;  // of CLIENT TRACKING
+    const bool wanted = show(*answer);
+    if (!confirmed) return false;
+    if (!wanted) return listens;
+    --missing;
+  }
+  return listens;
+}
+
+Result<void> listen(Connection& connection, const MessageSink& show) {
+  connection.set_timeout(std::chrono::milliseconds{0});  // silence is no failure
+  while (true) {
+    const auto message = connection.receive_any();
+    if (!message) return message.error();
+    if (!show(*message)) return {};
+  }
+}
+
+}  // namespace ringhold::client

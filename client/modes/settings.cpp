@@ -1,0 +1,94 @@
+#include "client/modes/settings.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+
+#include "client/text/environment.h"
+#include "common/reactor/address.h"
+
+namespace ringhold::client {
+
+namespace {
+
+// Empty counts as not set, as it does for $XDG_CONFIG_HOME.
+bool exists(const std::string& path) {
+  return access(path.c_str(), F_OK) == 0;
+}
+
+std::string this_program() {
+  std::error_code failed;
+  return std::filesystem::read_symlink("/proc/self/exe", failed).string();
+}
+
+std::string own_config_file() {
+  const std::string config = environment("XDG_CONFIG_HOME");
+  const std::string home = environment("HOME");
+  if (!config.empty()) return config + "/ringhold.toml";
+  return home.empty() ? "" : home + "/.config/ringhold.toml";
+}
+
+void read_environment(Settings& settings) {
+  if (const std::string address = environment("RINGHOLD_ADDR"); !address.empty()) {
+    if (const auto parsed = parse_address(address); !parsed) {
+      settings.wrong = "RINGHOLD_ADDR: " + parsed.error().message;
+    } else {
+      settings.arguments.push_back("--addr=" + address);
+    }
+  }
+  if (const std::string certs = environment("RINGHOLD_CERTS"); !certs.empty()) {
+    settings.arguments.push_back("--ca=" + certs + "/ca.crt");
+    settings.arguments.push_back("--cert=" + certs + "/client.crt");
+    settings.arguments.push_back("--key=" + certs + "/client.key");
+  }
+  if (std::string password = environment("RINGHOLD_PASSWORD"); !password.empty())
+    settings.password = std::move(password);
+}
+
+}  // namespace
+
+std::string installed_folder(const std::string& program) {
+  const std::filesystem::path prefix = std::filesystem::path(program).parent_path().parent_path();
+  // What belongs to /usr has its settings in /etc.
+  return ((prefix.filename() == "usr" ? prefix.parent_path() : prefix) / "etc" / "ringhold").string();
+}
+
+Settings find_settings() {
+  Settings settings;
+  const std::string installed = installed_folder(this_program());
+  for (const std::string& file : {own_config_file(), installed + "/client.toml"}) {
+    if (settings.config_file.empty() && !file.empty() && exists(file)) settings.config_file = file;
+  }
+  // Who stands in the installed folder means that one, too.
+  std::error_code other;
+  const bool within = std::filesystem::equivalent(settings.certs, installed + "/certs", other);
+  if (within || (!exists(settings.ca_file()) && exists(installed))) {
+    settings.certs = installed + "/certs";
+    settings.installed_certs = true;
+  }
+  read_environment(settings);
+  return settings;
+}
+
+std::string describe_unusable(const Settings& settings) {
+  if (!settings.installed_certs) return "";
+  if (!exists(settings.cert_file())) {
+    return fmt::format(
+        "{} does not exist; for a new cluster ringhold-make-certs makes it; from one that runs, copy ca.crt, "
+        "client.crt and client.key to {}",
+        settings.cert_file(), settings.certs);
+  }
+  if (access(settings.key_file().c_str(), R_OK) != 0 && errno == EACCES) {
+    return fmt::format(
+        "{} is for root and the group ringhold-client; use sudo, or join the group: "
+        "sudo adduser {} ringhold-client, and log in again",
+        settings.key_file(), environment("USER").empty() ? "NAME" : environment("USER"));
+  }
+  return "";
+}
+
+}  // namespace ringhold::client

@@ -1,0 +1,160 @@
+#include "client/modes/stat_mode.h"
+
+#include <fmt/core.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "client/modes/interrupt.h"
+#include "client/text/status_fields.h"
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+namespace {
+
+using Figure = std::optional<std::uint64_t>;  // none: the server does not tell
+
+struct InfoFigures {
+  Figure keys, memory_bytes, clients, blocked, requests, connections;
+};
+
+// The number behind "name:".
+Figure figure(std::string_view line, std::string_view name) {
+  if (!line.starts_with(name) || line.substr(name.size(), 1) != ":") return std::nullopt;
+  return parse_uint64(line.substr(name.size() + 1));
+}
+
+// "db0:keys=12,expires=0,avg_ttl=0"
+std::uint64_t keys_of_database(std::string_view line) {
+  constexpr std::string_view kBefore = ":keys=";
+  const std::size_t at = line.find(kBefore);
+  if (!line.starts_with("db") || at == std::string_view::npos) return 0;
+  line.remove_prefix(at + kBefore.size());
+  return parse_uint64(line.substr(0, line.find(','))).value_or(0);
+}
+
+InfoFigures read_info(std::string_view text) {
+  InfoFigures figures;
+  while (!text.empty()) {
+    std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (line == "# Keyspace") figures.keys = 0;  // without keys nothing stands below
+    if (figures.keys) *figures.keys += keys_of_database(line);
+    const auto take = [line](Figure& target, std::string_view name) {
+      if (const Figure found = figure(line, name)) target = found;
+    };
+    take(figures.memory_bytes, "used_memory");
+    take(figures.clients, "connected_clients");
+    take(figures.blocked, "blocked_clients");
+    take(figures.requests, "total_commands_processed");
+    take(figures.connections, "total_connections_received");
+  }
+  return figures;
+}
+
+std::optional<double> as_double(const Figure& figure) {
+  return figure ? std::optional(static_cast<double>(*figure)) : std::nullopt;
+}
+
+constexpr const char* kLine = "{:>13}  {:>9}  {:>7}  {:>7}  {:>26}  {:>11}\n";
+
+std::string render_titles() {
+  return fmt::format(kLine, "keys", "memory", "clients", "blocked", "requests", "connections");
+}
+
+std::string render(const InfoFigures& now, const Figure& requests_before) {
+  std::string requests = count_text(as_double(now.requests));
+  if (now.requests && requests_before && *now.requests >= *requests_before) {
+    requests += fmt::format(" (+{})", count_text(static_cast<double>(*now.requests - *requests_before)));
+  }
+  return fmt::format(kLine, count_text(as_double(now.keys)), bytes_text(as_double(now.memory_bytes)),
+                     count_text(as_double(now.clients)), count_text(as_double(now.blocked)), requests,
+                     count_text(as_double(now.connections)));
+}
+
+std::string render_json(const InfoFigures& now) {
+  const auto number = [](const Figure& figure) { return figure ? std::to_string(*figure) : "null"; };
+  return fmt::format(R"({{"keys":{},"memory_bytes":{},"clients":{},"blocked_clients":{},"requests":{},)"
+                     R"("connections":{}}})"
+                     "\n",
+                     number(now.keys), number(now.memory_bytes), number(now.clients), number(now.blocked),
+                     number(now.requests), number(now.connections));
+}
+
+class Stat {
+ public:
+  explicit Stat(const Session& session) : session_(session) {
+    session_.connection.interrupt = &interrupted();
+  }
+
+  // False: there is no use in going on.
+  bool print_line() {
+    const auto figures = ask();
+    if (interrupted()) return false;
+    failed_ = !figures;
+    if (!figures) {
+      report(figures.error());
+      connection_.reset();
+      requests_before_.reset();
+      return lines_ > 0;
+    }
+    std::string text;
+    if (session_.output.format == OutputFormat::kJson) {
+      text = render_json(*figures);
+    } else {
+      // Again where the first titles have left the screen.
+      constexpr std::uint64_t kLinesOfScreen = 20;
+      if (lines_ == 0 || (isatty(STDOUT_FILENO) == 1 && lines_ % kLinesOfScreen == 0)) text = render_titles();
+      text += render(*figures, requests_before_);
+    }
+    ++lines_;
+    requests_before_ = figures->requests;
+    return print(text);
+  }
+  std::uint64_t lines() const { return lines_; }
+  bool failed() const { return failed_; }
+
+ private:
+  Result<InfoFigures> ask() {
+    if (!connection_) {
+      auto opened = Connection::open(session_.tls, session_.connection);
+      if (!opened) return opened.error();
+      connection_ = std::move(*opened);
+    }
+    const auto reply = connection_->call(std::vector<std::string>{"INFO"});
+    if (!reply) return reply.error();
+    if (reply->is_error()) return Error{session_.connection.address.text() + ": " + reply->text};
+    return read_info(reply->text);
+  }
+
+  Session session_;
+  std::unique_ptr<Connection> connection_;  // null: not connected
+  Figure requests_before_;
+  std::uint64_t lines_ = 0;
+  bool failed_ = false;
+};
+
+}  // namespace
+
+int run_stat(const Session& session, const StatOptions& options) {
+  catch_interrupts();
+  Stat stat(session);
+  auto next = std::chrono::steady_clock::now();
+  while (stat.print_line() && (options.count == 0 || stat.lines() < options.count)) {
+    next = std::max(next + options.interval, std::chrono::steady_clock::now());
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(next - std::chrono::steady_clock::now());
+    if (!interrupted()) (void)::poll(nullptr, 0, static_cast<int>(left.count()));
+  }
+  end_line_of_interrupt();
+  return stat.failed() ? kExitFailed : kExitOk;
+}
+
+}  // namespace ringhold::client

@@ -1,0 +1,107 @@
+#include "client/text/line_reader.h"
+
+#include <fmt/core.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "common/base/limits.h"
+
+namespace ringhold::client {
+
+namespace {
+
+constexpr std::string_view kMark = "\xEF\xBB\xBF";
+
+// Where the first command of a stretch ends: at a '\r' outside of quotes with something behind it, else at
+// the stretch's end. Quotes are those of split_arguments.
+std::size_t end_of_command(std::string_view stretch) {
+  std::size_t at = stretch.find('\r');
+  if (at == std::string_view::npos || at + 1 >= stretch.size()) return stretch.size();
+  char quote = '\0';
+  for (at = 0; at + 1 < stretch.size(); ++at) {
+    const char c = stretch[at];
+    if (quote == '\0' && c == '\r') return at;
+    if (quote == '\0' && (c == '"' || c == '\'')) {
+      quote = c;
+    } else if (quote != '\0' && c == '\\' && (quote == '"' || stretch[at + 1] == quote)) {
+      ++at;
+    } else if (c == quote) {
+      quote = '\0';
+    }
+  }
+  return stretch.size();
+}
+
+}  // namespace
+
+Result<bool> LineReader::fill() {
+  pending_.consume(taken_);
+  taken_ = 0;
+  if (pending_.size() > limits::kRequestBytesMax) {
+    return Error{fmt::format("line {} of the input is longer than {} MB, the most that a command may have",
+                             lines_ + 1, limits::kRequestBytesMax / limits::kMiB)};
+  }
+  while (true) {
+    const ssize_t got = ::read(input_, pending_.prepare(limits::kReadChunkBytes), limits::kReadChunkBytes);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0) return Error{fmt::format("cannot read the commands: {}", std::strerror(errno))};
+    at_end_ = got == 0;
+    if (auto taken = take(static_cast<std::size_t>(got)); !taken) return taken.error();
+    return !at_end_;
+  }
+}
+
+// The bytes stand behind pending_, where they belong if they need no decoding.
+Result<void> LineReader::take(std::size_t bytes) {
+  bytes_ += bytes;
+  if (decoder_.passes_through()) {
+    pending_.commit(bytes);
+    return {};
+  }
+  std::string text;
+  const std::string_view read(pending_.prepare(bytes), bytes);
+  const auto decoded = at_end_ ? decoder_.finish(text) : decoder_.decode(read, text);
+  pending_.append(text);
+  if (decoded) return {};
+  const std::string_view unread = pending_.view().substr(taken_);
+  const auto before = lines_ + static_cast<std::uint64_t>(std::count(unread.begin(), unread.end(), '\n'));
+  return Error{fmt::format("line {} of the input: {}", before + 1, decoded.error().message)};
+}
+
+bool LineReader::would_wait() const {
+  pollfd descriptor{.fd = input_, .events = POLLIN, .revents = 0};
+  return ::poll(&descriptor, 1, 0) == 0;
+}
+
+bool LineReader::find_stretch() {
+  const std::string_view rest = pending_.view().substr(taken_);
+  const std::size_t newline = rest.find('\n', taken_ == 0 ? searched_ : 0);
+  if (newline == std::string_view::npos && !(at_end_ && !rest.empty())) {
+    searched_ = rest.size();
+    return false;
+  }
+  stretch_ = newline == std::string_view::npos ? rest.size() : newline + 1;
+  searched_ = 0;
+  return true;
+}
+
+bool LineReader::next(std::string_view& line) {
+  if (stretch_ == 0 && !find_stretch()) return false;
+  std::string_view stretch = pending_.view().substr(taken_, stretch_);
+  if (stretch.ends_with('\n')) stretch.remove_suffix(1);
+  line = stretch.substr(0, end_of_command(stretch));
+  const std::size_t taken = std::min(line.size() + 1, stretch_);
+  taken_ += taken;
+  stretch_ -= taken;
+  ++lines_;
+  // Where files were put together, there is one at the beginning of each.
+  if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
+  return true;
+}
+
+}  // namespace ringhold::client

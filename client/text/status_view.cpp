@@ -1,0 +1,244 @@
+#include "client/text/status_view.h"
+
+#include <fmt/format.h>
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "client/text/characters.h"
+#include "client/text/move_view.h"
+#include "client/text/status_fields.h"
+#include "client/text/status_table.h"
+#include "client/text/text_table.h"
+#include "common/base/wrapping.h"
+
+namespace ringhold::client {
+
+namespace {
+
+std::string fitted(std::string_view text, int columns) {
+  return wrapped(text, {.columns = columns, .columns_of = &columns_of});
+}
+
+// How well the memory is used, over all shards that say so.
+std::string use_text(const std::vector<Json>& shards, int columns) {
+  double hits = 0;
+  double misses = 0;
+  double expired = 0;
+  double evicted = 0;
+  for (const Json& shard : shards) {
+    hits += number_of(shard, "hits").value_or(0);
+    misses += number_of(shard, "misses").value_or(0);
+    expired += number_of(shard, "expired").value_or(0);
+    evicted += number_of(shard, "evicted").value_or(0);
+  }
+  if (hits + misses + expired + evicted <= 0) return "";
+  const std::string rate = hits + misses > 0 ? fmt::format("{:.1f}%", hits * 100 / (hits + misses)) : "-";
+  const std::string text =
+      fmt::format("hit rate {}, {} keys expired, {} evicted", rate, count_text(expired), count_text(evicted));
+  return "\n" + fitted(text, columns) + "\n";
+}
+
+// How full the fullest shard is: keys of one database, or of one tag, do not spread.
+std::string fullest_text(const std::vector<Json>& shards, int columns) {
+  const Json* fullest = nullptr;
+  double part = 0;
+  for (const Json& shard : shards) {
+    const double bound = number_of(shard, "max_bytes").value_or(0);
+    const double used = number_of(shard, "bytes").value_or(0);
+    if (bound <= 0 || (fullest != nullptr && used / bound <= part)) continue;
+    fullest = &shard;
+    part = used / bound;
+  }
+  if (fullest == nullptr) return "";
+  return "\n" +
+         fitted(fmt::format("memory: shard {} is the fullest, with {:.0f}% of {}",
+                            dash_if_empty(text_of(*fullest, "name")), part * 100,
+                            bytes_text(number_of(*fullest, "max_bytes"))),
+                columns) +
+         "\n";
+}
+
+// Databases that lie on one shard each, in the order of their numbers.
+std::string databases_text(const std::vector<Json>& shards) {
+  std::map<std::pair<std::size_t, std::string>, std::vector<Cell>> rows;
+  for (const Json& shard : shards) {
+    for (const Json& one : list_of(shard, "databases")) {
+      const std::string name = dash_if_empty(text_of(one, "database"));
+      rows[{name.size(), name}] = {{name},
+                                   {dash_if_empty(text_of(shard, "name"))},
+                                   {count_text(number_of(one, "keys"))},
+                                   {bytes_text(number_of(one, "bytes"))}};
+    }
+  }
+  if (rows.empty()) return "";
+  TextTable table({{"database"}, {"shard"}, {"keys", true}, {"memory", true}});
+  for (auto& [name, row] : rows) table.add(std::move(row));
+  return "\n" + table.render(/*colours=*/false);
+}
+
+// Which shards the total lacks.
+std::string lacking_text(const std::vector<Json>& shards, int columns) {
+  constexpr std::size_t kNamed = 5;
+  std::vector<std::string> names;
+  for (const Json& shard : shards) {
+    if (!number_of(shard, "keys")) names.push_back(dash_if_empty(text_of(shard, "name")));
+  }
+  if (names.empty() || names.size() == shards.size()) return "";
+  const std::size_t more = names.size() > kNamed + 1 ? names.size() - kNamed : 0;
+  names.resize(names.size() - more);
+  const std::string text =
+      fmt::format("total: without {}{}, whose figures are not known", fmt::join(names, ", "),
+                  more > 0 ? fmt::format(" and {} more", more) : "");
+  return "\n" + fitted(text, columns) + "\n";
+}
+
+struct ReplicaCount {
+  std::size_t up = 0;
+  std::size_t all = 0;
+};
+ReplicaCount count_replicas(const std::vector<Json>& shards) {
+  ReplicaCount count;
+  for (const Json& shard : shards) {
+    const std::vector<Json>& replicas = list_of(shard, "replicas");
+    count.all += replicas.size();
+    for (const Json& replica : replicas) count.up += state_of(replica).word == "up" ? 1 : 0;
+  }
+  return count;
+}
+
+// The parts of the first line; where there is no room for them, of the first lines.
+std::string headline(const Json& status, const std::vector<Json>& shards, const ReplicaCount& count,
+                     const StatusStyle& style) {
+  std::string id = text_of(status, "cluster");
+  constexpr int kWholeIdColumns = 100;
+  constexpr std::size_t kShortId = 8;
+  if (style.columns > 0 && style.columns < kWholeIdColumns && id.size() > kShortId) id.resize(kShortId);
+  std::vector<std::string> parts = {id.empty() ? "no cluster" : "cluster " + id,
+                                    fmt::format("epoch {}", count_text(number_of(status, "epoch")))};
+  if (const std::string authority = text_of(status, "authority"); !authority.empty()) {
+    parts.push_back("authority " + authority);
+  }
+  parts.push_back(fmt::format("{} {}", shards.size(), shards.size() == 1 ? "shard" : "shards"));
+  parts.push_back(fmt::format("{} of {} servers up", count.up, count.all));
+  std::string text;
+  int width = 0;
+  for (const std::string& part : parts) {
+    const bool last = &part == &parts.back();
+    const int more = static_cast<int>(part.size()) + (last ? 0 : 1);
+    const bool breaks = style.columns > 0 && width > 0 && width + 1 + more > style.columns;
+    if (!text.empty()) text += breaks ? ",\n" : ", ";
+    width = breaks || width == 0 ? more : width + 1 + more;
+    text +=
+        last && style.colours ? coloured(part, count.up == count.all ? Colour::kGreen : Colour::kRed) : part;
+  }
+  return text + "\n";
+}
+
+// The last time that another replica took over, of each shard where that has happened.
+std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& style) {
+  std::string text;
+  for (const Json& shard : shards) {
+    const Json& last = field(shard, "last_failover");
+    const auto ago = number_of(last, "ago_ms");
+    const auto took = number_of(last, "took_ms");
+    if (!ago || !took) continue;
+    text +=
+        fitted(fmt::format("shard {} has had another leader for {}; the change took {:.2f} s",
+                           dash_if_empty(text_of(shard, "name")), duration_text(*ago / 1000), *took / 1000),
+               style.columns) +
+        "\n";
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
+// Shards whose keys expire by a time that is ahead.
+std::string times_text(const std::vector<Json>& shards, const StatusStyle& style) {
+  std::string text;
+  for (const Json& shard : shards) {
+    const auto ahead = number_of(shard, "time_ahead_ms");
+    if (!ahead || *ahead <= 0) continue;
+    text += fitted(fmt::format("the expiry time of shard {} is {} ahead of the clock, because a clock was "
+                               "wrong: keys with an expiry date expire too early",
+                               dash_if_empty(text_of(shard, "name")), duration_text(*ahead / 1000)),
+                   style.columns) +
+            "\n";
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
+// Replicas whose keys differ from the others', or did.
+std::string differences_text(const std::vector<Json>& shards, const StatusStyle& style) {
+  std::string text;
+  for (const Json& shard : shards) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      if (number_of(replica, "differences").value_or(0) <= 0) continue;
+      const bool differs = field(replica, "differs") == true;
+      const std::string line = fitted(
+          fmt::format("the keys of {} {} those of other replicas of shard {}: see its log",
+                      dash_if_empty(text_of(replica, "addr")), differs ? "differ from" : "once differed from",
+                      dash_if_empty(text_of(shard, "name"))),
+          style.columns);
+      text += (style.colours ? coloured(line, differs ? Colour::kRed : Colour::kYellow) : line) + "\n";
+    }
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
+// Why servers are not up, as far as the document says, one line each.
+std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& style) {
+  std::string text;
+  for (const Json& shard : shards) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      const ReplicaState state = state_of(replica);
+      if (state.reason.empty()) continue;
+      text += fitted(fmt::format("{} is {}: {}", dash_if_empty(text_of(replica, "addr")), state.word,
+                                 state.reason),
+                     style.columns) +
+              "\n";
+    }
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
+// What servers.json asks for and the cluster does not do (yet), in words.
+std::string pending_text(const Json& pending, const StatusStyle& style) {
+  if (!pending.is_object()) return "";
+  const std::string file = text_of(pending, "file");
+  const std::string error = text_of(pending, "error");
+  std::string text = dash_if_empty(error.empty() ? text_of(pending, "note") : error);
+  // Errors about a file usually say themselves which and where.
+  if (!text.starts_with(file)) {
+    const auto line = number_of(pending, "line");
+    text = (line && *line > 0 ? fmt::format("{}, line {:.0f}: ", file, *line) : file + ": ") + text;
+  }
+  text = fitted(text, style.columns);
+  return "\n" + (style.colours ? coloured(text, error.empty() ? Colour::kYellow : Colour::kRed) : text) +
+         "\n";
+}
+
+}  // namespace
+
+Result<std::string> render_status(std::string_view document, const StatusStyle& style) {
+  const Json status = parse_document(document);
+  if (!status.is_object()) return Error{"the server's status is no JSON object"};
+  const std::vector<Json>& shards = list_of(status, "shards");
+  std::string out = headline(status, shards, count_replicas(shards), style);
+  if (!shards.empty()) out += "\n" + render_shards(shards, style);
+  out += lacking_text(shards, style.columns);
+  out += fullest_text(shards, style.columns);
+  out += use_text(shards, style.columns);
+  out += databases_text(shards);
+  out += failovers_text(shards, style);
+  out += times_text(shards, style);
+  out += differences_text(shards, style);
+  out += reasons_text(shards, style);
+  for (const std::string& text : {moves_text(field(status, "migration")),
+                                  left_text(field(status, "left"), field(status, "given_up"))}) {
+    if (!text.empty()) out += "\n" + text;
+  }
+  return out + pending_text(field(status, "pending"), style);
+}
+
+}  // namespace ringhold::client
