@@ -1,13 +1,11 @@
 #include "client/editor/line_editor.h"
 
-#include <fmt/core.h>
 #include <signal.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "client/text/characters.h"
-#include "common/base/limits.h"
 
 namespace ringhold::client {
 
@@ -17,18 +15,7 @@ constexpr std::string_view kPasteMarksOn = "\x1b[?2004h";
 constexpr std::string_view kPasteMarksOff = "\x1b[?2004l";
 // An Escape that nothing follows within this time was pressed by a finger; over a slow line, a sequence may
 // be torn apart by less.
-constexpr std::chrono::milliseconds kEscapePatience{100};
-
-// What all candidates begin with.
-std::string common_prefix(const std::vector<std::string>& candidates) {
-  std::string prefix = candidates.front();
-  for (const std::string& candidate : candidates) {
-    const auto [end, unused] =
-        std::mismatch(prefix.begin(), prefix.end(), candidate.begin(), candidate.end());
-    prefix.erase(end, prefix.end());
-  }
-  return prefix;
-}
+constexpr std::chrono::milliseconds kEscapeTimeout{100};
 
 }  // namespace
 
@@ -42,17 +29,15 @@ LineEditor::LineEditor(Options options) : options_(std::move(options)), history_
 LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line) {
   if (!Terminal::can_edit()) return read_plainly(prompt, line);
   prompt_ = prompt;
-  buffer_.clear();
-  recalled_ = history_.size();
-  search_.reset();
+  line_.begin();
   view_.forget();
   terminal_.set(Terminal::Mode::kKeys);
-  Step step = Step::kGoOn;
+  std::optional<Outcome> outcome;
   bool no_more = false;
   bool drawn = false;
-  while (step == Step::kGoOn) {
+  while (!outcome) {
     if (const auto key = keys_.next(no_more)) {
-      step = take(*key);
+      outcome = carry_out(line_.handle(*key));
       drawn = false;
       continue;
     }
@@ -63,23 +48,52 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
       drawn = true;
     }
     if (event != Terminal::Event::kInput) {
-      event = Terminal::wait(keys_.waits() ? kEscapePatience : std::chrono::milliseconds{-1});
+      event = Terminal::wait(keys_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
     }
     no_more = event == Terminal::Event::kTimeout;
     drawn &= event != Terminal::Event::kInterrupted;  // perhaps by a new size
     std::string bytes;
     if (event == Terminal::Event::kInput) event = Terminal::read(bytes);
-    if (event == Terminal::Event::kEnd) step = Step::kEnd;
+    if (event == Terminal::Event::kEnd) outcome = Outcome::kEnd;
     keys_.feed(bytes);
   }
-  search_.reset();
-  finish_picture(step == Step::kInterrupted ? "^C" : "");
+  finish_picture(outcome == Outcome::kInterrupted ? "^C" : "");
   terminal_.set(Terminal::Mode::kQuiet);
-  if (step == Step::kInterrupted) return Outcome::kInterrupted;
-  if (step == Step::kEnd) return Outcome::kEnd;
-  line = buffer_.text();
+  if (outcome != Outcome::kLine) return *outcome;
+  line = line_.buffer().text();
   take_early_interrupt();
   return Outcome::kLine;
+}
+
+std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action action) {
+  switch (action) {
+    case EditedLine::Action::kAccept:
+      return Outcome::kLine;
+    case EditedLine::Action::kInterrupt:
+      return Outcome::kInterrupted;
+    case EditedLine::Action::kEnd:
+      return Outcome::kEnd;
+    case EditedLine::Action::kBeep:
+      beep_ = true;
+      break;
+    case EditedLine::Action::kListCandidates:
+      list(line_.candidates());
+      break;
+    case EditedLine::Action::kClearScreen:
+      clear_screen();
+      break;
+    case EditedLine::Action::kSuspend:
+      terminal_.suspend();
+      Terminal::write(kPasteMarksOn);
+      view_.forget();
+      break;
+    case EditedLine::Action::kQuit:
+      raise(SIGQUIT);
+      break;
+    case EditedLine::Action::kNone:
+      break;
+  }
+  return std::nullopt;
 }
 
 // Ctrl-C that came with the line, before the terminal was told to make a signal of it.
@@ -112,16 +126,14 @@ LineEditor::Outcome LineEditor::read_plainly(std::string_view prompt, std::strin
 
 void LineEditor::draw(bool with_hint) {
   const ScreenSize size = Terminal::size();
-  std::string hint;
-  std::string prompt = prompt_;
-  if (search_) {
-    prompt = fmt::format("({}history) '{}': ", search_->failed ? "not in the " : "", search_->text);
-  } else if (with_hint && options_.hint && buffer_.at_end() && !buffer_.text().empty()) {
-    hint = options_.hint(buffer_.text());
-  }
-  std::string out = view_.draw({.prompt = prompt,
-                                .text = buffer_.text(),
-                                .cursor = buffer_.cursor(),
+  const EditBuffer& buffer = line_.buffer();
+  const std::optional<std::string> search_prompt = line_.search_prompt();
+  const bool has_hint =
+      !search_prompt && with_hint && options_.hint && buffer.at_end() && !buffer.text().empty();
+  const std::string hint = has_hint ? options_.hint(buffer.text()) : std::string();
+  std::string out = view_.draw({.prompt = search_prompt ? *search_prompt : prompt_,
+                                .text = buffer.text(),
+                                .cursor = buffer.cursor(),
                                 .hint = hint,
                                 .colours = options_.colours},
                                size);
@@ -130,7 +142,7 @@ void LineEditor::draw(bool with_hint) {
 }
 
 void LineEditor::finish_picture(std::string_view mark) {
-  buffer_.end();
+  line_.finish();
   draw(false);
   Terminal::write(std::string(mark) + "\r\n");
   view_.forget();
@@ -144,27 +156,6 @@ void LineEditor::clear_screen() {
 void LineEditor::drop_input() {
   keys_.drop();
   Terminal::drop_input();
-}
-
-void LineEditor::recall(bool back) {
-  if (back ? recalled_ == 0 : recalled_ == history_.size()) return beep();
-  if (recalled_ == history_.size()) typed_ = buffer_.text();
-  recalled_ += back ? std::size_t(-1) : 1;
-  buffer_.set(recalled_ == history_.size() ? typed_ : history_.at(recalled_));
-}
-
-void LineEditor::complete() {
-  if (!options_.complete) return;
-  const Candidates candidates = options_.complete(buffer_.before_cursor());
-  if (candidates.words.empty()) return beep();
-  std::string completed = common_prefix(candidates.words);
-  if (candidates.words.size() == 1 && !completed.ends_with(' ')) completed += ' ';
-  if (completed.size() > candidates.typed) {
-    // The word is replaced, because the candidate's case may differ from what was typed.
-    buffer_.replace_before(candidates.typed, completed);
-  } else {
-    list(candidates.words);
-  }
 }
 
 // Below the line that is being edited, which is drawn anew afterwards.

@@ -1,5 +1,5 @@
-// Line editing on a terminal: the keys of Emacs and of every shell, history and its search, completion by
-// Tab, hints, pastes of many lines, and text in all scripts.
+// LineEditor: reads a line from the terminal. It passes the keys to an EditedLine and draws that, with hints,
+// pastes of many lines, and text in all scripts.
 //
 // Debian's libedit has no hints and no bracketed paste, and counts a column for every accent; libraries that
 // do better are not packaged for Debian 12, or not free for this licence.
@@ -9,11 +9,12 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "client/editor/edit_buffer.h"
+#include "client/editor/edited_line.h"
 #include "client/editor/history.h"
 #include "client/editor/key_reader.h"
 #include "client/editor/line_view.h"
@@ -23,14 +24,9 @@ namespace ringhold::client {
 
 class LineEditor {
  public:
-  // What may stand in place of the last word of `line` (the text up to the cursor).
-  struct Candidates {
-    std::size_t typed = 0;  // bytes of that word
-    std::vector<std::string> words;
-  };
   struct Options {
     std::string history_file;  // empty: history lives as long as the program
-    std::function<Candidates(std::string_view line)> complete;
+    EditedLine::Completer complete;
     std::function<std::string(std::string_view line)> hint;  // what may follow the line; may be empty
     bool colours = false;
   };
@@ -51,46 +47,22 @@ class LineEditor {
   void drop_input();
 
  private:
-  enum class Step { kGoOn, kLine, kInterrupted, kEnd };
-
   Outcome read_plainly(std::string_view prompt, std::string& line);
   void take_early_interrupt();
-  Step take(const Key& key);
-  Step take_text(const Key& key);
-  Step take_control(char letter);
-  void take_alt(char letter);
-  void take_move(KeyKind kind);
-  // While Ctrl-R searches. False: the search has ended, and the key is for the line.
-  bool take_in_search(const Key& key);
-  void search(bool back, bool further);
-  void begin_search(bool back);
-  void recall(bool back);
-  void complete();
+  // None: the line is still being edited.
+  std::optional<Outcome> carry_out(EditedLine::Action action);
   void list(const std::vector<std::string>& words);
-  Step delete_or_end();
-  void beep() { beep_ = true; }
-
   void draw(bool with_hint);
-  void finish_picture(std::string_view mark);  // which stands behind the line
+  void finish_picture(std::string_view mark);  // `mark` is shown after the line
 
   Options options_;
   Terminal terminal_;
   History history_;
   KeyReader keys_;
   LineView view_;
-  EditBuffer buffer_;
+  EditedLine line_{history_, options_.complete};
   std::string prompt_;
-  std::size_t recalled_ = 0;  // of the history; its size: the line that is being typed
-  std::string typed_;         // that line, while an entry of the history is shown
-  bool beep_ = false;
-
-  struct Search {
-    std::string text;
-    std::size_t at = 0;
-    bool failed = false;
-    std::string before;  // the line to go back to
-  };
-  std::optional<Search> search_;
+  bool beep_ = false;  // with the next picture
 };
 
 }  // namespace ringhold::client

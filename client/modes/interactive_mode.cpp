@@ -47,7 +47,7 @@ class Interactive {
                  .complete =
                      [](std::string_view line) {
                        Completion found = complete_command(line);
-                       return LineEditor::Candidates{found.typed, std::move(found.words)};
+                       return EditedLine::Candidates{found.typed, std::move(found.words)};
                      },
                  .hint = &hint_for,
                  .colours = colours_}) {}

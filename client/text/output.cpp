@@ -13,10 +13,10 @@ bool write_reply(const ReplyValue& reply, std::span<const std::string> args, Out
   if (output.format == OutputFormat::kTerminal && !replies_with_text(args)) {
     return write_for_terminal(reply, output.style, sink);
   }
-  constexpr std::size_t kPieceBytes = 64 * limits::kKiB;
+  constexpr std::size_t kWriteBytes = 64 * limits::kKiB;
   const std::string text = render_reply(reply, args, output);
-  for (std::size_t at = 0; at < text.size(); at += kPieceBytes) {
-    if (!sink(std::string_view(text).substr(at, kPieceBytes))) return false;
+  for (std::size_t at = 0; at < text.size(); at += kWriteBytes) {
+    if (!sink(std::string_view(text).substr(at, kWriteBytes))) return false;
   }
   return true;
 }

@@ -1,0 +1,219 @@
+#include "client/editor/edited_line.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+
+namespace ringhold::client {
+
+namespace {
+
+using Action = EditedLine::Action;
+
+std::string common_prefix(const std::vector<std::string>& candidates) {
+  std::string prefix = candidates.front();
+  for (const std::string& candidate : candidates) {
+    const auto [end, unused] =
+        std::mismatch(prefix.begin(), prefix.end(), candidate.begin(), candidate.end());
+    prefix.erase(end, prefix.end());
+  }
+  return prefix;
+}
+
+}  // namespace
+
+void EditedLine::begin() {
+  buffer_.clear();
+  recalled_ = history_.size();
+  search_.reset();
+}
+
+void EditedLine::finish() {
+  search_.reset();
+  buffer_.end();
+}
+
+std::optional<std::string> EditedLine::search_prompt() const {
+  if (!search_) return std::nullopt;
+  return fmt::format("({}history) '{}': ", search_->failed ? "not in the " : "", search_->text);
+}
+
+Action EditedLine::handle(const Key& key) {
+  if (const auto action = search_ ? handle_in_search(key) : std::nullopt) return *action;
+  switch (key.kind) {
+    case KeyKind::kText:
+      if (buffer_.text().size() + key.text.size() > limits::kTypedLineBytesMax) return Action::kBeep;
+      buffer_.insert(key.text);
+      return Action::kNone;
+    case KeyKind::kControl:
+      return handle_control(key.text.front());
+    case KeyKind::kAlt:
+      return handle_alt(key.text.front());
+    case KeyKind::kEnter:
+      return Action::kAccept;
+    case KeyKind::kTab:
+      return complete();
+    case KeyKind::kBackspace:
+      return buffer_.erase_before() ? Action::kNone : Action::kBeep;
+    case KeyKind::kDelete:
+      return buffer_.erase_at() ? Action::kNone : Action::kBeep;
+    case KeyKind::kUp:
+    case KeyKind::kDown:
+      return recall(key.kind == KeyKind::kUp);
+    default:
+      move_cursor(key.kind);
+      return Action::kNone;
+  }
+}
+
+void EditedLine::move_cursor(KeyKind kind) {
+  switch (kind) {
+    case KeyKind::kLeft:
+      return buffer_.left();
+    case KeyKind::kRight:
+      return buffer_.right();
+    case KeyKind::kHome:
+      return buffer_.home();
+    case KeyKind::kEnd:
+      return buffer_.end();
+    case KeyKind::kWordLeft:
+      return buffer_.word_left();
+    case KeyKind::kWordRight:
+      return buffer_.word_right();
+    default:
+      return;
+  }
+}
+
+Action EditedLine::handle_control(char letter) {
+  switch (letter) {
+    case 'A':
+      buffer_.home();
+      break;
+    case 'B':
+      buffer_.left();
+      break;
+    case 'C':
+      return Action::kInterrupt;
+    case 'D':
+      if (buffer_.text().empty()) return Action::kEnd;
+      return buffer_.erase_at() ? Action::kNone : Action::kBeep;
+    case 'E':
+      buffer_.end();
+      break;
+    case 'F':
+      buffer_.right();
+      break;
+    case 'K':
+      buffer_.cut_to_end();
+      break;
+    case 'L':
+      return Action::kClearScreen;
+    case 'N':
+    case 'P':
+      return recall(letter == 'P');
+    case 'R':
+    case 'S':
+      search_ = Search{
+          .text = {}, .at = letter == 'R' ? history_.size() : 0, .failed = false, .before = buffer_.text()};
+      break;
+    case 'T':
+      buffer_.transpose();
+      break;
+    case 'U':
+      buffer_.cut_to_begin();
+      break;
+    case 'W':
+      buffer_.cut_word_before();
+      break;
+    case 'Y':
+      buffer_.paste_cut();
+      break;
+    case 'Z':
+      return Action::kSuspend;
+    case '\\':
+      return Action::kQuit;
+    default:
+      return Action::kBeep;
+  }
+  return Action::kNone;
+}
+
+Action EditedLine::handle_alt(char letter) {
+  if (letter == 'd') {
+    buffer_.cut_word_behind();
+  } else if (letter == 'b' || letter == 'f') {
+    move_cursor(letter == 'b' ? KeyKind::kWordLeft : KeyKind::kWordRight);
+  } else {
+    return Action::kBeep;
+  }
+  return Action::kNone;
+}
+
+Action EditedLine::recall(bool back) {
+  if (back ? recalled_ == 0 : recalled_ == history_.size()) return Action::kBeep;
+  if (recalled_ == history_.size()) typed_ = buffer_.text();
+  recalled_ += back ? std::size_t(-1) : 1;
+  buffer_.set(recalled_ == history_.size() ? typed_ : history_.at(recalled_));
+  return Action::kNone;
+}
+
+Action EditedLine::complete() {
+  if (!completer_) return Action::kNone;
+  Candidates candidates = completer_(buffer_.before_cursor());
+  if (candidates.words.empty()) return Action::kBeep;
+  std::string completed = common_prefix(candidates.words);
+  if (candidates.words.size() == 1 && !completed.ends_with(' ')) completed += ' ';
+  if (completed.size() > candidates.typed) {
+    // The word is replaced, because the candidate's case may differ from what was typed.
+    buffer_.replace_before(candidates.typed, completed);
+    return Action::kNone;
+  }
+  candidates_ = std::move(candidates.words);
+  return Action::kListCandidates;
+}
+
+Action EditedLine::search(bool back, bool further) {
+  Search& search = *search_;
+  if (search.text.empty()) return Action::kNone;
+  const std::size_t after = std::min(search.at + 1, history_.size());
+  const auto found = back ? history_.search_back(search.text, further ? search.at : after)
+                          : history_.search_forward(search.text, further ? after : search.at);
+  search.failed = !found;
+  if (!found) return Action::kBeep;
+  search.at = *found;
+  buffer_.set(history_.at(*found));
+  return Action::kNone;
+}
+
+std::optional<Action> EditedLine::handle_in_search(const Key& key) {
+  if (key.kind == KeyKind::kText && !key.pasted) {
+    search_->text += key.text;
+    return search(true, false);
+  }
+  if (key.kind == KeyKind::kBackspace) {
+    EditBuffer text;
+    text.set(search_->text);
+    text.erase_before();
+    search_->text = text.text();
+    search_->at = history_.size();
+    search_->failed = false;
+    return search(true, false);
+  }
+  if (key.kind == KeyKind::kControl && (key.text == "R" || key.text == "S"))
+    return search(key.text == "R", true);
+  const bool dropped = key.kind == KeyKind::kControl && (key.text == "G" || key.text == "C");
+  if (dropped) buffer_.set(search_->before);
+  // The arrow keys continue from the entry that was found.
+  if (!dropped && search_->at < history_.size()) {
+    typed_ = std::exchange(search_->before, {});
+    recalled_ = search_->at;
+  }
+  search_.reset();
+  if (dropped || key.kind == KeyKind::kEscape || key.kind == KeyKind::kTab) return Action::kNone;
+  return std::nullopt;
+}
+
+}  // namespace ringhold::client
