@@ -141,7 +141,7 @@ groups:
         annotations:
           summary: "{{ $value }} slots have yet to move to another shard, and none has moved for half an hour."
           description: "`ringhold status` says why. After `ringhold cluster pause`, continue with `ringhold cluster resume`."
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/operations#resize
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/resizing#questions
 
       # --- Clients ---
       - alert: RingholdManyErrors

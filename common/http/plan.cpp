@@ -18,6 +18,13 @@ namespace {
 constexpr std::string_view kKeyPrefix = "/key/";
 constexpr std::string_view kMemoryPrefix = "/memory/";
 constexpr std::string_view kManualPrefix = "/docs/";
+// Pages of earlier releases, whose addresses may be in bookmarks and runbooks.
+struct MovedPage {
+  std::string_view from;
+  std::string_view to;
+};
+constexpr MovedPage kMovedPages[] = {{"replicas.md", "replication"},
+                                     {"differences-from-redis.md", "redis-compatibility"}};
 // No time to live needs more: 300 years.
 constexpr std::int64_t kTtlSecondsMax = 10'000'000'000;
 
@@ -201,6 +208,13 @@ HttpPlan answer_html(std::string_view page) {
 HttpPlan plan_manual(std::string_view name, const HttpPages& pages) {
   const bool is_file = name.find('.') != std::string_view::npos;
   const std::string file = is_file ? std::string(name) : std::string(name.empty() ? "index" : name) + ".md";
+  for (const MovedPage& moved : kMovedPages) {
+    if (file != moved.from || pages.manual_file == nullptr) continue;
+    const std::string path = fmt::format("{}{}{}", kManualPrefix, moved.to, is_file ? ".md" : "");
+    return answer({.status = 301,
+                   .body = fmt::format("this page is now {}\n", path),
+                   .more = fmt::format("Location: {}\r\n", path)});
+  }
   const std::string_view text = pages.manual_file == nullptr ? std::string_view() : pages.manual_file(file);
   if (text.empty()) return refuse(404, fmt::format("the manual has no page '{}'", printable(name)));
   return is_file ? answer({.body = std::string(text)}) : answer_html(pages.manual_reader);

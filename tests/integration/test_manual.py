@@ -7,7 +7,7 @@ from harness import workspace
 from harness.browser import Browser
 from harness.case import case
 from harness.cluster import Cluster
-from harness.http import curl
+from harness.http import curl, once
 
 DOCS = workspace.ROOT / "docs"
 
@@ -57,3 +57,17 @@ def can_be_read_without_the_internet():
         assert not page.problems, page.problems
         assert all(address.startswith((root, "data:")) for address in page.requests), page.requests
         assert curl(cluster.proxy, "/docs/nothing").status == 404 and curl(cluster["a"], "/docs/").status == 404
+
+
+@case()
+def earlier_addresses_lead_to_the_present_pages():
+    with Cluster(1) as cluster, Browser(cluster.certs) as page:
+        root = f"https://127.0.0.1:{cluster.proxy.port}"
+        for old, new in (("replicas", "replication"), ("differences-from-redis", "redis-compatibility"), ("operations#resize", "resizing")):
+            source = (DOCS / f"{new}.md").read_text()
+            title = source.partition("\n")[0].removeprefix("# ")
+            page.open(f"{root}/docs/{old}")
+            page.wait(f"document.querySelector('main h1')?.textContent === {title!r}", f"{old} shows {new}")
+            if "#" not in old:
+                moved = once(cluster.proxy, "GET", f"/docs/{old}.md")
+                assert (moved.status, dict(moved.fields)["location"]) == (301, f"/docs/{new}.md")

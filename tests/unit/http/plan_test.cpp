@@ -146,6 +146,10 @@ TEST_CASE("http: the manual") {
   CHECK(body("/docs/b") == "404");
   CHECK(body("/docs/../a.md") == "404");
   CHECK(plan_of(request("GET", "/docs/a.md")) == "404");  // a data server has no manual
+  CHECK(body("/docs/replicas") == "301");
+  CHECK(plan_request(request("GET", "/docs/replicas"), pages).answer.more ==
+        "Location: /docs/replication\r\n");
+  CHECK(plan_of(request("GET", "/docs/replicas")) == "404");
 }
 
 TEST_CASE("http: conditions") {
