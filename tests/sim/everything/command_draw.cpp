@@ -49,8 +49,8 @@ const std::vector<std::string_view>& key_types() {
 }
 
 std::string CommandDraw::key(const KeyGroup& group, std::string_view type) {
-  return fmt::format("{}{}{}", group.prefix, rng_.one_in(60) ? rng_.pick(key_types()) : type,
-                     rng_.below(kKeysOfAType));
+  const std::uint64_t number = rng_.below(kKeysOfAType);
+  return fmt::format("{}{}{}", group.prefix, rng_.one_in(60) ? rng_.pick(key_types()) : type, number);
 }
 
 // Arguments may make it another row (SET key value 60 is a short form), or too long.

@@ -102,8 +102,8 @@ std::string Vocabulary::member() {
 std::string Vocabulary::value() {
   if (!rng_.percent(options_.long_percent)) return rng_.one_in(20) ? "" : member();
   const std::int64_t around = rng_.pick(std::array{44, 64, 64, 64, 256, 512, 1024, 1024, 8192});
-  return std::string(static_cast<std::size_t>(around + rng_.between(-2, 2)),
-                     static_cast<char>(rng_.between('a', 'f')));
+  const auto letter = static_cast<char>(rng_.between('a', 'f'));
+  return std::string(static_cast<std::size_t>(around + rng_.between(-2, 2)), letter);
 }
 
 std::string Vocabulary::count() {
@@ -122,9 +122,9 @@ std::string Vocabulary::bound(bool is_upper) {
     case Range::kRank:
       return is_open ? (is_upper ? "-1" : "0") : count();
     case Range::kScore:
-      return is_open ? (is_upper ? "+inf" : "-inf") : (rng_.one_in(4) ? "(" : "") + score();
+      return is_open ? (is_upper ? "+inf" : "-inf") : score().insert(0, rng_.one_in(4) ? "(" : "");
     case Range::kLex:
-      return is_open ? (is_upper ? "+" : "-") : (rng_.one_in(2) ? "(" : "[") + member();
+      return is_open ? (is_upper ? "+" : "-") : member().insert(0, rng_.one_in(2) ? "(" : "[");
     case Range::kId:
       return is_open || rng_.one_in(2) ? (is_upper ? "+" : "-") : stream_id();
   }
@@ -132,7 +132,9 @@ std::string Vocabulary::bound(bool is_upper) {
 }
 
 std::string Vocabulary::stream_id() {
-  return rng_.one_in(4) ? "0" : fmt::format("{}-{}", rng_.between(1, 12), rng_.below(2));
+  if (rng_.one_in(4)) return "0";
+  const std::uint64_t sequence = rng_.below(2);
+  return fmt::format("{}-{}", rng_.between(1, 12), sequence);
 }
 
 std::string Vocabulary::offset(const Spot& spot) {
