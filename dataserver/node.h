@@ -112,8 +112,6 @@ struct Node final : ShardObserver {
   std::function<void()> on_load;        // what it refuses may have changed
   std::function<void()> on_leadership;  // the leader of its shard may have changed
   std::function<void(const std::string& why)> on_stop;
-  // Asks another server to join this shard. Only with a data directory.
-  std::function<void(const Address& invitee, std::function<void(const Result<void>&)> done)> invite;
   // Writes the first topology of a cluster to its shard's log. Only with a data directory.
   std::function<void(Topology topology, std::function<void(bool is_founded)> done)> found_cluster;
   std::function<void(const JoinMessage&)> on_join;  // a replica asks to join its shard

@@ -26,7 +26,10 @@
 
 namespace ringhold {
 
-class DataServer::Impl final : private AcceptHandler, private DataSessionHost, private PeerSessionHost {
+class DataServer::Impl final : private AcceptHandler,
+                               private DataSessionHost,
+                               private AdminCommands::Host,
+                               private PeerSessionHost {
  public:
   Impl(World world, DataServerOptions options)
       : node_(world, std::move(options)),
@@ -42,9 +45,6 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
       observers.insert(observers.begin(), enrolment_.get());
       node_.found_cluster = [this](Topology topology, std::function<void(bool)> done) {
         enrolment_->bootstrap_cluster(std::move(topology), std::move(done));
-      };
-      node_.invite = [this](const Address& invitee, Invitation::Done done) {
-        enrolment_->members().invite(invitee, std::move(done));
       };
     }
     add_parameters(node_.process, node_.options, node_.shard, node_.key_events);
@@ -179,7 +179,7 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     report_if_busy();
     node_.forwarder.on_members_changed();
     std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });
-    for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->note_held();
+    for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->report_held();
     if (enrolment_ != nullptr) enrolment_->tick();
     founder_search_.tick();
   }
@@ -205,8 +205,10 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     const SessionEnvironment environment{
         node_.world,         *node_.options.authenticator, identity_, node_.stats, node_.slowlog, node_.turns,
         node_.process.audit, node_.process.key_sample,     *this,     {}};
-    auto session = std::make_unique<DataSession>(id, local_, std::move(stream), environment, node_,
-                                                 static_cast<DataSessionHost&>(*this));
+    auto session = std::make_unique<DataSession>(id, local_, std::move(stream), environment,
+                                                 node_.options.reads, node_.shard, node_.dispatcher,
+                                                 node_.backpressure, node_.forwarder, node_.channels,
+                                                 node_.info, admin_, static_cast<DataSessionHost&>(*this));
     DataSession& made = *session;
     sessions_.emplace(id, std::move(session));
     made.set_bulk_bytes_max(node_.store.options().value_bytes_max);
@@ -247,6 +249,12 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
     made.start();
   }
 
+  void request_shutdown() override {
+    if (node_.on_shutdown_request) node_.on_shutdown_request();
+  }
+  void invite(const Address& invitee, Invitation::Done done) override {
+    enrolment_->members().invite(invitee, std::move(done));
+  }
   void on_slow_reply(DataSession& session) override { with_slow_replies_.insert(session.client().id); }
 
   // Both kinds of session call these from inside their own callbacks, so they are destroyed a little later.
@@ -307,6 +315,8 @@ class DataServer::Impl final : private AcceptHandler, private DataSessionHost, p
   }
 
   Node node_;
+  AdminCommands admin_{node_.world.clock, node_.options, node_.shard, node_.durable,
+                       node_.forwarder,   node_.process, node_.info,  *this};
   CacheBackups* const backups_ = node_.cache != nullptr ? node_.cache->backups() : nullptr;
   Housekeeping housekeeping_;
   std::unique_ptr<Timer> tick_timer_;

@@ -96,8 +96,6 @@ class Worker final : private SessionOwner {
   ConfigTable& config() { return config_; }
   const ProxyOptions& options() const { return options_; }
   const TopologyPtr& topology() const { return topology_.current(); }
-  // The session with this id, or null.
-  ProxySession* find_session(std::uint64_t id);
 
  private:
   // An address on which clients connect.
@@ -115,6 +113,8 @@ class Worker final : private SessionOwner {
   };
   void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database);
   void on_session_closed(RespSession& session) override;
+  // The session with this id, or null.
+  ProxySession* find_session(std::uint64_t id);
   void report_if_done();
   void add_parameters();
   void add_memory_parameters();

@@ -15,18 +15,9 @@
 
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/pattern_order.h"
-#include "common/base/channel_kind.h"
+#include "common/session/backend.h"
 
 namespace ringhold {
-
-class SubscriptionHandler {
- public:
-  virtual ~SubscriptionHandler() = default;
-  // Called once after begin(): the subscription is active, or `error` is a complete error reply. And once
-  // after end(), without an error: the shards that can be reached have dropped it.
-  virtual void on_subscription_changed(std::uint64_t id, std::string_view error) = 0;
-  virtual void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
-};
 
 class RemoteSubscriptions final : private ReplySink {
  public:

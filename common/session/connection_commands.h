@@ -28,7 +28,7 @@ struct ConnectionContext {
   const Authenticator& authenticator;
   const ServerIdentity& identity;
   MonoTime now;
-  UnixMs wall_ms;  // RespSession::key_time
+  UnixMs wall_ms;  // SessionBackend::key_time
 };
 
 // Precondition: row.routing == Routing::kConnection, arity and role were checked. Writes exactly one reply.

@@ -25,7 +25,7 @@ std::size_t ReplyQueue::index_of(Ticket ticket) const {
   return front_ + (ticket - first_);
 }
 
-ReplyQueue::Ticket ReplyQueue::push(const Waiting& command) {
+Ticket ReplyQueue::push(const Waiting& command) {
   push_place().command = command;
   return first_ + size() - 1;
 }

@@ -14,16 +14,17 @@
 namespace ringhold {
 
 struct CommandRow;
+class ReplyFilter;
+using Ticket = std::uint64_t;  // a place in the order of a connection's replies
 
 class ReplyQueue {
  public:
-  using Ticket = std::uint64_t;
-
   // A command whose reply comes later.
   struct Waiting {
     const CommandRow* row = nullptr;
     MonoTime since{};
     bool muted = false;  // the reply is dropped when it comes (CLIENT REPLY OFF)
+    ReplyFilter* filter = nullptr;
   };
 
   bool empty() const { return size() == 0; }

@@ -1,8 +1,5 @@
 // Subscriptions: the channels and patterns of one client, with their confirmations and messages in Redis's
 // format.
-//
-// A SUBSCRIBE is confirmed once all responsible shards know it, so that the client receives every later
-// message. Messages that arrive before are sent after the confirmation.
 #pragma once
 
 #include <cstddef>

@@ -57,18 +57,18 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
 }  // namespace
 
 // None: it is not allowed in a transaction.
-std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_spread) {
+std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_sharded) {
   if (needs_no_key(row)) return Place::kAnywhere;
   if (suits_session(row, args)) return Place::kSession;
   if (broken(Bug::kQueueSentOneByOne) && has_keys(row) && !is_script(row)) return Place::kSession;
-  const bool is_for_all = row.routing == Routing::kScatter && !row.has(kPubSub) && !is_spread &&
+  const bool is_for_all = row.routing == Routing::kScatter && !row.has(kPubSub) && !is_sharded &&
                           (row.is_read_only() || row.id == CommandId::kFlushdb);
   if (has_keys(row) || is_for_all || is_about_scripts(row)) return Place::kShard;
   return std::nullopt;
 }
 
-std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_spread) {
-  const std::optional<Place> place = place_of(row, args, is_spread);
+std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded) {
+  const std::optional<Place> place = place_of(row, args, is_sharded);
   if (!place) return std::string(kNotAllowed);
   std::size_t size = bytes_.size();
   for (const std::string_view arg : args) size += arg.size();
@@ -86,7 +86,7 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   for (const std::uint32_t at : positions) {
     key_bytes += args[at].size();
     const std::string_view first = keys_.empty() ? args[positions.front()] : argument(keys_.front());
-    if (is_spread && slot_of(args[at], database) != slot_of(first, database)) return std::string(kCrossSlot);
+    if (is_sharded && slot_of(args[at], database) != slot_of(first, database)) return std::string(kCrossSlot);
   }
   if (size + key_bytes > limits::kTransactionBytesMax) return std::string(kTransactionTooLarge);
   key_bytes_ = key_bytes;

@@ -6,7 +6,7 @@
 //
 // So a transaction is executed once, by one shard, which knows nothing about it before. The one command is
 // described in common/command/rows_transactions.h. It has no commands about the connection or the process
-// (SELECT, CONFIG, INFO): the session answers those itself, see resp_session_exec.cpp. A part of a session.
+// (SELECT, CONFIG, INFO): the session answers those itself. Owned by a TransactionRunner.
 #pragma once
 
 #include <cstddef>
@@ -33,11 +33,11 @@ class Transaction {
   bool is_open() const { return is_open_; }
   void open() { is_open_ = true; }
   // A command was refused, so EXEC must not execute any.
-  void spoil() { is_spoiled_ = true; }
-  bool is_spoiled() const { return is_spoiled_; }
+  void abort() { is_aborted_ = true; }
+  bool is_aborted() const { return is_aborted_; }
   // Queues a command, which is in its full form. Returns an error if it is not allowed in a transaction, else
-  // an empty text. `is_spread`: keys of different slots may be on different shards.
-  std::string add(const CommandRow& row, Args args, Database database, bool is_spread);
+  // an empty text. `is_sharded`: keys of different slots may be on different shards.
+  std::string add(const CommandRow& row, Args args, Database database, bool is_sharded);
   // A SELECT has been queued: the database of the commands behind it.
   void select(Database database) { selected_ = database; }
   std::optional<Database> selected() const { return selected_; }
@@ -92,13 +92,13 @@ class Transaction {
     Place place = Place::kShard;
   };
 
-  static std::optional<Place> place_of(const CommandRow& row, Args args, bool is_spread);
+  static std::optional<Place> place_of(const CommandRow& row, Args args, bool is_sharded);
   std::string_view argument(std::size_t index) const;
   std::string_view text_of(std::size_t number);
   void add_keys(Database database);
 
   bool is_open_ = false;
-  bool is_spoiled_ = false;
+  bool is_aborted_ = false;
   bool changes_ = false;             // some command may write, or must see all earlier writes
   bool has_scripts_ = false;         // or other commands that may use any key of the database
   bool needs_room_ = false;          // some command has kDenyOom

@@ -1,148 +1,137 @@
-// DataSession: commands about this server, its backups, its shard and its cluster.
-#include "dataserver/session/data_session.h"
+#include "dataserver/session/admin_commands.h"
 
 #include "cluster/admin/cluster_commands.h"
 #include "cluster/admin/member_commands.h"
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
 #include "dataserver/membership/member_commands.h"
-#include "dataserver/session/server_info.h"
 
 namespace ringhold {
 
-// A command about its shard, which the leader has to execute.
-void DataSession::ask_leader(const CommandRow& row, Args args) {
-  const Shard* own = node_.own_shard();
-  const auto slot = own == nullptr ? std::nullopt : node_.router.topology()->first_slot(*own);
-  if (!slot) return answer_no_leader();
-  const Ticket ticket = defer();
-  channel().submit_to_slot({row, args, client().version, client().role}, *slot, *this, ticket);
-}
+namespace {
 
-void DataSession::execute_about_server(const CommandRow& row, Args args) {
-  if (row.id == CommandId::kShutdown) {
-    shut_down(args, node_.on_shutdown_request);
-  } else if (row.id == CommandId::kDebugSleep) {
-    sleep(args);
-  } else if (row.id == CommandId::kReady) {
-    answer_ready();
-  } else if (row.routing == Routing::kCluster) {
-    execute_cluster(row, args);
-  } else if (row.id == CommandId::kMemberList) {
-    ReplyWriter writer = reply();
-    write_member_list(writer, node_.info.cluster_status(), args);
-  } else if (row.id == CommandId::kMemberAdd) {
-    invite(args);
-  } else if (row.id == CommandId::kMemberTransfer && node_.follows() && node_.can_forward()) {
-    ask_leader(row, args);
-  } else if (row.routing == Routing::kMember) {
-    ReplyWriter writer = reply();
-    execute_member_command(node_.durable, row, args, writer);
-  } else if (row.id == CommandId::kSave || row.id == CommandId::kBgsave || row.id == CommandId::kLastsave) {
-    execute_backup(row, args);
-  } else {
-    const bool metrics = row.id == CommandId::kMetrics;
-    const WorkerSnapshot workers =
-        host_.snapshot(metrics ? ServerNeeds{.stats = true} : server_command_needs(row));
-    const ServerInfo::Snapshot figures = node_.info.snapshot();
-    const ProcessSnapshot process{node_.facts,
-                                  workers,
-                                  figures.store,
-                                  figures.cluster,
-                                  *node_.options.probe,
-                                  row.id == CommandId::kTime ? key_time() : world().clock.wall_ms(),
-                                  world().clock.turn_time(),
-                                  figures.extra,
-                                  figures.backup,
-                                  figures.replication};
-    if (metrics) {
-      answer_metrics(process);
-      return;
-    }
-    ReplyWriter writer = reply();
-    ServerCommandContext context{
-        row, args, writer, mutable_client(), process, node_.config, environment().authenticator};
-    execute_server_command(context);
-    host_.apply(context.effects);
-  }
-}
-
-void DataSession::complete_with(Ticket ticket, const Result<void>& outcome) {
-  ByteBuffer text;
-  ReplyWriter writer(text, client().version);
-  outcome.ok() ? writer.ok() : writer.error("ERR " + outcome.error().message);
-  complete(ticket, text.view());
-}
-
-void DataSession::invite(Args args) {
-  const Result<Address> invitee = server_to_invite(node_.durable, args);
-  if (!invitee) return error("ERR " + invitee.error().message);
-  node_.invite(*invitee, guard_.wrap([this, ticket = defer()](const Result<void>& outcome) {
-    complete_with(ticket, outcome);
-  }));
-}
-
-void DataSession::answer_metrics(const ProcessSnapshot& process) {
-  MetricsWriter metrics;
-  write_process_metrics(metrics, process);
-  write_store_metrics(metrics, process, !node_.options.backup_file.empty());
-  metrics
-      .family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
-              "Commands that were forwarded to another server.")
-      .sample(static_cast<double>(node_.forwarder.forwarded()));
-  node_.info.write_replica_metrics(metrics);
-  reply().verbatim(metrics.take());
-}
-
-void DataSession::answer_ready() {
-  if (node_.topology.remembered() != nullptr) {
-    error("NOTREADY the topology restored from the backup is not confirmed yet");
-  } else if (node_.shard.placement().is_misplaced()) {
-    error("NOTREADY this server does not take part in the cluster: " + node_.leadership().trouble);
-  } else if (node_.ownership.count() == 0) {
-    error("NOTREADY this server has no slots: no topology lists it");
-  } else if (node_.is_durable() && node_.leadership().leader.empty()) {
-    error("NOTREADY this replica's shard has no leader at the moment");
-  } else {
-    reply().simple("READY");
-  }
-}
-
-// SAVE, BGSAVE [SCHEDULE] and LASTSAVE. Both kinds of saving go on beside everything else; SAVE answers at
-// the end.
-void DataSession::execute_backup(const CommandRow& row, Args args) {
-  ShardBackups* backups = node_.shard.backups();
-  if (backups == nullptr) return error("ERR this server makes no backups: start it with --backup FILE");
-  if (row.id == CommandId::kLastsave) return reply().integer(backups->state().last_success_s);
-  if (row.id == CommandId::kSave) {
-    return backups->save(guard_.watch(), [this, ticket = defer()](const Result<void>& outcome) {
-      complete_with(ticket, outcome);
+// Defers the reply. The returned function completes it with OK or the error.
+std::function<void(const Result<void>&)> defer_outcome(const AdminCommands::Request& request) {
+  ReplyStream& replies = request.replies;
+  return request.guard.wrap([&replies, ticket = replies.defer()](const Result<void>& outcome) {
+    replies.complete_with(ticket, [&outcome](ReplyWriter& writer) {
+      outcome.ok() ? writer.ok() : writer.error("ERR " + outcome.error().message);
     });
-  }
-  if (!node_.is_durable() &&
-      (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))))
-    return error("ERR syntax error");
-  backups->start() ? reply().simple("Background saving started")
-                   : error("ERR Background save already in progress");
+  });
 }
 
-void DataSession::execute_cluster(const CommandRow& row, Args args) {
-  const bool is_clustered = node_.topology.current() != nullptr;
+}  // namespace
+
+void AdminCommands::execute(const Request& request) {
+  const CommandId id = request.row.id;
+  if (request.row.routing == Routing::kCluster) return execute_cluster(request);
+  if (request.row.routing == Routing::kMember) return execute_member(request);
+  if (id == CommandId::kReady) return answer_ready(request.replies);
+  if (id == CommandId::kSave || id == CommandId::kBgsave || id == CommandId::kLastsave)
+    return execute_backup(request);
+  execute_about_process(request);
+}
+
+void AdminCommands::execute_about_process(const Request& request) {
+  const CommandRow& row = request.row;
+  const bool is_metrics = row.id == CommandId::kMetrics;
+  const WorkerSnapshot workers =
+      host_.snapshot(is_metrics ? ServerNeeds{.stats = true} : server_command_needs(row));
+  const ServerInfo::Snapshot info = info_.snapshot();
+  const ProcessSnapshot process{
+      process_.facts,     workers,         info.store,
+      info.cluster,       *options_.probe, row.id == CommandId::kTime ? shard_.log_time() : clock_.wall_ms(),
+      clock_.turn_time(), info.extra,      info.backup,
+      info.replication};
+  ReplyWriter writer = request.replies.write();
+  if (is_metrics) return writer.verbatim(metrics(process));
+  ServerCommandContext context{
+      row, request.args, writer, request.client, process, process_.config, *options_.authenticator};
+  execute_server_command(context);
+  host_.apply(context.effects);
+}
+
+std::string AdminCommands::metrics(const ProcessSnapshot& process) const {
+  MetricsWriter out;
+  write_process_metrics(out, process);
+  write_store_metrics(out, process, !options_.backup_file.empty());
+  out.family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
+             "Commands that were forwarded to another server.")
+      .sample(static_cast<double>(forwarder_.forwarded()));
+  info_.write_replica_metrics(out);
+  return out.take();
+}
+
+void AdminCommands::answer_ready(ReplyStream& replies) const {
+  if (placement_.topology().remembered() != nullptr) {
+    replies.error("NOTREADY the topology restored from the backup is not confirmed yet");
+  } else if (placement_.is_misplaced()) {
+    replies.error("NOTREADY this server does not take part in the cluster: " + shard_.leadership().trouble);
+  } else if (placement_.ownership().count() == 0) {
+    replies.error("NOTREADY this server has no slots: no topology lists it");
+  } else if (durable_ != nullptr && shard_.leadership().leader.empty()) {
+    replies.error("NOTREADY this replica's shard has no leader at the moment");
+  } else {
+    replies.write().simple("READY");
+  }
+}
+
+// SAVE, BGSAVE [SCHEDULE] and LASTSAVE. Both kinds of saving run in the background; SAVE answers at the end.
+void AdminCommands::execute_backup(const Request& request) {
+  const CommandId id = request.row.id;
+  const Args args = request.args;
+  ReplyStream& replies = request.replies;
+  ShardBackups* backups = shard_.backups();
+  if (backups == nullptr)
+    return replies.error("ERR this server makes no backups: start it with --backup FILE");
+  if (id == CommandId::kLastsave) return replies.write().integer(backups->state().last_success_s);
+  if (id == CommandId::kSave) return backups->save(request.guard.watch(), defer_outcome(request));
+  if (durable_ == nullptr &&
+      (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))))
+    return replies.error("ERR syntax error");
+  backups->start() ? replies.write().simple("Background saving started")
+                   : replies.error("ERR Background save already in progress");
+}
+
+void AdminCommands::execute_member(const Request& request) {
+  const CommandRow& row = request.row;
+  if (row.id == CommandId::kMemberAdd) {
+    const Result<Address> invitee = server_to_invite(durable_, request.args);
+    if (!invitee) return request.replies.error("ERR " + invitee.error().message);
+    return host_.invite(*invitee, defer_outcome(request));
+  }
+  if (row.id == CommandId::kMemberTransfer && shard_.follows() && forwarder_.can_forward()) {
+    // Only the leader can execute it.
+    const Shard* own = forwarder_.own_shard();
+    const auto slot = own == nullptr ? std::nullopt : forwarder_.router().topology()->first_slot(*own);
+    if (!slot) return request.cluster.answer_no_leader();
+    return request.cluster.submit_admin(row, request.args, slot, request.replies.defer());
+  }
+  ReplyWriter writer = request.replies.write();
+  if (row.id == CommandId::kMemberList)
+    return write_member_list(writer, info_.cluster_status(), request.args);
+  execute_member_command(durable_, row, request.args, writer);
+}
+
+void AdminCommands::execute_cluster(const Request& request) {
+  const CommandRow& row = request.row;
+  const bool is_clustered = placement_.topology().current() != nullptr;
   // CLUSTER STATUS is specific to Ringhold, so a client that sends it may not know Redis Cluster. The same
   // holds if there is no cluster.
-  if (row.id != CommandId::kClusterStatus && is_clustered) mutable_client().knows_cluster = true;
+  if (row.id != CommandId::kClusterStatus && is_clustered) request.client.knows_cluster = true;
   // A server that was restarted will be part of its cluster in a moment: a client that was told that there is
   // none would give up.
-  if (!is_clustered && needs_topology(row) && awaits_topology()) return answer_no_topology();
-  const auto answer = [this, asked = &row](Args words, ReplyWriter& writer) {
-    ClusterCommandContext context = node_.info.cluster_context(*asked, words, writer);
+  if (!is_clustered && needs_topology(row) && request.cluster.awaits_topology())
+    return request.cluster.answer_no_topology();
+  const auto answer = [this, &row](Args words, ReplyWriter& writer) {
+    ClusterCommandContext context = info_.cluster_context(row, words, writer);
     execute_cluster_command(context);
   };
-  // These have no arguments.
+  // These commands have no arguments.
   if (is_clustered && is_about_leaders(row))
-    return answer_with_leaders([answer](ReplyWriter& writer) { answer({}, writer); });
-  ReplyWriter writer = reply();
-  answer(args, writer);
+    return request.cluster.answer_with_leaders([answer](ReplyWriter& writer) { answer({}, writer); });
+  ReplyWriter writer = request.replies.write();
+  answer(request.args, writer);
 }
 
 }  // namespace ringhold

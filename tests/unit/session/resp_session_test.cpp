@@ -39,19 +39,48 @@ class FakeStream final : public Stream {
   PeerInfo peer_;
 };
 
-// Every command is deferred; the test completes it.
-class DeferringSession final : public RespSession {
+// The test plays the shards.
+struct FakeUpstream final : Upstream {
+  void end_wait(Ticket ticket) override { ended.push_back(ticket); }
+  void leave_wait(const std::function<void()>& done) override { done(); }
+  void subscribe(std::uint64_t id, ChannelKind /*kind*/, std::string_view /*name*/,
+                 SubscriptionHandler& handler) override {
+    subscription = id;
+    subscriber = &handler;
+  }
+  void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override {
+    handler.on_subscription_changed(id, {});
+  }
+
+  std::vector<Ticket> ended;
+  std::uint64_t subscription = 0;  // the latest one
+  SubscriptionHandler* subscriber = nullptr;
+};
+
+class TestSession : public RespSession {
  public:
   using RespSession::RespSession;
-  void reply_to(std::size_t command, std::string_view reply) { complete(under_way.at(command), reply); }
+  FakeUpstream shards;
+
+ private:
+  Upstream& upstream() override { return shards; }
+  void on_gone() override {}
+};
+
+// Every command is deferred; the test completes it.
+class DeferringSession final : public TestSession {
+ public:
+  using TestSession::TestSession;
+  void reply_to(std::size_t command, std::string_view reply) {
+    replies().complete(under_way.at(command), reply);
+  }
 
   std::vector<std::uint64_t> under_way;  // tickets of all commands so far
   std::size_t sent_bytes = 0;            // of those that are under way
 
  private:
-  std::size_t bytes_under_way() const override { return sent_bytes; }
-  void execute(const CommandRow& /*row*/, Args /*args*/) override { under_way.push_back(defer()); }
-  void on_gone() override {}
+  std::size_t bytes_in_flight() const override { return sent_bytes; }
+  void execute(const CommandRow& /*row*/, Args /*args*/) override { under_way.push_back(replies().defer()); }
 };
 
 // Counts from 1, a bulk string for each number; a part of them at a time.
@@ -74,21 +103,20 @@ class CountingSource final : public ReplySource {
 };
 
 // GET is answered with many numbers, slowly; all else at once.
-class SlowSession final : public RespSession {
+class SlowSession final : public TestSession {
  public:
-  using RespSession::RespSession;
+  using TestSession::TestSession;
   static constexpr std::size_t kNumbers = 200000;
   std::vector<std::string> executed;  // commands, with blanks between their arguments
 
  private:
   void execute(const CommandRow& row, Args args) override {
     executed.push_back(fmt::format("{}", fmt::join(args, " ")));
-    ReplyWriter writer = reply();
+    ReplyWriter writer = replies().write();
     if (row.id != CommandId::kGet) return writer.ok();
-    REQUIRE(may_reply_slowly());
-    reply_slowly(std::make_unique<CountingSource>(kNumbers));
+    REQUIRE(replies().may_write_slowly());
+    replies().write_slowly(std::make_unique<CountingSource>(kNumbers));
   }
-  void on_gone() override {}
 };
 
 template <typename Session>
@@ -463,6 +491,18 @@ TEST_CASE_FIXTURE(TransactionFixture,
   const std::string word(60, 'x');
   CHECK(answer("MULTI\r\nSET k " + word + "\r\nDISCARD\r\n") == "+OK\r\n+QUEUED\r\n+OK\r\n");
   CHECK(answer("MULTI\r\nGET " + word + "\r\n") == "+OK\r\n-ERR the transaction is too large: split it\r\n");
+}
+
+TEST_CASE_FIXTURE(MixedTransactionFixture,
+                  "a blocked command holds up later ones, and leaves nothing to the next") {
+  CHECK(answer("BLPOP k 0\r\nBLPOP k 1\r\nPING\r\n").empty());
+  REQUIRE(session->under_way.size() == 1);
+  session->unblock(/*with_error=*/true);
+  CHECK(session->shards.ended == session->under_way);
+  CHECK(answer_with(0, "*-1\r\n").starts_with("-UNBLOCKED"));
+  fake.scheduler.advance(std::chrono::seconds(1));
+  CHECK(session->shards.ended == session->under_way);
+  CHECK(answer_with(1, "*-1\r\n") == "*-1\r\n+PONG\r\n");
 }
 
 TEST_CASE_FIXTURE(TransactionFixture, "clients do not know what a transaction becomes") {

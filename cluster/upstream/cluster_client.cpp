@@ -1,0 +1,127 @@
+#include "cluster/upstream/cluster_client.h"
+
+#include <fmt/core.h>
+
+#include "cluster/upstream/script_texts.h"
+#include "common/base/text.h"
+#include "common/command/script_names.h"
+#include "common/command/wait_time.h"
+#include "common/wire/codec.h"
+
+namespace ringhold {
+
+namespace {
+
+// The same as runs_scripts(row), without a look-up for every reply. `arguments`: see ReplySink.
+bool has_run_scripts(std::string_view arguments) {
+  WireReader in(arguments);
+  in.varint();
+  const std::string_view name = in.bytes();
+  return name.starts_with("call_script") || name == "transact_scripts";
+}
+
+// The text of a SCRIPT LOAD that has succeeded.
+std::optional<std::string_view> loaded_script(std::string_view reply, std::string_view arguments) {
+  if (!reply.starts_with("$40\r\n")) [[likely]]
+    return std::nullopt;
+  WireReader in(arguments);
+  if (in.varint() != 3 || !equals_ignore_case(in.bytes(), "script") ||
+      !equals_ignore_case(in.bytes(), "load"))
+    return std::nullopt;
+  return in.bytes();
+}
+
+}  // namespace
+
+void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket) {
+  const bool has_scripts =
+      runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
+  if (has_scripts && scripts_ != nullptr) remember_scripts(row, args);
+  pipeline().submit({row, args, client_.version, client_.role, stamp, client_.database_of(row)}, *this,
+                    ticket);
+}
+
+void ClusterClient::submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp,
+                                    const std::string& shard, Ticket ticket) {
+  pipeline().submit_to_shard({row, args, client_.version, client_.role, stamp, client_.database_of(row)},
+                             shard, *this, ticket);
+}
+
+void ClusterClient::submit_admin(const CommandRow& row, Args args, std::optional<Slot> slot, Ticket ticket) {
+  const ClientCommand command{row, args, client_.version, client_.role};
+  slot ? pipeline().submit_to_slot(command, *slot, *this, ticket) : pipeline().submit(command, *this, ticket);
+}
+
+void ClusterClient::on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) {
+  if (replies_.was_slow(tag)) replies_.record_slow(tag, sink_arguments(arguments));
+  if (scripts_ != nullptr) {
+    if (has_run_scripts(arguments)) forget_unused_scripts(reply, arguments);
+    if (const auto text = loaded_script(reply, arguments)) scripts_->keep_loaded(*text);
+  }
+  replies_.complete(tag, reply);
+}
+
+// Scripts are remembered before the shard has answered: the client's next commands may name them already.
+void ClusterClient::remember_scripts(const CommandRow& row, Args args) {
+  if (row.id == CommandId::kScriptLoad) return scripts_->remember(args[2]);
+  if (row.id == CommandId::kScriptFlush)
+    return is_flush_option(args.subspan(2)) ? scripts_->forget_all() : void();
+  for_each_script_text(row, args, [this](std::string_view text) { scripts_->remember(text); });
+}
+
+// Forgets scripts that the shard has refused, or whose transaction was not executed.
+void ClusterClient::forget_unused_scripts(std::string_view reply, std::string_view arguments) {
+  const bool is_refused = reply.starts_with("-ERR Error compiling") ||
+                          (reply.starts_with('-') && reply.find("script shebang") != std::string_view::npos);
+  const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
+  if (!is_refused && !is_nil) return;
+  const std::vector<std::string_view> args = sink_arguments(arguments);
+  const CommandRow& row = *find_command(args).row;
+  if (is_nil && row.id != CommandId::kTransactScripts) return;
+  for_each_script_text(row, args, [this](std::string_view text) { scripts_->forget(text); });
+}
+
+void ClusterClient::wait(Args args) {
+  const auto wanted = copies_wanted(args);
+  if (!wanted) return replies_.error(wanted.error().message);
+  prepare_route();
+  const auto answer = [this, ticket = replies_.defer()](std::uint64_t copies) {
+    scheduler_.destroy_later(std::move(wait_));
+    replies_.complete(ticket, fmt::format(":{}\r\n", copies));
+  };
+  wait_ = std::make_unique<WaitCommand>(router_, client_.id, answer);
+  wait_->start(*wanted);
+}
+
+void ClusterClient::end_wait(Ticket ticket) {
+  if (wait_ != nullptr) return wait_->end();
+  if (pipeline_ != nullptr) pipeline_->end_wait(ticket);
+}
+
+void ClusterClient::leave_wait(const std::function<void()>& done) {
+  if (wait_ != nullptr) return done();
+  abandoned_.take(std::move(pipeline_), client_.database, done);
+}
+
+void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
+                              SubscriptionHandler& handler) {
+  if (subscriptions_ == nullptr)
+    subscriptions_ = std::make_unique<RemoteSubscriptions>(router_, client_.id, handler);
+  subscriptions_->begin(id, kind, name);
+}
+
+void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) {
+  subscriptions_ != nullptr ? subscriptions_->end(id) : handler.on_subscription_changed(id, {});
+}
+
+void ClusterClient::on_topology_changed() {
+  if (subscriptions_ != nullptr) subscriptions_->on_topology_changed();
+}
+
+void ClusterClient::close() {
+  wait_.reset();
+  subscriptions_.reset();
+  abandoned_.take(std::move(pipeline_), client_.database);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,78 @@
+// ClusterClient: everything that one client has at the shards: its pipeline of commands, its subscriptions,
+// and its WAIT. Replies go to the client's ReplyStream.
+//
+// Owned by the client's session, at a proxy or at a data server. Lives on the router's loop.
+#pragma once
+
+#include "cluster/upstream/abandoned_waits.h"
+#include "cluster/upstream/remote_subscriptions.h"
+#include "cluster/upstream/wait_command.h"
+#include "common/session/reply_stream.h"
+
+namespace ringhold {
+
+class ScriptTexts;
+
+class ClusterClient : public Upstream, private ReplySink {
+ public:
+  // `scripts` gets the scripts that the client sends; null at a data server.
+  ClusterClient(Scheduler& scheduler, Router& router, AbandonedWaits& abandoned, const ClientState& client,
+                ReplyStream& replies, ScriptTexts* scripts = nullptr)
+      : scheduler_(scheduler),
+        router_(router),
+        abandoned_(abandoned),
+        client_(client),
+        replies_(replies),
+        scripts_(scripts) {}
+
+  // Created on first use, which chooses the client's lane.
+  ClientPipeline& pipeline() {
+    if (pipeline_ == nullptr) pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
+    return *pipeline_;
+  }
+  // See ClientPipeline. The command has the client's present protocol, role and database.
+  void submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket);
+  void submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp, const std::string& shard,
+                       Ticket ticket);
+  // A command about data servers, which has no database: for the owner of `slot`, or else for all shards.
+  void submit_admin(const CommandRow& row, Args args, std::optional<Slot> slot, Ticket ticket);
+  bool idle() const { return pipeline_ == nullptr || pipeline_->idle(); }
+  bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
+  bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
+  std::size_t bytes_in_flight() const { return pipeline_ == nullptr ? 0 : pipeline_->argument_bytes(); }
+
+  // Executes WAIT.
+  void wait(Args args);
+  void on_topology_changed();
+  // The client has gone: cancels everything, and hands its blocked command to AbandonedWaits.
+  virtual void close();
+
+  void end_wait(Ticket ticket) override;
+  void leave_wait(const std::function<void()>& done) override;
+  void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
+                 SubscriptionHandler& handler) override;
+  void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override;
+
+ protected:
+  ReplyStream& replies() const { return replies_; }
+
+ private:
+  // Called before WAIT uses the router.
+  virtual void prepare_route() {}
+  void remember_scripts(const CommandRow& row, Args args);
+  void forget_unused_scripts(std::string_view reply, std::string_view arguments);
+  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_waiting(std::uint64_t tag) override { replies_.on_waiting(tag); }
+
+  Scheduler& scheduler_;
+  Router& router_;
+  AbandonedWaits& abandoned_;
+  const ClientState& client_;
+  ReplyStream& replies_;
+  ScriptTexts* scripts_;
+  std::unique_ptr<ClientPipeline> pipeline_;
+  std::unique_ptr<WaitCommand> wait_;                   // the current WAIT
+  std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription
+};
+
+}  // namespace ringhold

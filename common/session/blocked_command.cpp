@@ -1,0 +1,53 @@
+#include "common/session/blocked_command.h"
+
+#include "common/command/wait_time.h"
+
+namespace ringhold {
+
+void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
+  is_finishing_ = is_finishing;
+  with_error_ = false;
+  replies_.set_filter(this);
+  backend_.execute(row, args);
+  replies_.set_filter(nullptr);
+  if (!is_active_) return;
+  const auto timeout = wait_time(row, args);
+  if (!timeout || *timeout == std::chrono::milliseconds(0)) return;  // the shard reports an invalid one
+  timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
+  timer_->start(*timeout);
+}
+
+void BlockedCommand::on_deferred(Ticket ticket) {
+  ticket_ = ticket;
+  is_active_ = true;
+  // Other clients may act on this flag, so it is set only once the shard knows of the wait. WAIT is local.
+  client_.is_waiting = client_.last_command->id == CommandId::kWait;
+  replies_.hold();
+}
+
+void BlockedCommand::unblock(bool with_error) {
+  with_error_ = with_error;
+  backend_.upstream().end_wait(ticket_);
+}
+
+void BlockedCommand::finish() {
+  is_finishing_ = true;
+  backend_.upstream().end_wait(ticket_);
+}
+
+void BlockedCommand::leave(const std::function<void()>& done) {
+  timer_.reset();
+  is_active_ = client_.is_waiting = false;
+  backend_.upstream().leave_wait(done);
+}
+
+std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
+  scheduler_.destroy_later(std::move(timer_));
+  is_active_ = client_.is_waiting = false;
+  replies_.release(/*resume=*/false);
+  if (!is_nothing(reply)) return reply;
+  if (is_finishing_) return {};
+  return with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,43 @@
+// BlockedCommand: a client's blocking command (BLPOP, WAIT, …), its timeout, and the other reasons for it to
+// end. The client's later commands wait for it. Created for the client's first such command.
+#pragma once
+
+#include "common/reactor/scheduler.h"
+#include "common/session/reply_stream.h"
+
+namespace ringhold {
+
+class BlockedCommand final : private ReplyFilter {
+ public:
+  BlockedCommand(Scheduler& scheduler, ClientState& client, ReplyStream& replies, SessionBackend& backend)
+      : scheduler_(scheduler), client_(client), replies_(replies), backend_(backend) {}
+
+  bool is_active() const { return is_active_; }
+  // Executes a command with kBlocking. `is_finishing`: the session is ending, see finish().
+  void execute(const CommandRow& row, Args args, bool is_finishing);
+
+  // The rest requires is_active().
+  // Answers now, with nil or an error unless an element has come (CLIENT UNBLOCK).
+  void unblock(bool with_error);
+  // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
+  void finish();
+  // The client has gone: see Upstream::leave_wait.
+  void leave(const std::function<void()>& done);
+
+ private:
+  void on_deferred(Ticket ticket) override;
+  void on_waiting() override { client_.is_waiting = true; }
+  std::string_view on_reply(Ticket ticket, std::string_view reply) override;
+
+  Scheduler& scheduler_;
+  ClientState& client_;
+  ReplyStream& replies_;
+  SessionBackend& backend_;
+  Ticket ticket_{};
+  std::unique_ptr<Timer> timer_;  // null: no timeout
+  bool is_active_ = false;
+  bool is_finishing_ = false;
+  bool with_error_ = false;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,140 @@
+#include "common/session/reply_stream.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/command/command_traits.h"
+
+namespace ringhold {
+
+Ticket ReplyStream::defer() {
+  if (compound_ != nullptr) return kPartTicket;
+  const bool muted = !ignores_reply_mode_ &&
+                     (client_.reply_mode == ReplyMode::kOff || client_.reply_mode == ReplyMode::kSkipThis);
+  const Ticket ticket = queue_.push({client_.last_command, clock_.turn_time(), muted, filter_});
+  if (filter_ != nullptr) std::exchange(filter_, nullptr)->on_deferred(ticket);
+  return ticket;
+}
+
+void ReplyStream::complete(Ticket ticket, std::string_view reply) {
+  if (closed_) return;
+  if (ReplyFilter* filter = waiting(ticket).filter; filter != nullptr) {
+    reply = filter->on_reply(ticket, reply);
+    if (ticket == kPartTicket) return;
+    if (reply.empty()) return kill();
+  }
+  const ReplyQueue::Waiting command = queue_.complete(ticket, reply, stream_->output());
+  bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
+  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command)), reply);
+  stats_.record_output(reply.size());
+  if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
+  owner_.on_completed();
+}
+
+void ReplyStream::on_waiting(Ticket ticket) {
+  if (!closed_ && waiting(ticket).filter != nullptr) waiting(ticket).filter->on_waiting();
+}
+
+// The time that a command spends blocked does not count as work.
+std::int64_t ReplyStream::work_usec(const ReplyQueue::Waiting& command) const {
+  return command.row->has(kBlocking) ? 0 : (clock_.turn_time() - command.since).count();
+}
+
+void ReplyStream::record_slow(Ticket ticket, Args args) {
+  const ReplyQueue::Waiting& command = waiting(ticket);
+  const std::string_view name_only[] = {command.row->name, "..."};
+  if (args.empty() || command.row->id == CommandId::kExec) args = name_only;
+  slowlog_.record(*command.row, args, work_usec(command), clock_.wall_ms(), client_);
+}
+
+void ReplyStream::release(bool resume) {
+  INVARIANT(holds_ > 0);
+  --holds_;
+  if (resume) owner_.resume();
+}
+
+// Fewer commands may be in flight if this client's replies are large.
+bool ReplyStream::is_queue_full() const {
+  const std::size_t fitting = limits::kInFlightBytesMax / std::max<std::size_t>(bytes_expected_, 1);
+  return queue_.size() >= std::clamp<std::size_t>(fitting, 1, limits::kInFlightCommandsMax) ||
+         queue_.bytes() > limits::kOutputHighBytes;
+}
+
+ByteBuffer& ReplyStream::erase_written() {
+  buffer_->truncate(start_);
+  return *buffer_;
+}
+
+void ReplyStream::write_fatal(std::string_view text) {
+  buffer_ = nullptr;
+  error(text);
+  if (buffer_ != &stream_->output()) queue_.settle();
+}
+
+void ReplyStream::write_slowly(std::unique_ptr<ReplySource> source) {
+  INVARIANT(buffer_ == &stream_->output() && slow_ == nullptr);
+  slow_ = std::move(source);
+}
+
+void ReplyStream::write_slow_piece() {
+  ByteBuffer& out = stream_->output();
+  const std::size_t before = out.size();
+  ReplyWriter writer(out, client_.version);
+  if (!slow_->write_some(writer, limits::kSlowReplyPieceBytes)) slow_.reset();
+  stats_.record_output(out.size() - before);
+  if (slow_ != nullptr || after_slow_.empty()) return;
+  out.append(after_slow_.view());
+  after_slow_.clear();
+}
+
+ByteBuffer& ReplyStream::begin_compound() {
+  const Ticket ticket = defer();
+  compound_ = std::make_unique<Compound>();
+  compound_->ticket = ticket;
+  hold();
+  return compound_->reply;
+}
+
+void ReplyStream::begin_part(const CommandRow& row, ReplyFilter& filter) {
+  buffer_ = nullptr;
+  compound_->part = {&row, clock_.turn_time(), /*muted=*/false, &filter};
+}
+
+void ReplyStream::end_compound() {
+  const std::unique_ptr<Compound> ended = std::exchange(compound_, nullptr);
+  buffer_ = nullptr;
+  release(/*resume=*/false);
+  complete(ended->ticket, ended->reply.view());
+  if (closed_ || ended->messages.empty()) return;
+  (slow_ != nullptr ? after_slow_ : stream_->output()).append(ended->messages.view());
+  stream_->flush();
+}
+
+ByteBuffer& ReplyStream::message_buffer() {
+  if (compound_ != nullptr) return compound_->messages;
+  return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? after_slow_ : stream_->output();
+}
+
+void ReplyStream::send_messages(std::string_view messages) {
+  if (closed_ || messages.empty()) return;
+  if (compound_ != nullptr) return compound_->messages.append(messages);
+  stream_->output().append(messages);
+  stream_->flush();
+}
+
+std::size_t ReplyStream::unsent_with_messages() const {
+  return stream_->unsent() + after_slow_.size() + (compound_ != nullptr ? compound_->messages.size() : 0);
+}
+
+std::size_t ReplyStream::held_bytes() const {
+  return queue_.bytes() + (slow_ != nullptr ? slow_->held() : 0) +
+         (compound_ != nullptr ? compound_->reply.size() : 0);
+}
+
+void ReplyStream::clear() {
+  queue_.clear();
+  slow_.reset();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,298 @@
+#include "common/session/request_runner.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/slot.h"
+#include "common/command/command_traits.h"
+#include "common/command/lookup_error.h"
+#include "common/command/wait_time.h"
+#include "common/session/access.h"
+
+namespace ringhold {
+
+namespace {
+
+const CommandRow& script_call_row(const CommandRow& row) {
+  return command_row(row.is_read_only() ? CommandId::kCallScriptRo : CommandId::kCallScript);
+}
+
+bool is_allowed_while_listening(const CommandRow& row) {
+  return changes_subscriptions(row) || row.id == CommandId::kPing || row.id == CommandId::kQuit ||
+         row.id == CommandId::kReset;
+}
+
+}  // namespace
+
+// Whether the command is executed as it was sent: no transaction is open, and a script could call it, too.
+inline bool RequestRunner::is_plain(const CommandRow& row) const {
+  return !is_in_transaction() && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock)) == 0;
+}
+
+inline void RequestRunner::begin_request() {
+  client_.last_active_at = environment_.world.clock.turn_time();
+  ++client_.commands;
+  replies_.begin_command();
+}
+
+// CLIENT REPLY SKIP silences itself and the one command after it.
+inline void RequestRunner::end_request() {
+  if (client_.reply_mode == ReplyMode::kSkipNext) {
+    client_.reply_mode = ReplyMode::kSkipThis;
+  } else if (client_.reply_mode == ReplyMode::kSkipThis) {
+    client_.reply_mode = ReplyMode::kOn;
+  }
+}
+
+inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) {
+  client_.last_command = &shown;
+  const bool monitors = is_monitoring(id);
+  if (monitors) environment_.stats.record_monitoring_request(parser_.consumed());
+  if (monitors != monitors_) set_monitoring(monitors);
+}
+
+// Records the time and the reply, unless that is deferred.
+[[gnu::always_inline]] inline void RequestRunner::end_command(const CommandRow& row, Args args,
+                                                              const CommandRow& shown) {
+  const bool is_deferred = !replies_.has_written();
+  const std::int64_t usec = timer_.end(is_deferred ? CommandId::kCount : shown.id);
+  if (is_deferred) return;
+  const std::string_view written = replies_.written();
+  environment_.stats.record_reply(shown.id, written);
+  if (monitors_) environment_.stats.record_monitoring_reply(written.size());
+  if (environment_.slowlog.is_slow(usec)) {
+    const Args shown_args = &row == &shown ? args : is_script(shown) ? args.subspan(2) : Args(&shown.name, 1);
+    environment_.slowlog.record(shown, shown_args, usec, environment_.world.clock.wall_ms(), client_);
+  }
+  replies_.settle();
+}
+
+// The path of nearly all requests: a plain command on keys, in its full form, from an authorised client.
+bool RequestRunner::run(Args args) {
+  const CommandRow* row = find_command_row(args);
+  if (row == nullptr || !is_plain(*row) ||
+      (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
+      row->is_short_form() || row->is_audited() || check_access(client_, *row) != Access::kAllowed ||
+      only_listens())
+    return run_other(args);
+  if (backend_.must_wait(*row)) return false;
+  begin_request();
+  begin_command(*row, row->id);
+  if (environment_.keys.is_due()) [[unlikely]]
+    sample_keys(*row, args);
+  backend_.execute(*row, args);
+  client_.stamp = {};
+  end_command(*row, args, *row);
+  end_request();
+  return true;
+}
+
+bool RequestRunner::run_other(Args args) {
+  CommandLookup found = find_command(args);
+  if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
+  const CommandRow* row = found.row;
+  if (row != nullptr && must_wait(*row)) return false;
+  begin_request();
+  if (row == nullptr) {
+    refuse(found.rejected, found.error);
+  } else if (only_listens() && !is_allowed_while_listening(*row)) {
+    refuse(row, fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
+                            "QUIT / RESET are allowed in this context",
+                            row->name));
+  } else if (const Access access = check_access(client_, *row); access == Access::kNotAuthenticated) {
+    refuse(row, "NOAUTH Authentication required.");
+  } else if (access == Access::kNotPermitted) {
+    environment_.audit.record_refusal(*row, client_, replies_.stream().peer());
+    refuse(row, fmt::format("NOPERM '{}' needs the role {}; this connection has the role {}", row->name,
+                            role_name(row->role), role_name(client_.role)));
+  } else if (row->rewrite.empty()) {
+    accept(*row, args);
+  } else {
+    rewrite_short_form(*row, args, rewritten_);
+    const CommandLookup full = find_command(rewritten_);
+    INVARIANT(full.row != nullptr);
+    accept(*full.row, rewritten_);
+  }
+  end_request();
+  return true;
+}
+
+bool RequestRunner::must_wait(const CommandRow& row) {
+  if (is_in_transaction() && transactions_->queues(row)) return false;
+  const CommandRow* exec =
+      row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
+  if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
+  if (is_script(row)) return backend_.must_wait(script_call_row(row));
+  if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
+  if (backend_.must_wait(row)) return true;
+  // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
+  return replies_.has_deferred() && (changes_subscriptions(row) || row.id == CommandId::kWait ||
+                                     (row.id == CommandId::kReset && subscriber_ != nullptr));
+}
+
+void RequestRunner::accept(const CommandRow& row, Args args) {
+  const bool is_queued = is_in_transaction() && transactions_->queues(row);
+  if (row.is_audited()) environment_.audit.record(row, args, client_, replies_.stream().peer(), is_queued);
+  if (is_plain(row)) return dispatch(row, args, row);
+  if (is_queued) {
+    if (const std::string why = transactions_->queue(row, args); !why.empty()) refuse(&row, why);
+    return;
+  }
+  const bool waits_for_entries = row.has(kMayBlock) && asks_to_wait(args);
+  if ((row.has(kBlocking) || waits_for_entries) && client_.stamp.session != 0)
+    return refuse(&row, "ERR a blocking command cannot be used after CLIENT STAMP");
+  if (waits_for_entries) return wait_for_entries(row, args);
+  if (is_script(row)) return call_script(row, args);
+  if (is_message(row)) return publish(row, args);
+  if (row.id != CommandId::kExec || !transactions().exec(row)) dispatch(row, args, row);
+}
+
+// XREAD or XREADGROUP with BLOCK.
+void RequestRunner::wait_for_entries(const CommandRow& row, Args args) {
+  const CommandRow& executed =
+      command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
+  rewritten_.assign(args.begin(), args.end());
+  rewritten_.front() = executed.name;
+  dispatch(executed, rewritten_, row);
+}
+
+// A script is routed by its first key.
+void RequestRunner::call_script(const CommandRow& row, Args args) {
+  if (names_no_script(row, args)) return refuse(&row, kUnknownScript);
+  std::vector<std::uint32_t> positions;
+  if (const Result<void> found = key_positions(row, args, positions); !found)
+    return refuse(&row, found.error().message);
+  const std::string_view key = positions.empty() ? std::string_view() : args[positions.front()];
+  const bool is_one_slot = std::all_of(positions.begin(), positions.end(),
+                                       [&](std::uint32_t at) { return slot_of(args[at]) == slot_of(key); });
+  if (!is_one_slot && backend_.is_sharded(client_.database)) return refuse(&row, kCrossSlot);
+  const CommandRow& executed = script_call_row(row);
+  rewritten_.assign({executed.name, key});
+  rewritten_.insert(rewritten_.end(), args.begin(), args.end());
+  // The command has its key twice now, and must still fit into a frame.
+  if (key.size() + parser_.consumed() > limits::kRequestBytesMax)
+    return refuse(&row, "ERR the script's arguments are too large");
+  dispatch(executed, rewritten_, row);
+}
+
+void RequestRunner::publish(const CommandRow& row, Args args) {
+  const char kind[] = {static_cast<char>(channel_kind(row)), '\0'};
+  const CommandRow& sent = command_row(CommandId::kSendMessage);
+  rewritten_.assign({sent.name, args[1], kind, args[2]});
+  dispatch(sent, rewritten_, row);
+}
+
+void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {
+  begin_command(shown, row.id);
+  if (row.is_for_process()) timer_.settle();  // the reply may include the statistics of earlier commands
+  const bool is_busy_ping =
+      row.id == CommandId::kPing && !only_listens() && !replies_.has_deferred() && backend_.awaits_script();
+  if (row.routing == Routing::kConnection && !is_busy_ping) {
+    answer_about_connection(row, args);
+  } else if (row.id == CommandId::kWatch) {
+    transactions().watch(row, args);
+  } else {
+    if (environment_.keys.is_due()) sample_keys(row, args);
+    if (row.has(kBlocking) && blocked_ == nullptr)
+      blocked_ = std::make_unique<BlockedCommand>(environment_.world.scheduler, client_, replies_, backend_);
+    row.has(kBlocking) ? blocked_->execute(row, args, is_finishing_) : backend_.execute(row, args);
+    client_.stamp = {};
+  }
+  end_command(row, args, shown);
+}
+
+void RequestRunner::sample_keys(const CommandRow& row, Args args) {
+  std::vector<std::uint32_t> positions;
+  if (!key_positions(row, args, positions) || positions.empty()) return environment_.keys.pass();
+  environment_.keys.record(args, positions, client_.database, client_.last_active_at);
+}
+
+void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
+  if (row.group == CommandGroup::kTransactions) return transactions().answer(row);
+  if (changes_subscriptions(row)) {
+    if (subscriber_ == nullptr)
+      subscriber_ = std::make_unique<Subscriber>(environment_.world.clock, environment_.stats, client_,
+                                                 replies_, backend_.upstream());
+    return subscriber_->execute(row, args);
+  }
+  if (row.id == CommandId::kClientInfo) measure_buffers();
+  ReplyWriter writer = replies_.write();
+  if (row.id == CommandId::kPing && only_listens()) {
+    if (args.size() > 2) return writer.error(arity_error(row));
+    writer.array(2);
+    writer.bulk("pong");
+    return writer.bulk(args.size() > 1 ? args[1] : std::string_view());
+  }
+  const Role role_before = client_.role;
+  const MonoTime now = client_.last_active_at;
+  ConnectionContext context{row,
+                            args,
+                            writer,
+                            client_,
+                            environment_.authenticator,
+                            environment_.identity,
+                            now,
+                            backend_.key_time()};
+  execute_connection_command(context);
+  if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
+  if (row.id != CommandId::kReset) return;
+  if (transactions_ != nullptr) transactions_->end();
+  if (subscriber_ == nullptr || !subscriber_->has_subscriptions()) return;
+  // The reply waits for the shards, like that of UNSUBSCRIBE.
+  replies_.erase_written();
+  replies_.begin_command();
+  subscriber_->reset();
+}
+
+TransactionRunner& RequestRunner::transactions() {
+  const auto run_accepted = [this](const CommandRow& row, Args args, const CommandRow& shown) {
+    is_message(row) ? publish(row, args) : dispatch(row, args, shown);
+  };
+  if (transactions_ == nullptr)
+    transactions_ = std::make_unique<TransactionRunner>(environment_.stats, timer_, client_, replies_,
+                                                        backend_, run_accepted);
+  return *transactions_;
+}
+
+void RequestRunner::refuse(const CommandRow* row, std::string_view error) {
+  timer_.settle();
+  // The stamp was meant for this command. On the next one it could pass for a repetition.
+  client_.stamp = {};
+  std::string aborted;
+  if (constexpr std::string_view kCode = "ERR ";
+      row != nullptr && row->id == CommandId::kExec && error.starts_with(kCode)) {
+    if (transactions_ != nullptr) transactions_->end();
+    aborted = fmt::format("EXECABORT Transaction discarded because of: {}", error.substr(kCode.size()));
+    error = aborted;
+  } else if (is_in_transaction()) {
+    transactions_->abort();
+  }
+  environment_.stats.record_rejected(row, error);
+  replies_.error(error);
+  replies_.settle();
+}
+
+void RequestRunner::finish() {
+  is_finishing_ = true;
+  if (blocked() != nullptr) blocked_->finish();
+}
+
+// Before it has authenticated, a client may send just enough for AUTH and HELLO.
+void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
+  bulk_bytes_max_ = bytes_max;
+  parser_.set_limits(client_.role == Role::kNone ? RequestLimits::before_auth()
+                                                 : RequestLimits{.bulk_bytes_max = bytes_max});
+}
+
+void RequestRunner::set_monitoring(bool monitors) {
+  if (monitors != std::exchange(monitors_, monitors)) environment_.stats.record_monitoring_client(monitors);
+}
+
+void RequestRunner::measure_buffers() {
+  client_.input_bytes = replies_.stream().input().size();
+  client_.output_bytes = replies_.stream().unsent() + replies_.queued_bytes();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,88 @@
+// RequestRunner: takes one client's parsed requests. It finds each command's row, checks arity and access,
+// and answers commands about the connection. Transactions, blocking commands and subscriptions go to the
+// class for each, and all other commands to the SessionBackend. Owned by the client's session.
+#pragma once
+
+#include "common/resp/request_parser.h"
+#include "common/session/blocked_command.h"
+#include "common/session/session_environment.h"
+#include "common/session/subscriber.h"
+#include "common/session/transaction_runner.h"
+
+namespace ringhold {
+
+class RequestRunner {
+ public:
+  RequestRunner(const SessionEnvironment& environment, ClientState& client, RequestParser& parser,
+                CommandTimer& timer, ReplyStream& replies, SessionBackend& backend)
+      : environment_(environment),
+        client_(client),
+        parser_(parser),
+        timer_(timer),
+        replies_(replies),
+        backend_(backend) {}
+  ~RequestRunner() { set_monitoring(false); }
+  RequestRunner(const RequestRunner&) = delete;
+  RequestRunner& operator=(const RequestRunner&) = delete;
+
+  // Executes the parser's current request. False if it must wait.
+  bool run(Args args);
+  // Replies with an error, and aborts the open transaction. `row` is null if the command is unknown.
+  void refuse(const CommandRow* row, std::string_view error);
+
+  // The command that the client is blocked in, or null.
+  BlockedCommand* blocked() const {
+    return blocked_ != nullptr && blocked_->is_active() ? blocked_.get() : nullptr;
+  }
+  // The session is ending: see BlockedCommand::finish.
+  void finish();
+  std::size_t held_bytes() const { return transactions_ != nullptr ? transactions_->held_bytes() : 0; }
+  // Sets the parser's limit for clients that have authenticated.
+  void set_bulk_bytes_max(std::size_t bytes_max);
+  std::size_t bulk_bytes_max() const { return bulk_bytes_max_; }
+  // Whether the client counts as one that only monitors (is_monitoring).
+  void set_monitoring(bool monitors);
+  // Updates the buffer sizes in the client's state.
+  void measure_buffers();
+
+ private:
+  bool is_plain(const CommandRow& row) const;
+  bool run_other(Args args);
+  bool must_wait(const CommandRow& row);
+  void begin_request();
+  void end_request();
+  // Executes or queues a command that is in its full form.
+  void accept(const CommandRow& row, Args args);
+  void wait_for_entries(const CommandRow& row, Args args);
+  void call_script(const CommandRow& row, Args args);
+  void publish(const CommandRow& row, Args args);
+  // `shown`: the command as the client sent it, for statistics and logs.
+  void dispatch(const CommandRow& row, Args args, const CommandRow& shown);
+  void begin_command(const CommandRow& shown, CommandId id);
+  void end_command(const CommandRow& row, Args args, const CommandRow& shown);
+  void sample_keys(const CommandRow& row, Args args);
+  void answer_about_connection(const CommandRow& row, Args args);
+  bool is_in_transaction() const { return transactions_ != nullptr && transactions_->is_open(); }
+  // A RESP2 client with subscriptions cannot tell other replies from messages.
+  bool only_listens() const {
+    return subscriber_ != nullptr && client_.version == RespVersion::k2 && subscriber_->has_subscriptions();
+  }
+  TransactionRunner& transactions();
+
+  const SessionEnvironment& environment_;
+  ClientState& client_;
+  RequestParser& parser_;
+  CommandTimer& timer_;
+  ReplyStream& replies_;
+  SessionBackend& backend_;
+  // These three are created on first use.
+  std::unique_ptr<TransactionRunner> transactions_;
+  std::unique_ptr<BlockedCommand> blocked_;
+  std::unique_ptr<Subscriber> subscriber_;
+  std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
+  std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
+  bool monitors_ = false;  // the last command was a monitoring one; or HTTP, and none yet
+  bool is_finishing_ = false;
+};
+
+}  // namespace ringhold

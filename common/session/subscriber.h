@@ -1,0 +1,65 @@
+// Subscriber: carries out a client's SUBSCRIBE and UNSUBSCRIBE, and delivers its messages. Created for the
+// client's first such command.
+//
+// A change is confirmed once all responsible shards know it: after SUBSCRIBE the client receives every later
+// message, and after UNSUBSCRIBE no PUBLISH counts it. The client's commands and messages wait until then.
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "common/session/reply_stream.h"
+#include "common/session/subscriptions.h"
+
+namespace ringhold {
+
+// The kind of channel that a command of the group pubsub names.
+ChannelKind channel_kind(const CommandRow& row);
+// SUBSCRIBE, UNSUBSCRIBE, and their forms for patterns and shard channels.
+bool changes_subscriptions(const CommandRow& row);
+
+class Subscriber final : private SubscriptionHandler {
+ public:
+  Subscriber(const Clock& clock, ServerStats& stats, ClientState& client, ReplyStream& replies,
+             Upstream& upstream)
+      : clock_(clock), stats_(stats), client_(client), replies_(replies), upstream_(upstream) {}
+
+  bool has_subscriptions() const { return !subscriptions_.empty(); }
+  // Precondition: changes_subscriptions(row).
+  void execute(const CommandRow& row, Args args);
+  // Ends all subscriptions, and then answers RESET.
+  void reset();
+
+ private:
+  // A change that is not confirmed yet.
+  struct Change {
+    Ticket ticket{};
+    std::set<std::uint64_t> missing;  // subscriptions whose shards have not answered
+    std::vector<std::uint64_t> failed;
+    std::string error;    // the first one
+    ByteBuffer reply;     // if there is no error
+    ByteBuffer messages;  // that have arrived meanwhile
+  };
+
+  void subscribe(ChannelKind kind, Args names);
+  void unsubscribe(ChannelKind kind, Args given);
+  void remove_upstream(const std::vector<std::uint64_t>& ids);
+  // Defers the command's reply, which goes to the returned writer, until end_change().
+  ReplyWriter begin_change();
+  void end_change();
+  void record_counts();
+  bool is_too_slow_for(std::size_t waiting);
+  void on_subscription_changed(std::uint64_t id, std::string_view error) override;
+  void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
+
+  const Clock& clock_;
+  ServerStats& stats_;
+  ClientState& client_;
+  ReplyStream& replies_;
+  Upstream& upstream_;
+  Subscriptions subscriptions_;
+  std::unique_ptr<Change> change_;
+  std::optional<MonoTime> slow_since_;  // since when the client has been reading messages too slowly
+};
+
+}  // namespace ringhold

@@ -1,0 +1,224 @@
+#include "common/session/transaction_runner.h"
+
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/command/lookup_error.h"
+#include "common/command/wait_time.h"
+#include "common/resp/reply_parser.h"
+#include "common/session/connection_commands.h"
+
+namespace ringhold {
+
+bool TransactionRunner::queues(const CommandRow& row) const {
+  return is_open() && row.id != CommandId::kMulti && row.id != CommandId::kExec &&
+         row.id != CommandId::kDiscard && row.id != CommandId::kWatch && row.id != CommandId::kReset &&
+         row.id != CommandId::kQuit;
+}
+
+std::string TransactionRunner::queue(const CommandRow& row, Args args) {
+  if (const std::string_view why = backend_.why_not_queued(row, args); !why.empty()) return std::string(why);
+  const Database database = transaction_.selected().value_or(client_.database);
+  if (std::string why = transaction_.add(row, args, database, backend_.is_sharded(database)); !why.empty())
+    return why;
+  if (row.id == CommandId::kSelect) {
+    // An invalid number is reported when SELECT is executed.
+    const Result<Database> selected = database_named(args[1], client_.first_database);
+    if (selected.ok()) transaction_.select(*selected);
+  }
+  client_.last_command = &row;
+  client_.queued = static_cast<std::int64_t>(transaction_.commands());
+  replies_.write().simple("QUEUED");
+  replies_.settle();
+  return {};
+}
+
+void TransactionRunner::end() {
+  transaction_.end();
+  client_.queued = -1;
+}
+
+void TransactionRunner::answer(const CommandRow& row) {
+  ReplyWriter writer = replies_.write();
+  switch (row.id) {
+    case CommandId::kMulti:
+      if (is_open()) return writer.error("ERR MULTI calls can not be nested");
+      transaction_.open();
+      client_.queued = 0;
+      return writer.ok();
+    case CommandId::kDiscard:
+      if (!is_open()) return writer.error("ERR DISCARD without MULTI");
+      client_.stamp = {};
+      end();
+      return writer.ok();
+    case CommandId::kExec:
+      if (!is_open()) return writer.error("ERR EXEC without MULTI");
+      client_.stamp = {};
+      if (transaction_.is_aborted()) {
+        writer.error(backend_.awaits_script()
+                         ? kTransactionBusy
+                         : "EXECABORT Transaction discarded because of previous errors.");
+      } else {
+        writer.array(0);
+      }
+      return end();
+    case CommandId::kUnwatch:
+      transaction_.unwatch();
+      return writer.ok();
+    default:
+      INVARIANT(false);
+  }
+}
+
+// Later commands wait until the shard has reported the state of the keys: the next one may be EXEC.
+void TransactionRunner::watch(const CommandRow& row, Args args) {
+  if (is_open()) return replies_.error("ERR WATCH inside MULTI is not allowed");
+  if (!transaction_.may_watch(client_.database))
+    return replies_.error("ERR keys of another database are being watched: UNWATCH them first");
+  if (!transaction_.has_room_to_watch(args.subspan(1)))
+    return replies_.error("ERR too many keys are watched: watch fewer for one transaction");
+  to_watch_.assign(args.begin() + 1, args.end());
+  replies_.hold();
+  // A stamp is for the transaction: on WATCH, it would make EXEC look like a repetition.
+  const Stamp stamp = broken(Bug::kStampUsedByWatch) ? client_.stamp : std::exchange(client_.stamp, {});
+  replies_.set_filter(this);
+  backend_.execute(row, args);
+  replies_.set_filter(nullptr);
+  client_.stamp = stamp;
+  if (!replies_.has_written()) return;
+  const std::string reply(end_watch(replies_.written()));
+  replies_.erase_written().append(reply);
+}
+
+// The reply has one state for each key, separated by blanks.
+std::string_view TransactionRunner::end_watch(std::string_view reply) {
+  replies_.release(/*resume=*/false);
+  const std::vector<std::string> keys = std::exchange(to_watch_, {});
+  const Result<ReplyValue> decoded = decode_reply(reply);
+  if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) return reply;
+  std::string_view states = decoded->text;
+  for (const std::string& key : keys) {
+    const std::size_t length = std::min(states.find(' '), states.size());
+    transaction_.watch(key, states.substr(0, length), client_.database);
+    states.remove_prefix(std::min(length + 1, states.size()));
+  }
+  return "+OK\r\n";
+}
+
+const CommandRow* TransactionRunner::exec_row() const {
+  return is_open() && !transaction_.is_aborted() ? &transaction_.row() : nullptr;
+}
+
+bool TransactionRunner::exec(const CommandRow& row) {
+  if (exec_row() == nullptr || (transaction_.commands() == 0 && !transaction_.watches())) return false;
+  if (transaction_.needs_session(client_.database)) {
+    begin_steps(row);
+    return true;
+  }
+  to_record_ = transaction_.ids_for_shard();
+  replies_.set_filter(this);
+  dispatch_(transaction_.row(), transaction_.arguments(client_.database), row);
+  replies_.set_filter(nullptr);
+  if (replies_.has_written()) record_executed(std::exchange(to_record_, {}), replies_.written());
+  end();
+  return true;
+}
+
+void TransactionRunner::on_deferred(Ticket ticket) {
+  if (to_watch_.empty()) in_flight_.emplace(ticket, std::exchange(to_record_, {}));
+}
+
+std::string_view TransactionRunner::on_reply(Ticket ticket, std::string_view reply) {
+  if (ticket == ReplyStream::kPartTicket) {
+    complete_step(reply);
+  } else if (const auto executed = in_flight_.extract(ticket)) {
+    record_executed(executed.mapped(), reply);
+  } else {
+    return end_watch(reply);
+  }
+  return reply;
+}
+
+void TransactionRunner::record_executed(std::span<const CommandId> ids, std::string_view reply) {
+  if (!reply.starts_with('*') || is_nothing(reply)) return;
+  std::vector<std::string_view> elements;
+  // Most replies contain no error, and need not be split.
+  if (reply.find("\r\n-") != std::string_view::npos) {
+    if (auto split = split_aggregate(reply); split.ok()) elements = std::move(*split);
+  }
+  for (std::size_t i = 0; i < ids.size(); ++i)
+    stats_.record_reply(ids[i], i < elements.size() ? elements[i] : std::string_view());
+}
+
+void TransactionRunner::begin_steps(const CommandRow& exec) {
+  client_.last_command = &exec;
+  steps_ = std::make_unique<Steps>(std::move(transaction_), replies_.begin_compound(), client_.database);
+  end();
+  Transaction& transaction = steps_->transaction;
+  if (!transaction.needs_shard()) return continue_steps();
+  client_.database = transaction.database().value_or(client_.database);
+  if (execute_step(transaction.row(), transaction.arguments(client_.database))) end_shard_step();
+}
+
+bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
+  Steps& steps = *steps_;
+  replies_.begin_part(steps.row != nullptr ? row : command_row(CommandId::kExec), *this);
+  steps.is_answered = false;
+  steps.is_starting = true;
+  if (steps.row != nullptr) {
+    dispatch_(row, args, row);
+  } else {
+    backend_.execute(row, args);
+    client_.stamp = {};
+  }
+  steps.is_starting = false;
+  return replies_.has_written() || steps.is_answered;
+}
+
+void TransactionRunner::complete_step(std::string_view reply) {
+  Steps& steps = *steps_;
+  steps.reply.append(reply);
+  if (steps.row != nullptr) stats_.record_reply(steps.row->id, reply);
+  steps.is_answered = true;
+  if (!steps.is_starting) steps.row == nullptr ? end_shard_step() : continue_steps();
+}
+
+void TransactionRunner::end_shard_step() {
+  Steps& steps = *steps_;
+  client_.database = steps.database;
+  steps.shard_reply = steps.reply.view();
+  auto elements = split_aggregate(steps.shard_reply);
+  if (!elements || elements->size() != steps.transaction.commands_for_shard() ||
+      is_nothing(steps.shard_reply))
+    return end_steps();  // the shard has executed nothing
+  record_executed(steps.transaction.ids_for_shard(), steps.shard_reply);
+  steps.reply.clear();
+  steps.shard_replies = std::move(*elements);
+  continue_steps();
+}
+
+// Executes commands until one defers its reply.
+void TransactionRunner::continue_steps() {
+  timer_.begin();
+  Steps& steps = *steps_;
+  if (steps.next_command == 0) ReplyWriter(steps.reply, client_.version).array(steps.transaction.commands());
+  while (steps.next_command < steps.transaction.commands()) {
+    const std::size_t index = steps.next_command++;
+    if (!steps.transaction.is_for_session(index)) {
+      steps.reply.append(steps.shard_replies[steps.next_shard_reply++]);
+      continue;
+    }
+    const Args args = steps.transaction.command(index);
+    steps.row = find_command(args).row;
+    if (!execute_step(*steps.row, args)) return;
+  }
+  end_steps();
+}
+
+void TransactionRunner::end_steps() {
+  const std::unique_ptr<Steps> ended = std::exchange(steps_, nullptr);
+  client_.last_command = &command_row(CommandId::kExec);
+  replies_.end_compound();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,65 @@
+// AdminCommands: direct clients' commands about this server, its backups, its shard and its cluster (INFO,
+// CONFIG, SAVE, MEMBER, CLUSTER, …). One per server.
+#pragma once
+
+#include "common/process/server_commands.h"
+#include "dataserver/session/forwarding_client.h"
+#include "dataserver/session/server_info.h"
+
+namespace ringhold {
+
+class AdminCommands {
+ public:
+  // The server, for the commands that concern other clients or other servers.
+  class Host {
+   public:
+    virtual ~Host() = default;
+    virtual WorkerSnapshot snapshot(const ServerNeeds& needs) = 0;
+    virtual void apply(const ServerEffects& effects) = 0;
+    // Asks another server to join this shard. Precondition: the shard is durable.
+    virtual void invite(const Address& invitee, std::function<void(const Result<void>&)> done) = 0;
+  };
+  struct Request {
+    const CommandRow& row;
+    Args args;
+    ClientState& client;
+    ReplyStream& replies;
+    ForwardingClient& cluster;
+    const Guard& guard;  // of the client's session
+  };
+
+  // `durable` is `shard`, or null at a cache.
+  AdminCommands(const Clock& clock, const DataServerOptions& options, LocalShard& shard,
+                DurableShard* durable, const Forwarder& forwarder, ProcessState& process,
+                const ServerInfo& info, Host& host)
+      : clock_(clock),
+        options_(options),
+        shard_(shard),
+        durable_(durable),
+        forwarder_(forwarder),
+        process_(process),
+        info_(info),
+        host_(host) {}
+
+  void execute(const Request& request);
+
+ private:
+  void execute_about_process(const Request& request);
+  std::string metrics(const ProcessSnapshot& process) const;
+  void answer_ready(ReplyStream& replies) const;
+  void execute_backup(const Request& request);
+  void execute_member(const Request& request);
+  void execute_cluster(const Request& request);
+
+  const Clock& clock_;
+  const DataServerOptions& options_;
+  LocalShard& shard_;
+  const Placement& placement_ = shard_.placement();
+  DurableShard* durable_;
+  const Forwarder& forwarder_;
+  ProcessState& process_;
+  const ServerInfo& info_;
+  Host& host_;
+};
+
+}  // namespace ringhold

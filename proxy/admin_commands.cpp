@@ -1,0 +1,293 @@
+#include "proxy/admin_commands.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "cluster/admin/cluster_metrics.h"
+#include "cluster/admin/member_commands.h"
+#include "cluster/upstream/script_texts.h"
+#include "cluster/upstream/upstream_metrics.h"
+#include "common/process/metrics_text.h"
+#include "common/process/standalone.h"
+#include "proxy/worker.h"
+
+namespace ringhold {
+
+namespace {
+
+std::vector<std::string_view> views(const std::vector<std::string>& strings) {
+  return {strings.begin(), strings.end()};
+}
+
+// Merges the reports of all workers by going from each to the next, which wakes every thread once.
+struct Gathering {
+  ServerNeeds needs;
+  std::vector<Worker*> remaining;                 // the next one is at the end
+  std::function<void(const WorkerReport&)> done;  // called on the loop of the last one
+  std::optional<WorkerReport> merged;
+};
+
+void gather(const std::shared_ptr<Gathering>& gathering) {
+  Worker& worker = *gathering->remaining.back();
+  gathering->remaining.pop_back();
+  worker.post([&worker, gathering] {
+    WorkerReport report = worker.report(gathering->needs);
+    if (gathering->merged) {
+      gathering->merged->add(std::move(report));
+    } else {
+      gathering->merged = std::move(report);
+    }
+    gathering->remaining.empty() ? gathering->done(*gathering->merged) : gather(gathering);
+  });
+}
+
+// METRICS has no row among the commands that both kinds of process answer alike.
+ServerNeeds needs_of(const CommandRow& row) {
+  return row.id == CommandId::kMetrics ? ServerNeeds{.stats = true} : server_command_needs(row);
+}
+
+// Whether the reply has statistics of the cluster's keys, which must include every write acknowledged so far.
+bool shows_keys(const CommandRow& row, std::span<const std::string_view> args) {
+  if (row.id == CommandId::kInfo) return info_shows_keys(args.subspan(1));
+  return row.id == CommandId::kClusterStatus || row.id == CommandId::kMemoryStats;
+}
+
+}  // namespace
+
+void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
+  switch (row.id) {
+    case CommandId::kClusterCountkeysinslot:
+    case CommandId::kClusterGetkeysinslot: {
+      const Result<Slot> slot = cluster_command_slot(row, args);
+      if (!slot) return replies_.error(slot.error().message);
+      return cluster_.submit_admin(row, args, *slot, replies_.defer());
+    }
+    case CommandId::kClusterStatus:
+    case CommandId::kMemberList:
+    case CommandId::kMetrics:
+    case CommandId::kReady:
+      return ask_for_status(question(row, args));
+    case CommandId::kMemberTransfer:
+      return ask_shard_leader(row, args);
+    case CommandId::kMemberAdd:
+    case CommandId::kMemberRemove:
+      if (const Shard* shard = shard_meant(args))
+        change(question(row, args), {row.id, shard->name, {std::string(args.back())}});
+      return;
+    case CommandId::kClusterAdd:
+    case CommandId::kClusterApply:
+    case CommandId::kClusterForget:
+    case CommandId::kClusterPause:
+    case CommandId::kClusterPlan:
+    case CommandId::kClusterRemove:
+    case CommandId::kClusterResume: {
+      const Result<ClusterChange> wanted = cluster_change_of(row, args);
+      wanted.ok() ? change(question(row, args), *wanted) : replies_.error("ERR " + wanted.error().message);
+      return;
+    }
+    default:
+      break;
+  }
+  if (row.routing == Routing::kCluster) {
+    ReplyWriter writer = replies_.write();
+    ClusterCommandContext context = cluster_context(row, args, writer);
+    execute_cluster_command(context);
+  } else if (shows_keys(row, args)) {
+    ask_for_status(question(row, args));
+  } else {
+    gather_and_answer(question(row, args));
+  }
+}
+
+ClusterCommandContext ProxyAdminCommands::cluster_context(const CommandRow& row, Args args,
+                                                          ReplyWriter& writer) const {
+  return {row, args, writer, worker_.topology().get(), true, worker_.host().facts().advertise};
+}
+
+// The shard of MEMBER ... [SHARD] ADDRESS. Null if an error has been written as the reply.
+const Shard* ProxyAdminCommands::shard_meant(Args args) {
+  const TopologyPtr& topology = worker_.topology();
+  const Shard* shard = nullptr;
+  if (topology == nullptr) {
+    replies_.error("CLUSTERDOWN no topology is known yet");
+  } else if (args.size() > 4) {
+    replies_.error("ERR syntax error: expected a shard and an address");
+  } else if (args.size() == 4) {
+    shard = topology->find_shard(args[2]);
+    if (shard == nullptr) replies_.error(fmt::format("ERR no such shard: '{}'", args[2]));
+  } else if (topology->shards.size() == 1) {
+    shard = &topology->shards.front();
+  } else {
+    replies_.error("ERR the cluster has several shards: name one before the address");
+  }
+  return shard;
+}
+
+void ProxyAdminCommands::ask_shard_leader(const CommandRow& row, Args args) {
+  const Shard* shard = shard_meant(args);
+  if (shard == nullptr) return;
+  const std::optional<Slot> slot = worker_.topology()->first_slot(*shard);
+  if (!slot) return replies_.error(fmt::format("ERR shard '{}' has no slots yet", shard->name));
+  cluster_.submit_admin(row, args, slot, replies_.defer());
+}
+
+void ProxyAdminCommands::change(const Question& asked, const ClusterChange& change) {
+  replies_.hold();
+  const auto answer_with = [this, asked](const Result<std::string>& outcome) {
+    ByteBuffer out;
+    ReplyWriter writer(out, client_.version);
+    if (!outcome.ok()) {
+      writer.error("ERR " + outcome.error().message);
+    } else {
+      asked.row.id == CommandId::kClusterPlan ? writer.bulk(*outcome) : writer.ok();
+    }
+    answer(asked, out.view());
+    replies_.release();
+  };
+  worker_.host().post_change(worker_, change, guard_.wrap(answer_with));
+}
+
+void ProxyAdminCommands::answer(const Question& asked, std::string_view reply) {
+  if (replies_.was_slow(asked.ticket)) replies_.record_slow(asked.ticket, views(asked.args));
+  replies_.complete(asked.ticket, reply);
+}
+
+void ProxyAdminCommands::ask_for_status(const Question& asked) {
+  replies_.hold();  // unauthenticated clients may ask READY: one such request of a client at a time
+  const auto answer_with = [this, asked](const ClusterStatus& status) {
+    answer_status({asked.row, asked.args, asked.ticket, std::make_shared<const ClusterStatus>(status)});
+    replies_.release();
+  };
+  worker_.host().post_status_request(worker_, shows_keys(asked.row, views(asked.args)),
+                                     guard_.wrap(answer_with));
+}
+
+void ProxyAdminCommands::answer_status(const Question& asked) {
+  if (asked.row.id == CommandId::kMetrics || asked.row.id == CommandId::kInfo ||
+      asked.row.id == CommandId::kMemoryStats)
+    return gather_and_answer(asked);
+  ByteBuffer out;
+  ReplyWriter writer(out, client_.version);
+  if (asked.row.id == CommandId::kReady) {
+    const Result<void> ready = check_ready(*asked.status);
+    ready ? writer.simple("READY") : writer.error("NOTREADY " + ready.error().message);
+  } else if (asked.row.id == CommandId::kMemberList) {
+    write_member_list(writer, *asked.status, views(asked.args));
+  } else {
+    const auto arg_views = views(asked.args);
+    ClusterCommandContext context = cluster_context(asked.row, arg_views, writer);
+    context.status = [this, &asked] { return with_failovers(*asked.status); };
+    execute_cluster_command(context);
+  }
+  answer(asked, out.view());
+}
+
+// Adds the failovers that this worker has seen.
+ClusterStatus ProxyAdminCommands::with_failovers(ClusterStatus status) const {
+  const auto shards = worker_.report({}).upstream.shards;
+  for (ShardStatus& shard : status.shards) {
+    const auto stats = shards.find(shard.name);
+    if (stats == shards.end() || stats->second.failovers.count == 0) continue;
+    const auto ago = worker_.world().clock.turn_time() - stats->second.failovers.last_at;
+    const auto ms = [](auto time) {
+      return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
+    };
+    shard.last_failover = {ms(ago), ms(stats->second.failovers.last_took)};
+  }
+  return status;
+}
+
+void ProxyAdminCommands::gather_and_answer(const Question& asked) {
+  const ServerNeeds needs = needs_of(asked.row);
+  if (needs.none()) return answer_about_process(asked, worker_.report(needs));
+  replies_.hold();  // what the command changes is in force before this client's next command
+  std::vector<Worker*> workers = {&worker_};
+  for (const auto& worker : worker_.host().workers()) {
+    if (worker.get() != &worker_) workers.push_back(worker.get());
+  }
+  const auto answer_with = guard_.wrap([this, asked](const WorkerReport& merged) {
+    answer_about_process(asked, merged);
+    replies_.release();
+  });
+  gather(std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt}));
+}
+
+void ProxyAdminCommands::answer_about_process(const Question& asked, const WorkerReport& workers) {
+  ClusterFigures cluster;
+  cluster.enabled = !sees_standalone(client_);
+  cluster.is_whole = true;
+  if (const TopologyPtr& topology = worker_.topology(); topology != nullptr) {
+    cluster.cluster_id = topology->cluster.hex();
+    cluster.generation = topology->version.generation;
+    cluster.epoch = topology->version.epoch.value;
+    cluster.shards = topology->shards.size();
+  }
+  const RouterFigures& router = workers.upstream.totals;
+  const std::vector<std::pair<std::string, std::string>> extra = {
+      {"upstream_requests", std::to_string(router.requests)},
+      {"upstream_retries", std::to_string(router.retries)},
+      {"upstream_deadlines_passed", std::to_string(router.expired)},
+      {"upstream_uncertain_writes", std::to_string(router.uncertain)},
+      {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
+  StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
+  const ScriptTexts::Figures scripts = worker_.host().scripts().figures();
+  store.scripts = scripts.count;
+  store.script_bytes = scripts.bytes;
+  ProcessFacts facts = worker_.host().facts();
+  if (sees_standalone(client_)) facts.addr.port = facts.advertise.port = client_.local_address.port;
+  const ProcessSnapshot process{facts,
+                                workers.own,
+                                store,
+                                cluster,
+                                *worker_.options().probe,
+                                worker_.world().clock.wall_ms(),
+                                worker_.world().clock.turn_time(),
+                                extra,
+                                /*backup=*/{},
+                                /*replication=*/{},
+                                client_.first_database};
+  ByteBuffer out;
+  ReplyWriter writer(out, client_.version);
+  if (asked.row.id == CommandId::kMetrics) {
+    MetricsWriter metrics;
+    write_process_metrics(metrics, process);
+    write_upstream_metrics(metrics, workers.upstream);
+    write_cluster_metrics(metrics, *asked.status);
+    writer.verbatim(metrics.take());
+    return answer(asked, out.view());
+  }
+  const auto arg_views = views(asked.args);
+  ServerCommandContext context{
+      asked.row, arg_views, writer, client_, process, worker_.config(), *worker_.options().authenticator};
+  execute_server_command(context);
+  if (context.effects.reset_stats) worker_.host().reset_cluster_figures();
+  const auto effects = std::make_shared<const ServerEffects>(context.effects);  // read by every worker
+  for (const auto& worker : worker_.host().workers()) {
+    if (worker.get() == &worker_) {
+      worker->apply(*effects);
+    } else {
+      worker->post([&worker = *worker, effects] { worker.apply(*effects); });
+    }
+  }
+  if (!configure_shards(asked, context.effects.config_changes)) answer(asked, out.view());
+}
+
+// Sends the changes of CONFIG SET that concern data servers, which then answer. False if there are none.
+bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vector<ConfigPair>& changes) {
+  const CommandRow& row = command_row(CommandId::kSetParameters);
+  const std::size_t shards = worker_.topology() == nullptr ? 1 : worker_.topology()->shards.size();
+  std::vector<std::string> words = {std::string(row.name)};
+  for (const auto& [name, value] : changes) {
+    if (auto part = worker_.config().for_shards(name, value, shards))
+      words.insert(words.end(), {name, *part});
+  }
+  if (words.size() == 1) return false;
+  cluster_.submit_admin(row, views(words), std::nullopt, asked.ticket);
+  return true;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,57 @@
+// ProxyAdminCommands: one client's commands about the proxy and the cluster (INFO, CONFIG, CLUSTER, MEMBER,
+// …). Most need the control loop or the other workers, and are answered when those have replied. Owned by the
+// client's session.
+#pragma once
+
+#include "cluster/admin/cluster_commands.h"
+#include "cluster/upstream/cluster_client.h"
+#include "common/base/guard.h"
+#include "common/process/server_commands.h"
+#include "proxy/cluster_change.h"
+
+namespace ringhold {
+
+class Worker;
+struct WorkerReport;
+
+class ProxyAdminCommands {
+ public:
+  ProxyAdminCommands(Worker& worker, ClientState& client, ReplyStream& replies, ClusterClient& cluster)
+      : worker_(worker), client_(client), replies_(replies), cluster_(cluster) {}
+
+  void execute(const CommandRow& row, Args args);
+
+ private:
+  // A command that needs information from other loops.
+  struct Question {
+    const CommandRow& row;
+    std::vector<std::string> args;
+    Ticket ticket;
+    std::shared_ptr<const ClusterStatus> status;  // the control loop's answer; shared by all workers
+  };
+  Question question(const CommandRow& row, Args args) {
+    return {row, {args.begin(), args.end()}, replies_.defer(), nullptr};
+  }
+  void answer(const Question& asked, std::string_view reply);
+
+  ClusterCommandContext cluster_context(const CommandRow& row, Args args, ReplyWriter& writer) const;
+  const Shard* shard_meant(Args args);
+  void ask_shard_leader(const CommandRow& row, Args args);
+  void change(const Question& asked, const ClusterChange& change);
+  // Gets the cluster's status from the control loop, then answers.
+  void ask_for_status(const Question& asked);
+  void answer_status(const Question& asked);
+  ClusterStatus with_failovers(ClusterStatus status) const;
+  // Collects the workers' reports, then answers.
+  void gather_and_answer(const Question& asked);
+  void answer_about_process(const Question& asked, const WorkerReport& workers);
+  bool configure_shards(const Question& asked, const std::vector<ConfigPair>& changes);
+
+  Worker& worker_;
+  ClientState& client_;
+  ReplyStream& replies_;
+  ClusterClient& cluster_;
+  Guard guard_;
+};
+
+}  // namespace ringhold
