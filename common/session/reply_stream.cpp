@@ -119,7 +119,7 @@ ByteBuffer& ReplyStream::message_buffer() {
 void ReplyStream::send_messages(std::string_view messages) {
   if (closed_ || messages.empty()) return;
   if (compound_ != nullptr) return compound_->messages.append(messages);
-  stream_->output().append(messages);
+  (slow_ != nullptr ? after_slow_ : stream_->output()).append(messages);
   stream_->flush();
 }
 

@@ -505,6 +505,23 @@ TEST_CASE_FIXTURE(MixedTransactionFixture,
   CHECK(answer_with(1, "*-1\r\n") == "*-1\r\n+PONG\r\n");
 }
 
+TEST_CASE_FIXTURE(TransactionFixture,
+                  "regression: a message that waited for SUBSCRIBE is not put into the next reply") {
+  answer("HELLO 3\r\n");
+  CHECK(answer("SUBSCRIBE c\r\nGET k\r\n").empty());
+  const FakeUpstream& shards = session->shards;
+  shards.subscriber->on_subscription_message(shards.subscription, "c", "early");
+  shards.subscriber->on_subscription_changed(shards.subscription, {});
+  std::string taken;
+  for (int i = 0; i < 1000 && !stream->output().empty(); ++i) {
+    taken += stream->output().view();
+    stream->output().clear();
+    session->on_drained();
+  }
+  const std::string last = "$6\r\n200000\r\n>3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$5\r\nearly\r\n";
+  CHECK(taken.substr(taken.size() - last.size()) == last);
+}
+
 TEST_CASE_FIXTURE(TransactionFixture, "clients do not know what a transaction becomes") {
   CHECK(answer("TRANSACT 1 k 0 2 GET k\r\n").starts_with("-ERR unknown command 'TRANSACT'"));
 }
