@@ -86,8 +86,7 @@ void AdminCommands::execute_backup(const Request& request) {
     return replies.error("ERR this server makes no backups: start it with --backup FILE");
   if (id == CommandId::kLastsave) return replies.write().integer(backups->state().last_success_s);
   if (id == CommandId::kSave) return backups->save(request.guard.watch(), defer_outcome(request));
-  if (durable_ == nullptr &&
-      (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule"))))
+  if (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule")))
     return replies.error("ERR syntax error");
   backups->start() ? replies.write().simple("Background saving started")
                    : replies.error("ERR Background save already in progress");
