@@ -8,6 +8,15 @@
 
 namespace ringhold {
 
+namespace {
+
+// The time that a command spends blocked does not count as work.
+std::int64_t work_usec(const ReplyQueue::Waiting& command, const Clock& clock) {
+  return command.row->has(kBlocking) ? 0 : (clock.turn_time() - command.since).count();
+}
+
+}  // namespace
+
 Ticket ReplyStream::defer() {
   if (compound_ != nullptr) return kPartTicket;
   const bool muted = !ignores_reply_mode_ &&
@@ -26,7 +35,7 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
   }
   const ReplyQueue::Waiting command = queue_.complete(ticket, reply, stream_->output());
   bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
-  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command)), reply);
+  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, clock_)), reply);
   stats_.record_output(reply.size());
   if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
   owner_.on_completed();
@@ -36,29 +45,21 @@ void ReplyStream::on_waiting(Ticket ticket) {
   if (!closed_ && waiting(ticket).filter != nullptr) waiting(ticket).filter->on_waiting();
 }
 
-// The time that a command spends blocked does not count as work.
-std::int64_t ReplyStream::work_usec(const ReplyQueue::Waiting& command) const {
-  return command.row->has(kBlocking) ? 0 : (clock_.turn_time() - command.since).count();
+bool ReplyStream::was_slow(Ticket ticket) const {
+  return !closed_ && slowlog_.is_slow(work_usec(waiting(ticket), clock_));
 }
 
 void ReplyStream::record_slow(Ticket ticket, Args args) {
   const ReplyQueue::Waiting& command = waiting(ticket);
   const std::string_view name_only[] = {command.row->name, "..."};
   if (args.empty() || command.row->id == CommandId::kExec) args = name_only;
-  slowlog_.record(*command.row, args, work_usec(command), clock_.wall_ms(), client_);
+  slowlog_.record(*command.row, args, work_usec(command, clock_), clock_.wall_ms(), client_);
 }
 
 void ReplyStream::release(bool resume) {
   INVARIANT(holds_ > 0);
   --holds_;
   if (resume) owner_.resume();
-}
-
-// Fewer commands may be in flight if this client's replies are large.
-bool ReplyStream::is_queue_full() const {
-  const std::size_t fitting = limits::kInFlightBytesMax / std::max<std::size_t>(bytes_expected_, 1);
-  return queue_.size() >= std::clamp<std::size_t>(fitting, 1, limits::kInFlightCommandsMax) ||
-         queue_.bytes() > limits::kOutputHighBytes;
 }
 
 ByteBuffer& ReplyStream::erase_written() {

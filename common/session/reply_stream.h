@@ -2,6 +2,7 @@
 // at once or defers it. Pub/sub messages go between replies, never into one. Owned by the client's session.
 #pragma once
 
+#include <algorithm>
 #include <limits>
 #include <memory>
 
@@ -48,7 +49,9 @@ class ReplyStream {
   // --- within a command: call either write() or defer(), once ---
   ReplyWriter write() {
     INVARIANT(buffer_ == nullptr);
-    buffer_ = compound_ == nullptr && queue_.empty() ? &stream_->output() : &held_buffer();
+    buffer_ = compound_ != nullptr ? &compound_->reply
+              : queue_.empty()     ? &stream_->output()
+                                   : &queue_.push_ready();
     start_ = buffer_->size();
     return {*buffer_, client_.version};
   }
@@ -70,10 +73,10 @@ class ReplyStream {
     complete(ticket, text.view());
   }
   // Before complete(): whether the command belongs in the slow log. Without `args` the log shows its name.
-  bool was_slow(Ticket ticket) const { return !closed_ && slowlog_.is_slow(work_usec(waiting(ticket))); }
+  bool was_slow(Ticket ticket) const;
   void record_slow(Ticket ticket, Args args);
   void on_waiting(Ticket ticket);
-  bool has_deferred() const { return !queue_.empty(); }
+  const ReplyQueue& queue() const { return queue_; }
   // No later command is executed until release(). Holds nest. A caller that completes a reply next need not
   // `resume` the session.
   void hold() { ++holds_; }
@@ -117,11 +120,17 @@ class ReplyStream {
   Stream& stream() const { return *stream_; }
   void set_stream(Stream& stream) { stream_ = &stream; }
   // Whether no further command may be executed until replies have come or left.
-  bool is_full() const { return holds_ > 0 || slow_ != nullptr || (!queue_.empty() && is_queue_full()); }
+  bool is_full() const {
+    if (holds_ > 0 || slow_ != nullptr) return true;
+    if (queue_.empty()) return false;
+    // Fewer commands may be in flight if this client's replies are large.
+    const std::size_t fitting = limits::kInFlightBytesMax / std::max<std::size_t>(bytes_expected_, 1);
+    return queue_.size() >= std::clamp<std::size_t>(fitting, 1, limits::kInFlightCommandsMax) ||
+           queue_.bytes() > limits::kOutputHighBytes;
+  }
   bool is_writing_slowly() const { return slow_ != nullptr; }
   bool is_in_reply() const { return slow_ != nullptr || compound_ != nullptr; }
   void write_slow_piece();
-  std::size_t queued_bytes() const { return queue_.bytes(); }
   std::size_t held_bytes() const;
   // From now on, deferred replies and messages are dropped.
   void close() { closed_ = true; }
@@ -137,12 +146,9 @@ class ReplyStream {
     ByteBuffer messages;  // that have come meanwhile
   };
 
-  ByteBuffer& held_buffer() { return compound_ != nullptr ? compound_->reply : queue_.push_ready(); }
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
     return ticket == kPartTicket ? compound_->part : queue_.waiting(ticket);
   }
-  std::int64_t work_usec(const ReplyQueue::Waiting& command) const;
-  bool is_queue_full() const;
 
   Stream* stream_;
   const ClientState& client_;

@@ -128,8 +128,8 @@ bool RequestRunner::must_wait(const CommandRow& row) {
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
   if (backend_.must_wait(row)) return true;
   // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
-  return replies_.has_deferred() && (changes_subscriptions(row) || row.id == CommandId::kWait ||
-                                     (row.id == CommandId::kReset && subscriber_ != nullptr));
+  return !replies_.queue().empty() && (changes_subscriptions(row) || row.id == CommandId::kWait ||
+                                       (row.id == CommandId::kReset && subscriber_ != nullptr));
 }
 
 void RequestRunner::accept(const CommandRow& row, Args args) {
@@ -188,7 +188,7 @@ void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow&
   begin_command(shown, row.id);
   if (row.is_for_process()) timer_.settle();  // the reply may include the statistics of earlier commands
   const bool is_busy_ping =
-      row.id == CommandId::kPing && !only_listens() && !replies_.has_deferred() && backend_.awaits_script();
+      row.id == CommandId::kPing && !only_listens() && replies_.queue().empty() && backend_.awaits_script();
   if (row.routing == Routing::kConnection && !is_busy_ping) {
     answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
@@ -292,7 +292,7 @@ void RequestRunner::set_monitoring(bool monitors) {
 
 void RequestRunner::measure_buffers() {
   client_.input_bytes = replies_.stream().input().size();
-  client_.output_bytes = replies_.stream().unsent() + replies_.queued_bytes();
+  client_.output_bytes = replies_.stream().unsent() + replies_.queue().bytes();
 }
 
 }  // namespace ringhold

@@ -149,7 +149,7 @@ void RespSession::on_completed() {
   const std::size_t held_before = stream_->held();
   stream_->set_held(held());
   // Also flush when a large command has ended without a reply: held memory is counted with a flush.
-  if (!stream_->output().empty() || std::max(held_before, replies_.queued_bytes()) > limits::kOutputLowBytes)
+  if (!stream_->output().empty() || std::max(held_before, replies_.queue().bytes()) > limits::kOutputLowBytes)
     stream_->flush();
   // A paused stream may have an empty input() although much data is waiting.
   if (finishing_ || client_.close_after_reply || paused_ || !stream_->input().empty()) resume();
@@ -312,7 +312,7 @@ void RespSession::fail_protocol() {
 
 void RespSession::close_if_done() {
   if (!finishing_ && !client_.close_after_reply) return;
-  if (replies_.has_deferred() || replies_.is_writing_slowly() || closing_) return;
+  if (!replies_.queue().empty() || replies_.is_writing_slowly() || closing_) return;
   // A finishing session answers what it has received in full, unless its client does not take the replies;
   // the rest of a request will not come any more.
   const bool client_is_slow = stream_->unsent() > limits::kOutputHighBytes;

@@ -45,7 +45,7 @@ class TransactionRunner final : private ReplyFilter {
   const CommandRow* exec_row() const;
   // Whether EXEC must wait for earlier replies: its changes to the connection must not affect those commands.
   bool must_exec_wait() const {
-    return transaction_.needs_session(client_.database) && replies_.has_deferred();
+    return transaction_.needs_session(client_.database) && !replies_.queue().empty();
   }
   // Executes the queued commands. False if there is nothing to execute: then answer() has the reply.
   bool exec(const CommandRow& row);
