@@ -38,9 +38,7 @@ ValueType awaited_type(QueueKind kind) {
 }  // namespace
 
 BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher& dispatcher)
-    : world_(world), shard_(shard), store_(shard.store()), dispatcher_(dispatcher) {
-  shard.observers().commands = this;
-}
+    : world_(world), shard_(shard), store_(shard.store()), dispatcher_(dispatcher) {}
 
 BlockedClients::~BlockedClients() {
   store_.stop_observing(*this);
@@ -48,6 +46,7 @@ BlockedClients::~BlockedClients() {
 
 void BlockedClients::observe_store() {
   store_.observe(*this, queues_.empty() ? Topics{} : Topics{kReadyKeys});
+  shard_.observers().commands = queues_.empty() ? nullptr : this;
 }
 
 // --- the beginning of a wait ---

@@ -55,7 +55,7 @@ class BlockedClients final : public HeldRequests,
 
   // Submits the wake-ups for the command's elements right after it.
   void on_submitted(const Call& call) override {
-    if (!queues_.empty() && !call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
+    if (!call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
   }
   void on_executed() override {
     if (!ready_keys_.empty() && !is_serving_) serve_ready_keys();

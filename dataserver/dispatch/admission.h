@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/shard/call.h"
 
 namespace ringhold {
@@ -47,7 +49,23 @@ inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
          call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::kArgumentsMax;
 }
 
+// The error for a command that the log cannot take; empty if it can.
+std::string why_not_logged(const Call& call, const AdmissionFacts& facts);
+
 // A pure function. Precondition: `call.encoded` is set if the command needs the log.
-Verdict admit(const Call& call, const AdmissionFacts& facts);
+[[gnu::always_inline]] inline Verdict admit(const Call& call, const AdmissionFacts& facts) {
+  const CommandRow& row = *call.row;
+  if (facts.is_busy) return {Action::kRefuse, std::string(is_transaction(row) ? kTransactionBusy : kBusy)};
+  // Every shard deduplicates the numbered parts of a flush.
+  if (call.stamp->session != 0 && !facts.deduplicates && !row.is_read_only() &&
+      call.stamp->sharing != StampSharing::kNumbered)
+    return {Action::kRefuse, std::string(kNoStamps)};
+  if (facts.needs_log) {
+    if (std::string why = why_not_logged(call, facts); !why.empty()) return {Action::kRefuse, std::move(why)};
+  }
+  if (row.has(kBlocking)) return {Action::kWait, {}};
+  if (facts.needs_log) return {Action::kLog, {}};
+  return {runs_scripts(row) ? Action::kRunScript : Action::kRun, {}};
+}
 
 }  // namespace ringhold

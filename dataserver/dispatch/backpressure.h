@@ -37,7 +37,7 @@ class Backpressure final : public ShardObserver {
     const auto resume = [this, &first](auto from, auto to) {
       for (; from != to; ++from) {
         if (!is_possible()) first = from->first + 1;
-        from->second->on_room();
+        from->second->resume();
       }
     };
     const auto middle = sessions.lower_bound(first);

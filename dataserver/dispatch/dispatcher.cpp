@@ -83,9 +83,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
 }
 
 bool Dispatcher::may_run_now(const Call& call) {
-  // A shard that keeps no replies has no log to wait for.
-  return !deduplicates_ || (!shard_.needs_log(call) && !backpressure_.must_wait(*call.row, call.database) &&
-                            shard_.may_read(clock_.now()));
+  return !has_log_ || (!shard_.needs_log(call) && !backpressure_.must_wait(*call.row, call.database) &&
+                       shard_.may_read(clock_.now()));
 }
 
 void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag) {

@@ -20,21 +20,21 @@ namespace ringhold {
 class Dispatcher {
  public:
   Dispatcher(Clock& clock, LocalShard& shard, Backpressure& backpressure)
-      : clock_(clock), shard_(shard), backpressure_(backpressure), deduplicates_(shard.deduplicates()) {}
+      : clock_(clock), shard_(shard), backpressure_(backpressure), has_log_(shard.deduplicates()) {}
 
   // Sets the call's keys and slot. The error is Redis's, for arguments that do not say which keys are meant.
   Result<void> find_keys(Call& call);
   // Whether find_keys() may be skipped, because no slot matters to this server.
-  bool takes_any_keys() const { return !deduplicates_ && shard_.placement().topology().current() == nullptr; }
+  bool takes_any_keys() const { return !has_log_ && shard_.placement().topology().current() == nullptr; }
   // Whether the command would have to wait for a script. After Backpressure::must_wait, it is refused then.
   bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
 
   // Gathers the facts for ringhold::admit. May set `call.encoded`, which is valid until the next call.
   Verdict admit(Call& call) {
-    AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = deduplicates_};
+    AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
     // A blocking read is judged when it is woken: see may_run_now.
-    const bool is_held = call.row->has(kBlocking) && call.row->is_read_only();
-    facts.needs_log = !facts.is_busy && !is_held && shard_.needs_log(call);
+    facts.needs_log = has_log_ && !facts.is_busy && !(call.row->has(kBlocking) && call.row->is_read_only()) &&
+                      shard_.needs_log(call);
     return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
   }
 
@@ -69,7 +69,7 @@ class Dispatcher {
   Clock& clock_;
   LocalShard& shard_;
   Backpressure& backpressure_;
-  const bool deduplicates_;
+  const bool has_log_;                    // saves a cache the virtual calls that ask for the log
   std::vector<std::uint32_t> positions_;  // Call::keys
   ByteBuffer encoded_;                    // Call::encoded
 };

@@ -1,5 +1,5 @@
 // LongWork: work on the keys that may take long, as scripts do. Others have their turn in between:
-// heartbeats, pings, SCRIPT KILL. But nobody else touches the keys until it has ended: see Node::must_wait.
+// heartbeats, pings, SCRIPT KILL. But nobody else touches the keys until it has ended: see Backpressure.
 #pragma once
 
 #include <chrono>

@@ -33,7 +33,6 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
               const ServerInfo& info, AdminCommands& admin, DataSessionHost& host);
   ~DataSession() override;
 
-  void on_room() { resume(); }
   void on_topology_changed() { cluster_.on_topology_changed(); }
 
  private:

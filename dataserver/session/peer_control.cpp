@@ -1,174 +1,261 @@
-// PeerSession: the messages that are not commands, and what this server tells its callers about itself.
-#include "dataserver/session/peer_session.h"
+#include "dataserver/session/peer_control.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "common/base/log.h"
+#include "dataserver/membership/authority.h"
+#include "dataserver/membership/joiner.h"
+#include "dataserver/membership/member_commands.h"
+#include "dataserver/migration/slot_importer.h"
+#include "dataserver/migration/slot_migrator.h"
 #include "dataserver/session/parameters.h"
+#include "dataserver/session/process_state.h"
 #include "dataserver/session/server_info.h"
 
 namespace ringhold {
 
-bool PeerSession::handle_hello(std::string_view body) {
-  HelloMessage hello;
-  if (!read_message(body, hello)) return false;
-  if (!node_.topology.compatible(hello.cluster)) {
-    refuse(fmt::format(
-        "this server belongs to cluster {}{}, the caller to cluster {}", node_.topology.cluster().hex(),
-        node_.topology.remembered() != nullptr ? " (according to its backup)" : "", hello.cluster.hex()));
-    return true;
-  }
-  greeted_ = true;
-  link_ = hello.link;
-  link_generation_ = hello.link_generation;
-  peer_version_ = hello.version;
-  peer_level_ = hello.level;
-  client_.name = hello.name;
-  host_.drop_older(*this);
-  const std::string& shard = node_.ownership.shard().empty() ? node_.options.name : node_.ownership.shard();
-  write_message(stream_->output(), WelcomeMessage{shard, node_.topology.cluster(), node_.topology.version(),
-                                                  node_.log_time(), leadership(), node_.options.level});
-  if (peer_level_ >= kLevelOfBusy) stream_->set_busy_signal(busy_frame());
-  show_topology();
-  if (const TopologyPtr& remembered = node_.topology.remembered(); remembered != nullptr) {
-    write_message(stream_->output(), node_.topology.remembered_message());
-  }
+void PeerConnection::refuse(const std::string& reason) {
+  log::warn("refused peer {} ({}): {}", client.address.text(), client.name, reason);
+  is_closing = true;
+  write_message(stream->output(), RefusalMessage{reason});
+  stream->close();
+}
+
+PeerControl::PeerControl(const DataServerOptions& options, LocalShard& shard, DurableShard* durable,
+                         ProcessState& process, const ServerInfo& info, Authority& authority, Joiner* joiner,
+                         const SlotMigrator& migrator, SlotImporter& importer)
+    : options_(options),
+      shard_(shard),
+      topology_(shard.placement().topology()),
+      durable_(durable),
+      process_(process),
+      info_(info),
+      authority_(authority),
+      joiner_(joiner),
+      migrator_(migrator),
+      importer_(importer) {}
+
+// --- from peers ---
+
+template <typename Message>
+bool PeerControl::read(PeerConnection& peer, const Frame& frame) {
+  Message message;
+  if (!read_message(frame.body, message)) return false;
+  on_message(peer, message);
   return true;
 }
 
-void PeerSession::show_topology() {
-  if (!greeted_ || closing_ || gone_ || node_.topology.current() == nullptr) return;
-  const TopologyVersion version = node_.topology.version();
-  if (version <= peer_version_ || version == shown_version_) return;
-  shown_version_ = version;
-  write_message(stream_->output(), node_.topology.message());
-  stream_->flush();
-}
-
-void PeerSession::report() {
-  if (!greeted_ || closing_ || gone_) return;
-  write_pong();
-  stream_->flush();
-}
-
-void PeerSession::report_busy() {
-  if (!greeted_ || closing_ || gone_ || peer_level_ < kLevelOfBusy) return;
-  write_message(stream_->output(), BusyMessage{});
-  stream_->flush();
-}
-
-bool PeerSession::handle_ping(std::string_view body) {
-  PingMessage ping;
-  if (!read_message(body, ping)) return false;
-  peer_version_ = ping.version;
-  show_topology();
-  write_pong(ping.number);
-  return true;
-}
-
-void PeerSession::write_pong(std::uint64_t ping) {
-  const StoreStats& stats = node_.store.stats();
-  const std::int64_t average_ttl_ms = node_.store.average_ttl_ms(node_.log_time());
-  // A new leader's store may lack the end of its log. Proxies go by no number of keys without `applied`.
-  const bool knows_keys =
-      node_.replica == nullptr || !node_.replica->leads() || node_.replica->leads_with_all();
-  PongMessage pong{node_.topology.version(),
-                   node_.log_time(),
-                   node_.store.size(),
-                   node_.store.used_bytes(),
-                   node_.stats.traffic().client_commands(),
-                   {stats.hits, stats.misses, stats.expired, stats.evicted},
-                   node_.identity().replica,
-                   node_.shard_id(),
-                   knows_keys ? node_.applied() : 0,
-                   node_.info.follower_lags(),
-                   node_.store.deadlines(),
-                   static_cast<std::uint64_t>(average_ttl_ms),
-                   node_.log_level(),
-                   node_.mover.why_waiting(),
-                   node_.store.whole_figures()};
-  if (peer_level_ >= kLevelOfDatabases) {
-    pong.max_memory = node_.shard.memory().bytes_max();
-    pong.eviction = eviction_name(node_.shard.memory().eviction());
+bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
+  const auto type = static_cast<PeerMessage>(frame.type);
+  if (!peer.has_greeted) return type == PeerMessage::kHello && read<HelloMessage>(peer, frame);
+  switch (type) {
+    case PeerMessage::kPing:
+      return read<PingMessage>(peer, frame);
+    case PeerMessage::kTopology:
+      return read<TopologyMessage>(peer, frame);
+    case PeerMessage::kEdit:
+      return read<EditMessage>(peer, frame);
+    case PeerMessage::kJoin:
+      return read<JoinMessage>(peer, frame);
+    case PeerMessage::kInvite:
+      return read<InviteMessage>(peer, frame);
+    case PeerMessage::kScript:
+      return read<ScriptMessage>(peer, frame);
+    default:
+      return false;
   }
-  pong.is_busy = node_.work.is_busy();
-  pong.refuses_keys = node_.work.is_long();
-  pong.refuses_data = node_.is_full();
-  if (node_.replica != nullptr) {
-    pong.differs = node_.replica->consistency().differs;
-    pong.differences = node_.replica->consistency().differences;
-  }
-  pong.ping = ping;
-  if (ping != 0) pong.resident_bytes = node_.options.probe->usage().resident_bytes;
-  write_message(stream_->output(), pong);
 }
 
-// A cache leads itself; by which address it goes shows whether it is listed twice.
-LeaderMessage PeerSession::leadership() const {
-  LeaderMessage message = node_.leadership();
-  if (message.term == 0) message.leader = node_.self.text();
+void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
+  const bool is_remembered = topology_.remembered() != nullptr;
+  if (!topology_.compatible(hello.cluster)) {
+    return peer.refuse(fmt::format("this server belongs to cluster {}{}, the caller to cluster {}",
+                                   topology_.cluster().hex(),
+                                   is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
+  }
+  peer.has_greeted = true;
+  peer.link = hello.link;
+  peer.link_generation = hello.link_generation;
+  peer.known_version = hello.version;
+  peer.level = hello.level;
+  peer.client.name = hello.name;
+  // Older connections of the link execute nothing more, even if they have received it.
+  for (const auto& [id, other] : peers_) {
+    if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())
+      continue;
+    other->is_closing = true;
+    other->stream->abort();
+  }
+  write_message(peer.stream->output(),
+                WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
+                               shard_.log_time(), leadership(), options_.level});
+  if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
+  show_topology(peer);
+  if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());
+}
+
+void PeerControl::on_message(PeerConnection& peer, const PingMessage& ping) {
+  peer.known_version = ping.version;
+  show_topology(peer);
+  write_pong(peer, ping.number);
+}
+
+void PeerControl::on_message(PeerConnection& peer, const TopologyMessage& topology) {
+  peer.known_version = std::max(peer.known_version, topology.version);
+  if (const Result<void> offered = topology_.offer(topology); !offered) peer.refuse(offered.error().message);
+}
+
+void PeerControl::on_message(PeerConnection& peer, const EditMessage& edit) {
+  const auto reply = peer.guard.wrap([this, &peer](const EditResultMessage& result) {
+    if (!peer.is_open()) return;
+    // The sender gets the new topology before the answer.
+    show_topology(peer);
+    write_message(peer.stream->output(), result);
+    peer.stream->flush();
+  });
+  edit.ask == EditAsk::kArrival ? importer_.handle(edit, reply) : authority_.handle(edit, reply);
+}
+
+void PeerControl::on_message(PeerConnection& peer, const JoinMessage& join) {
+  if (replica() != nullptr && replica()->leads() && join.level < replica()->level_to_join()) {
+    // The server keeps asking.
+    if (!std::exchange(peer.is_too_old, true))
+      log::warn("{} cannot join this shard: its release does not support the shard's log; upgrade it",
+                join.address);
+  } else if (joiner_ != nullptr) {
+    joiner_->members().on_join(join);
+  }
+}
+
+void PeerControl::on_message(PeerConnection& /*peer*/, const InviteMessage& invite) {
+  if (joiner_ != nullptr) joiner_->on_invite(invite.address);
+}
+
+void PeerControl::on_message(PeerConnection& /*peer*/, const ScriptMessage& script) {
+  shard_.scripts().learn(script.text, script.is_loaded);
+}
+
+void PeerControl::execute(const Call& call, ReplyWriter& reply) {
+  const CommandRow& row = *call.row;
+  if (row.id == CommandId::kClusterCountkeysinslot || row.id == CommandId::kClusterGetkeysinslot) {
+    ClusterCommandContext context = info_.cluster_context(row, call.args, reply);
+    execute_cluster_command(context);
+  } else if (row.id == CommandId::kMemberTransfer) {
+    execute_member_command(durable_, row, call.args, reply);
+  } else if (row.id == CommandId::kSetParameters) {
+    const Result<void> outcome = process_.config.set(call.args.subspan(1));
+    outcome ? reply.ok() : reply.error(outcome.error().message);
+  } else {
+    reply.error(fmt::format("ERR '{}' cannot be sent by another process", row.name));
+  }
+}
+
+// --- to peers ---
+
+template <typename Write>
+void PeerControl::send_to_all(Write write) {
+  for (const auto& [id, peer] : peers_) {
+    if (!peer->has_greeted || !peer->is_open()) continue;
+    write(*peer);
+    peer->stream->flush();
+  }
+}
+
+void PeerControl::show_topology(PeerConnection& peer) {
+  if (!peer.has_greeted || !peer.is_open() || topology_.current() == nullptr) return;
+  const TopologyVersion version = topology_.version();
+  if (version <= peer.known_version || version == peer.shown_version) return;
+  peer.shown_version = version;
+  write_message(peer.stream->output(), topology_.message());
+  peer.stream->flush();
+}
+
+// Only the server that made the topology sends it, or a proxy would get it from each of 1,000 servers. The
+// others report their version, so a peer that has missed it finds out.
+void PeerControl::announce_topology(const TopologyPtr& before) {
+  if (!authority_.has_made_topology(before))
+    return send_to_all([this](PeerConnection& peer) { write_pong(peer); });
+  for (const auto& [id, peer] : peers_) show_topology(*peer);
+}
+
+// A cache leads itself; the address shows whether it is listed twice.
+LeaderMessage PeerControl::leadership() const {
+  LeaderMessage message = shard_.leadership();
+  if (message.term == 0) message.leader = shard_.placement().self().text();
   return message;
 }
 
-void PeerSession::show_leader() {
-  if (!greeted_ || closing_ || gone_) return;
-  write_message(stream_->output(), leadership());
-  // It may know by now what its shard holds.
-  if (node_.replica_leads()) write_pong();
-  stream_->flush();
-}
-
-bool PeerSession::handle_join(std::string_view body) {
-  JoinMessage join;
-  if (!read_message(body, join)) return false;
-  if (node_.replica != nullptr && node_.replica->leads() && join.level < node_.replica->level_to_join()) {
-    // It goes on asking.
-    if (!std::exchange(is_too_old_, true))
-      log::warn("{} cannot join this shard: its release does not support the shard's log; upgrade it",
-                join.address);
-    return true;
-  }
-  if (node_.on_join) node_.on_join(join);
-  return true;
-}
-
-bool PeerSession::handle_invite(std::string_view body) {
-  InviteMessage invite;
-  if (!read_message(body, invite)) return false;
-  if (node_.on_invite) node_.on_invite(invite.address);
-  return true;
-}
-
-bool PeerSession::handle_script(std::string_view body) {
-  ScriptMessage script;
-  if (!read_message(body, script)) return false;
-  node_.scripts.learn(script.text, script.is_loaded);
-  return true;
-}
-
-bool PeerSession::handle_topology(std::string_view body) {
-  TopologyMessage message;
-  if (!read_message(body, message)) return false;
-  peer_version_ = std::max(peer_version_, message.version);
-  if (const Result<void> offered = node_.topology.offer(message); !offered) refuse(offered.error().message);
-  return true;
-}
-
-bool PeerSession::handle_edit(std::string_view body) {
-  EditMessage edit;
-  if (!read_message(body, edit)) return false;
-  const auto reply = guard_.wrap([this](const EditResultMessage& result) {
-    if (closing_ || gone_) return;
-    // The sender gets the new topology before the answer.
-    show_topology();
-    write_message(stream_->output(), result);
-    stream_->flush();
+void PeerControl::on_leader_changed() {
+  send_to_all([this](PeerConnection& peer) {
+    write_message(peer.stream->output(), leadership());
+    // A new leader may know by now how many keys its shard has.
+    if (durable_ != nullptr && durable_->leads()) write_pong(peer);
   });
-  edit.ask == EditAsk::kArrival ? node_.arrivals.handle(edit, reply) : node_.authority.handle(edit, reply);
-  return true;
+}
+
+// Reports BUSY and OOM to proxies, which refuse some commands themselves.
+void PeerControl::on_load_changed() {
+  const std::pair<bool, bool> refused{shard_.work().is_long(), shard_.memory().is_full()};
+  if (refused != std::exchange(refused_, refused))
+    send_to_all([this](PeerConnection& peer) { write_pong(peer); });
+}
+
+void PeerControl::tick() {
+  on_load_changed();
+  // The loop runs, so its streams send no busy signal, but commands wait all the same.
+  if (!shard_.work().is_busy() && (replica() == nullptr || !replica()->awaits_busy_replica())) return;
+  for (const auto& [id, peer] : peers_) {
+    if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
+    write_message(peer->stream->output(), BusyMessage{});
+    peer->stream->flush();
+  }
+}
+
+std::string PeerControl::older_peer(ReleaseLevel level) const {
+  for (const auto& [id, peer] : peers_) {
+    if (peer->has_greeted && peer->level < level) return peer->client.name;
+  }
+  return {};
+}
+
+void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
+  const Store& store = shard_.store();
+  const StoreStats& stats = store.stats();
+  const std::int64_t average_ttl_ms = store.average_ttl_ms(shard_.log_time());
+  const control::Self self = shard_.identity();
+  // A new leader's store may lack the end of its log. Proxies ignore a number of keys without `applied`.
+  const bool knows_keys = replica() != nullptr && (!replica()->leads() || replica()->leads_with_all());
+  PongMessage pong{topology_.version(),
+                   shard_.log_time(),
+                   store.size(),
+                   store.used_bytes(),
+                   process_.stats.traffic().client_commands(),
+                   {stats.hits, stats.misses, stats.expired, stats.evicted},
+                   self.replica,
+                   self.shard,
+                   knows_keys ? durable_->applied() : 0,
+                   info_.follower_lags(),
+                   store.deadlines(),
+                   static_cast<std::uint64_t>(average_ttl_ms),
+                   shard_.log_level(),
+                   migrator_.why_waiting(),
+                   store.whole_figures()};
+  if (peer.level >= kLevelOfDatabases) {
+    pong.max_memory = shard_.memory().bytes_max();
+    pong.eviction = eviction_name(shard_.memory().eviction());
+  }
+  pong.is_busy = shard_.work().is_busy();
+  pong.refuses_keys = shard_.work().is_long();
+  pong.refuses_data = shard_.memory().is_full();
+  if (replica() != nullptr) {
+    pong.differs = replica()->consistency().differs;
+    pong.differences = replica()->consistency().differences;
+  }
+  pong.ping = ping;
+  if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
+  write_message(peer.stream->output(), pong);
 }
 
 }  // namespace ringhold

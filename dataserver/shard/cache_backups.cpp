@@ -88,9 +88,15 @@ Result<void> CacheBackups::read_file() {
   return {};
 }
 
-void CacheBackups::remember_topology() {
+void CacheBackups::begin() {
   const TopologyPtr remembered = std::exchange(remembered_, nullptr);
   if (remembered != nullptr && shard_.placement().remember(remembered)) backed_up_ = remembered->version;
+  if (options_.backup_interval.count() <= 0) return;
+  timer_ = world_.scheduler.make_timer([this] {
+    if (job_->figures().changes_since > 0) job_->start(BackupJob::Pace::kGentle, {});
+    timer_->start(options_.backup_interval);
+  });
+  timer_->start(options_.backup_interval);
 }
 
 // A new topology counts as a change, so that the next backup has it.
@@ -114,15 +120,6 @@ BackupState CacheBackups::state() const {
   state.keys_loaded = keys_loaded_;
   state.keys_expired = keys_expired_;
   return state;
-}
-
-void CacheBackups::start_timer() {
-  if (options_.backup_interval.count() <= 0) return;
-  timer_ = world_.scheduler.make_timer([this] {
-    if (job_->figures().changes_since > 0) job_->start(BackupJob::Pace::kGentle, {});
-    timer_->start(options_.backup_interval);
-  });
-  timer_->start(options_.backup_interval);
 }
 
 bool CacheBackups::start() {

@@ -19,9 +19,8 @@ class CacheBackups final : public ShardBackups {
   // Restores the last backup; call it before the methods below. An error leaves the file unchanged.
   // `commands` counts the commands served, by which a backup paces itself.
   Result<void> restore(std::function<std::uint64_t()> commands);
-  // Passes on the backup's topology. Precondition: the server's address is known.
-  void remember_topology();
-  void start_timer();
+  // Passes on the backup's topology, and starts the timer. Precondition: the server's address is known.
+  void begin();
   // Writes backups until nothing is unsaved or the attempts are used up. `done` is called in a later
   // callback.
   void finish(const std::function<void()>& done);

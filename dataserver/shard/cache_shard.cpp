@@ -35,7 +35,7 @@ std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& 
   const Stamp* shared = call.stamp->sharing == StampSharing::kNumbered ? call.stamp : nullptr;
   if (shared != nullptr) state_.records().advance(now);
   std::unique_ptr<ReplySource> rest = run(call, reply, caller, now, !call.row->is_read_only(), shared);
-  observers_.commands->on_executed();
+  if (observers_.commands != nullptr) observers_.commands->on_executed();
   return rest;
 }
 
@@ -57,14 +57,14 @@ bool CacheShard::evict() {
                             memory_.evictable()) > 0;
 }
 
-void CacheShard::on_topology_changed(const TopologyPtr& before) {
+void CacheShard::adopt_topology(const TopologyPtr& before) {
   const std::uint64_t keys = store_.size();
   state_.apply_topology(placement_.topology().current(), served_shard());
   if (before == nullptr) state_.moves().begin_again();
   if (store_.size() < keys)
     log::info("deleted {} keys whose slots belong to other shards", keys - store_.size());
   if (backups_ != nullptr) backups_->on_topology_changed();
-  LocalShard::on_topology_changed(before);
+  LocalShard::adopt_topology(before);
 }
 
 }  // namespace ringhold

@@ -35,7 +35,7 @@ class CacheShard final : public LocalShard {
   bool has_caught_up() override { return !may_stall() && !placement_.is_handing_over(); }
   bool evict() override;
 
-  void on_topology_changed(const TopologyPtr& before) override;
+  void adopt_topology(const TopologyPtr& before) override;
 
  private:
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }

@@ -178,7 +178,7 @@ bool DurableShard::needs_log(const Call& call) {
 void DurableShard::submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
                           std::uint64_t tag) {
   replica_->submit(command, client, tag);
-  if (call != nullptr) observers_.commands->on_submitted(*call);
+  if (call != nullptr && observers_.commands != nullptr) observers_.commands->on_submitted(*call);
 }
 
 void DurableShard::propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) {

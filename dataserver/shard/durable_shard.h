@@ -30,6 +30,7 @@ class DurableShard final : public LocalShard {
   bool leads() const override {
     return replica_ != nullptr && replica_->leads() && !placement_.is_misplaced();
   }
+  bool leads_in(std::uint64_t term) const override { return leads() && term == core()->term().value; }
   bool follows() const override {
     return placement_.is_misplaced() || (core() != nullptr && !replica_->leads());
   }
@@ -58,7 +59,7 @@ class DurableShard final : public LocalShard {
     return replica_ != nullptr && replica_->reads_by_log(sender, slot);
   }
   bool may_read(MonoTime fresh_now) const override { return !leads() || replica_->may_read(fresh_now); }
-  void confirm_reads(std::function<void(bool)> done) override { replica_->confirm_reads(std::move(done)); }
+  void confirm_reads(const std::function<void(bool)>& done) override { replica_->confirm_reads(done); }
   bool is_current(MonoTime fresh_now) const override {
     return replica_ != nullptr && replica_->is_current(fresh_now) && !placement_.is_misplaced();
   }

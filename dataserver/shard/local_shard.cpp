@@ -18,7 +18,7 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
   };
 }
 
-void LocalShard::on_topology_changed(const TopologyPtr& /*before*/) {
+void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const bool has_new_role = placement_.on_topology_changed(identity());
   observers_.notify(&ShardObserver::on_topology_changed);
   // Deferred, because the session that brought the topology may be among those that resume then.

@@ -64,6 +64,8 @@ class LocalShard {
   // --- role ---
   // Whether it may answer for its shard: it is the leader, or a cache.
   virtual bool leads() const = 0;
+  // The same, for a command that was sent to the leader of that term (see leadership()).
+  virtual bool leads_in(std::uint64_t term) const { return term == 0 && leads(); }
   // Whether it is one of several replicas, and not the leader.
   virtual bool follows() const = 0;
   // The shard's leader, as reported to other processes. The term is 0 for a cache.
@@ -102,7 +104,7 @@ class LocalShard {
   virtual bool follows_write(std::uint64_t /*sender*/, std::optional<Slot> /*slot*/) const { return false; }
   // False for a leader without a lease: it must call confirm_reads() first. See Replica.
   virtual bool may_read(MonoTime /*fresh_now*/) const { return true; }
-  virtual void confirm_reads(std::function<void(bool)> done) { done(true); }
+  virtual void confirm_reads(const std::function<void(bool)>& done) { done(true); }
   // Whether it is a replica that is recent enough for reads that may be stale.
   virtual bool is_current(MonoTime /*fresh_now*/) const { return false; }
   // For WAIT: the end of the leader's log, and the number of followers that have it.
@@ -123,7 +125,7 @@ class LocalShard {
   virtual bool is_evicting(const NamedKey& /*key*/) const { return false; }
 
   // Call it when the topology has changed.
-  virtual void on_topology_changed(const TopologyPtr& before);
+  virtual void adopt_topology(const TopologyPtr& before);
 
  protected:
   // `options` must outlive it.

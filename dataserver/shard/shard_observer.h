@@ -52,7 +52,7 @@ struct ShardObservers {
   }
 
   std::vector<ShardObserver*> all;
-  CommandObserver* commands = nullptr;  // must be set before the first command
+  CommandObserver* commands = nullptr;  // null while no client is blocked
 };
 
 }  // namespace ringhold

@@ -59,16 +59,16 @@ def a_whole_build_runs_the_compiler_few_times():
 def an_edited_source_leaves_its_batch():
     root = configured_copy("release")
     whole = compiled_together(root)
-    [batch] = [sources for sources in whole if "dataserver/node.cpp" in sources]
+    [batch] = [sources for sources in whole if "dataserver/server.cpp" in sources]
 
-    edit(root / "dataserver/node.cpp")
+    edit(root / "dataserver/server.cpp")
     first = compiled_together(root)
-    assert frozenset({"dataserver/node.cpp"}) in first
+    assert frozenset({"dataserver/server.cpp"}) in first
     assert whole - first == {batch}, "another batch has changed"
     assert sorted(source for sources in first - whole for source in sources) == sorted(batch)
     assert max(map(len, first - whole)) <= 8
 
-    edit(root / "dataserver/node.cpp")
+    edit(root / "dataserver/server.cpp")
     assert compiled_together(root) == first
 
     edit(root / "dataserver/session/server_info.cpp")

@@ -1,0 +1,93 @@
+#include "dataserver/dispatch/admission.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "common/command/lookup_error.h"
+
+namespace ringhold {
+namespace {
+
+using Words = std::vector<std::string_view>;
+
+constexpr AdmissionFacts kCache{};
+constexpr AdmissionFacts kLeader{.deduplicates = true};
+constexpr AdmissionFacts kByLog{.deduplicates = true, .needs_log = true};
+
+Verdict verdict_on(const Words& args, const AdmissionFacts& facts, Call call = {}) {
+  call.row = find_command(args).row;
+  REQUIRE(call.row != nullptr);
+  call.args = args;
+  Verdict verdict = admit(call, facts);
+  CHECK((verdict.action == Action::kRefuse) == !verdict.error.empty());
+  return verdict;
+}
+
+TEST_CASE("admit: a command runs, enters the log, or waits") {
+  CHECK(verdict_on({"set", "k", "v"}, kCache).action == Action::kRun);
+  CHECK(verdict_on({"set", "k", "v"}, kByLog).action == Action::kLog);
+  CHECK(verdict_on({"get", "k"}, kLeader).action == Action::kRun);
+  CHECK(verdict_on({"get", "k"}, kByLog).action == Action::kLog);
+  CHECK(verdict_on({"call_script", "1", "k", "x", "x", "x"}, kCache).action == Action::kRunScript);
+  CHECK(verdict_on({"call_script", "1", "k", "x", "x", "x"}, kByLog).action == Action::kLog);
+  CHECK(verdict_on({"blpop", "k", "0"}, kCache).action == Action::kWait);
+  CHECK(verdict_on({"blpop", "k", "0"}, kByLog).action == Action::kWait);
+}
+
+TEST_CASE("admit: BUSY comes before OOM, and both before a wait") {
+  AdmissionFacts facts = kByLog;
+  facts.has_room = false;
+  const Words move = {"blmove", "a", "b", "left", "left", "0"};
+  CHECK(verdict_on({"set", "k", "v"}, facts).error == kOutOfMemory);
+  CHECK(verdict_on(move, facts).error == kOutOfMemory);
+  facts.is_busy = true;
+  CHECK(verdict_on({"set", "k", "v"}, facts).error == kBusy);
+  CHECK(verdict_on(move, facts).error == kBusy);
+}
+
+TEST_CASE("admit: a cache refuses a stamped write, unless it is a numbered part") {
+  Stamp stamp{.session = 1, .sequence = 1};
+  CHECK(verdict_on({"set", "k", "v"}, kCache, {.stamp = &stamp}).error == kNoStamps);
+  CHECK(verdict_on({"get", "k"}, kCache, {.stamp = &stamp}).action == Action::kRun);
+  CHECK(verdict_on({"set", "k", "v"}, kByLog, {.stamp = &stamp}).action == Action::kLog);
+  stamp.sharing = StampSharing::kNumbered;
+  CHECK(verdict_on({"flushall"}, kCache, {.stamp = &stamp}).action == Action::kRun);
+}
+
+TEST_CASE("admit: the log takes only what every replica knows") {
+  AdmissionFacts facts = kByLog;
+  facts.level = kFirstLevel;
+  const auto unknown = [](const std::string& what) {
+    return "ERR not all replicas of this shard know " + what + " yet: upgrade the others first";
+  };
+  CHECK(verdict_on({"set", "k", "v"}, facts).action == Action::kLog);
+  CHECK(verdict_on({"xadd", "k", "*", "f", "v"}, facts).error == unknown("'xadd'"));
+  CHECK(verdict_on({"call_script", "1", "k", "x", "x", "x"}, facts).error == unknown("scripts"));
+  CHECK(verdict_on({"set", "k", "v"}, facts, {.database = Database{1}}).error ==
+        unknown("numbered databases"));
+}
+
+TEST_CASE("admit: older logs limit the words of a command, counting those of a wake-up") {
+  AdmissionFacts old = kByLog;
+  old.level = kLevelOfBounds - 1;
+  Words words(limits::kArgumentsMax, "0");
+  words.front() = "del";
+  CHECK(verdict_on(words, old).action == Action::kLog);
+  words.front() = "blpop";
+  CHECK(verdict_on(words, old).error == kTooManyWords);
+  CHECK(verdict_on(words, kByLog).action == Action::kWait);
+}
+
+TEST_CASE("admit: the log limits the bytes of a command") {
+  const std::string bytes(limits::kReplicaCommandBytesMax + limits::kMiB + 1, 'x');
+  const Words set = {"set", "k", "v"};
+  CHECK(verdict_on(set, kByLog, {.encoded = std::string_view(bytes).substr(1)}).action == Action::kLog);
+  CHECK(verdict_on(set, kByLog, {.encoded = bytes}).error ==
+        "ERR a command to a shard with --data-dir is limited to 16 MB");
+  CHECK(verdict_on(set, kCache, {.encoded = bytes}).action == Action::kRun);
+}
+
+}  // namespace
+}  // namespace ringhold
