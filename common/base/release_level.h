@@ -18,7 +18,7 @@
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
 // only once Replica::log_level() has reached that level, and sends it only to peers that support it:
-// PeerLink::peer_level() of a server, PeerSession::peer_level() of a proxy, PongMessage::log_level of a whole
+// PeerLink::peer_level() of a server, PeerConnection::level of a proxy, PongMessage::log_level of a whole
 // shard. A new field at the end of a message needs no level if older releases can ignore it.
 #pragma once
 
