@@ -136,6 +136,7 @@ class DataServer::Impl final : private AcceptHandler,
     if (shard_.leads()) shard_.clock().check_skew();
     migrator_.tick();
     update_role();
+    shard_.placement().log_topology(shard_.identity());
     control_.tick();
     forwarder_.on_members_changed();
     std::erase_if(with_slow_replies_, [this](std::uint64_t id) { return !sessions_.contains(id); });

@@ -164,6 +164,13 @@ def proxy_that_stood_still():
         assert "is down" not in cluster.proxy.log()
 
 
+@case()
+def a_cache_logs_its_topology():
+    """The same place warns of a wrong --advertise or --name. It was reached only after an election, which a cache never has."""
+    with Cluster(2) as cluster:
+        cluster["a"].wait_log(r"topology \S+: shard 'a', \d+ of 16384 slots")
+
+
 @case(timeout=60)
 def proxy_starts_before_its_servers():
     """The order in which an operator starts things does not matter."""
