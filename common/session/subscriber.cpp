@@ -14,6 +14,14 @@ bool subscribes(const CommandRow& row) {
          row.id == CommandId::kSsubscribe;
 }
 
+// "subscribe", "psubscribe" or "ssubscribe", and so on.
+std::string with_prefix(ChannelKind kind, std::string_view word) {
+  return std::string(kind == ChannelKind::kChannel   ? ""
+                     : kind == ChannelKind::kPattern ? "p"
+                                                     : "s")
+      .append(word);
+}
+
 }  // namespace
 
 ChannelKind channel_kind(const CommandRow& row) {
@@ -35,16 +43,19 @@ void Subscriber::execute(const CommandRow& row, Args args) {
 }
 
 void Subscriber::subscribe(ChannelKind kind, Args names) {
-  if (subscriptions_.count(kind) + names.size() > limits::kSubscriptionsMax)
+  if (count(kind) + names.size() > limits::kSubscriptionsMax)
     return replies_.error(
         fmt::format("ERR a client can subscribe to at most {} channels", limits::kSubscriptionsMax));
   ReplyWriter writer = begin_change();
   std::vector<std::pair<std::uint64_t, std::string_view>> added;
   for (const std::string_view name : names) {
-    if (const std::uint64_t id = subscriptions_.add(kind, name, writer); id != 0)
-      added.emplace_back(id, name);
+    if (const auto [entry, is_new] = ids_.try_emplace({kind, std::string(name)}, next_id_); is_new) {
+      names_[next_id_] = &entry->first;
+      added.emplace_back(next_id_++, name);
+      ++count(kind);
+    }
+    confirm(writer, kind, "subscribe", name);
   }
-  record_counts();
   if (added.empty()) return end_change();
   // List all before the first is sent: each may be answered at once, and the last answer ends the change.
   for (const auto& [id, name] : added) change_->missing.insert(id);
@@ -53,23 +64,51 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
 
 void Subscriber::unsubscribe(ChannelKind kind, Args given) {
   std::vector<std::string> names(given.begin(), given.end());
-  if (names.empty()) names = subscriptions_.names(kind);
+  if (given.empty()) {
+    for (const auto& [name, id] : ids_) {
+      if (name.kind == kind) names.push_back(name.text);
+    }
+  }
   ReplyWriter writer = begin_change();
-  if (names.empty()) subscriptions_.write_none(kind, writer);
+  if (names.empty()) confirm(writer, kind, "unsubscribe", std::nullopt);
   std::vector<std::uint64_t> removed;
   for (const std::string& name : names) {
-    if (const std::uint64_t id = subscriptions_.remove(kind, name, writer); id != 0) removed.push_back(id);
+    if (const auto found = ids_.find({kind, name}); found != ids_.end()) {
+      removed.push_back(found->second);
+      drop(found->second);
+    }
+    confirm(writer, kind, "unsubscribe", name);
   }
   remove_upstream(removed);
 }
 
 void Subscriber::reset() {
   begin_change().simple("RESET");
-  remove_upstream(subscriptions_.clear());
+  std::vector<std::uint64_t> all;
+  for (const auto& [id, name] : names_) all.push_back(id);
+  for (const std::uint64_t id : all) drop(id);
+  remove_upstream(all);
+}
+
+void Subscriber::drop(std::uint64_t id) {
+  const auto dropped = names_.extract(id);
+  if (!dropped) return;
+  --count(dropped.mapped()->kind);
+  ids_.erase(ids_.find(*dropped.mapped()));
+}
+
+void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
+                         std::optional<std::string_view> name) const {
+  reply.push(3);
+  reply.bulk(with_prefix(kind, verb));
+  name ? reply.bulk(*name) : reply.null();
+  // Shard channels are counted apart.
+  const std::size_t total =
+      kind == ChannelKind::kShard ? client_.shard_channels : client_.channels + client_.patterns;
+  reply.integer(static_cast<std::int64_t>(total));
 }
 
 void Subscriber::remove_upstream(const std::vector<std::uint64_t>& ids) {
-  record_counts();
   if (ids.empty()) return end_change();
   change_->missing.insert(ids.begin(), ids.end());
   for (const std::uint64_t id : ids) upstream_.unsubscribe(id, *this);
@@ -93,27 +132,27 @@ void Subscriber::end_change() {
   const std::unique_ptr<Change> ended = std::exchange(change_, nullptr);
   replies_.release(/*resume=*/false);
   for (const std::uint64_t id : ended->failed) {
-    subscriptions_.drop(id);
+    drop(id);
     upstream_.unsubscribe(id, *this);
   }
-  record_counts();
   replies_.complete(ended->ticket, ended->error.empty() ? ended->reply.view() : ended->error);
   replies_.send_messages(ended->messages.view());
 }
 
-void Subscriber::record_counts() {
-  client_.channels = subscriptions_.count(ChannelKind::kChannel);
-  client_.patterns = subscriptions_.count(ChannelKind::kPattern);
-  client_.shard_channels = subscriptions_.count(ChannelKind::kShard);
-}
-
 void Subscriber::on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) {
-  if (replies_.is_closed()) return;
+  const auto found = names_.find(id);
+  if (replies_.is_closed() || found == names_.end()) return;
+  const ChannelName& name = *found->second;
   const bool is_early = change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation);
   ByteBuffer& out = is_early ? change_->messages : replies_.message_buffer();
   const std::size_t before = out.size();
   ReplyWriter writer(out, client_.version);
-  if (!subscriptions_.write_message(id, channel, text, writer)) return;
+  const bool is_pattern = name.kind == ChannelKind::kPattern;
+  writer.push(is_pattern ? 4 : 3);
+  writer.bulk(with_prefix(name.kind, "message"));
+  if (is_pattern) writer.bulk(name.text);
+  writer.bulk(channel);
+  writer.bulk(text);
   stats_.record_output(out.size() - before);
   const std::size_t waiting =
       replies_.unsent_with_messages() + (change_ != nullptr ? change_->messages.size() : 0);

@@ -5,11 +5,11 @@
 // message, and after UNSUBSCRIBE no PUBLISH counts it. The client's commands and messages wait until then.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 
 #include "common/session/reply_stream.h"
-#include "common/session/subscriptions.h"
 
 namespace ringhold {
 
@@ -24,7 +24,7 @@ class Subscriber final : private SubscriptionHandler {
              Upstream& upstream)
       : clock_(clock), stats_(stats), client_(client), replies_(replies), upstream_(upstream) {}
 
-  bool has_subscriptions() const { return !subscriptions_.empty(); }
+  bool has_subscriptions() const { return !ids_.empty(); }
   // Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.
@@ -43,11 +43,19 @@ class Subscriber final : private SubscriptionHandler {
 
   void subscribe(ChannelKind kind, Args names);
   void unsubscribe(ChannelKind kind, Args given);
+  // Forgets a subscription here, if it exists.
+  void drop(std::uint64_t id);
   void remove_upstream(const std::vector<std::uint64_t>& ids);
   // Defers the command's reply, which goes to the returned writer, until end_change().
   ReplyWriter begin_change();
   void end_change();
-  void record_counts();
+  // The number of subscriptions of a kind, which is kept in the client's state.
+  std::size_t& count(ChannelKind kind) const {
+    if (kind == ChannelKind::kShard) return client_.shard_channels;
+    return kind == ChannelKind::kPattern ? client_.patterns : client_.channels;
+  }
+  void confirm(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
+               std::optional<std::string_view> name) const;
   bool is_too_slow_for(std::size_t waiting);
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
@@ -57,7 +65,9 @@ class Subscriber final : private SubscriptionHandler {
   ClientState& client_;
   ReplyStream& replies_;
   Upstream& upstream_;
-  Subscriptions subscriptions_;
+  std::map<ChannelName, std::uint64_t> ids_;
+  std::map<std::uint64_t, const ChannelName*> names_;  // the keys of ids_
+  std::uint64_t next_id_ = 1;
   std::unique_ptr<Change> change_;
   std::optional<MonoTime> slow_since_;  // since when the client has been reading messages too slowly
 };
