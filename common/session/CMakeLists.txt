@@ -1,7 +1,7 @@
 ringhold_library(rh_session
   SOURCES
     blocked_command.cpp client_commands.cpp command_docs.cpp command_info.cpp command_keys.cpp command_timer.cpp
-    connection_commands.cpp handshake_commands.cpp help_text.cpp listed_rows.cpp reply_queue.cpp reply_stream.cpp
+    connection_commands.cpp handshake_commands.cpp help_text.cpp reply_queue.cpp reply_stream.cpp
     request_runner.cpp resp_session.cpp shutdown_arguments.cpp subscriber.cpp transaction.cpp
     transaction_runner.cpp turn_share.cpp
   LINKS rh_process rh_base rh_reactor rh_resp rh_http rh_command fmt::fmt

@@ -50,10 +50,6 @@ void handle_client_stamp(ConnectionContext& context) {
   context.reply.ok();
 }
 
-void handle_client_info(ConnectionContext& context) {
-  context.reply.verbatim(client_info_line(context.client, context.now) + '\n');
-}
-
 void handle_client_reply(ConnectionContext& context) {
   ReplyMode& mode = context.client.reply_mode;
   const std::string_view word = context.args[2];

@@ -1,12 +1,10 @@
 // COMMAND DOCS: what commands do and how they are written, for the hints that clients show.
 #include <algorithm>
 #include <iterator>
-#include <string>
 #include <vector>
 
 #include "common/command/syntax.h"
 #include "common/session/connection_handlers.h"
-#include "common/session/listed_rows.h"
 
 namespace ringhold {
 namespace {

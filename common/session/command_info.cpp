@@ -1,15 +1,12 @@
 // COMMAND, COMMAND COUNT, COMMAND INFO and COMMAND LIST: the command table as clients read it.
 #include <algorithm>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "common/base/glob.h"
 #include "common/base/text.h"
 #include "common/command/command_traits.h"
 #include "common/session/connection_handlers.h"
-#include "common/session/listed_rows.h"
 
 namespace ringhold {
 namespace {
@@ -20,15 +17,25 @@ void write_flags(ReplyWriter& reply, const Names& names) {
   for (const std::string_view name : names) reply.simple(name);
 }
 
-void write_key_search(ReplyWriter& reply, std::int64_t index) {
-  reply.bulk("begin_search");
+// Begins one half of a key specification, "begin_search" or "find_keys". Its `pairs` fields follow.
+void begin_half(ReplyWriter& reply, std::string_view half, std::string_view type, std::size_t pairs) {
+  reply.bulk(half);
   reply.map(2);
   reply.bulk("type");
-  reply.bulk("index");
+  reply.bulk(type);
   reply.bulk("spec");
-  reply.map(1);
-  reply.bulk("index");
-  reply.integer(index);
+  reply.map(pairs);
+}
+
+// Begins a key specification. Its two halves follow.
+void begin_key_spec(ReplyWriter& reply, std::uint16_t flags, std::string_view notes = {}) {
+  reply.map(notes.empty() ? 3 : 4);
+  if (!notes.empty()) {
+    reply.bulk("notes");
+    reply.bulk(notes);
+  }
+  reply.bulk("flags");
+  write_flags(reply, key_flag_names(flags));
 }
 
 struct FoundKeys {
@@ -38,41 +45,19 @@ struct FoundKeys {
 };
 
 void write_found_keys(ReplyWriter& reply, const FoundKeys& found) {
-  reply.bulk("find_keys");
-  reply.map(2);
-  reply.bulk("type");
-  reply.bulk(found.type);
-  reply.bulk("spec");
-  reply.map(3);
+  begin_half(reply, "find_keys", found.type, 3);
   for (std::size_t i = 0; i < 3; ++i) {
     reply.bulk(found.names[i]);
     reply.integer(found.values[i]);
   }
 }
 
-void write_word_search(ReplyWriter& reply, std::string_view word, std::int64_t from) {
-  reply.bulk("begin_search");
-  reply.map(2);
-  reply.bulk("type");
-  reply.bulk("keyword");
-  reply.bulk("spec");
-  reply.map(2);
-  reply.bulk("keyword");
-  reply.bulk(word);
-  reply.bulk("startfrom");
-  reply.integer(from);
-}
-
 void write_key_spec(ReplyWriter& reply, std::uint16_t flags, std::int64_t index, const FoundKeys& found,
                     std::string_view notes = {}) {
-  reply.map(notes.empty() ? 3 : 4);
-  if (!notes.empty()) {
-    reply.bulk("notes");
-    reply.bulk(notes);
-  }
-  reply.bulk("flags");
-  write_flags(reply, key_flag_names(flags));
-  write_key_search(reply, index);
+  begin_key_spec(reply, flags, notes);
+  begin_half(reply, "begin_search", "index", 1);
+  reply.bulk("index");
+  reply.integer(index);
   write_found_keys(reply, found);
 }
 
@@ -83,28 +68,20 @@ FoundKeys key_range(std::int64_t last_key, std::int64_t step) {
 
 // Keys of which nobody can say beforehand where they are, and why.
 void write_unknown_keys(ReplyWriter& reply, std::uint16_t flags, std::string_view notes) {
-  reply.map(4);
-  reply.bulk("notes");
-  reply.bulk(notes);
-  reply.bulk("flags");
-  write_flags(reply, key_flag_names(flags));
-  for (const std::string_view part : {"begin_search", "find_keys"}) {
-    reply.bulk(part);
-    reply.map(2);
-    reply.bulk("type");
-    reply.bulk("unknown");
-    reply.bulk("spec");
-    reply.map(0);
-  }
+  begin_key_spec(reply, flags, notes);
+  begin_half(reply, "begin_search", "unknown", 0);
+  begin_half(reply, "find_keys", "unknown", 0);
 }
 
 // The first half of what follows the word STREAMS.
 void write_streams_spec(ReplyWriter& reply, const KeySpec& keys) {
   reply.set(1);
-  reply.map(3);
-  reply.bulk("flags");
-  write_flags(reply, key_flag_names(keys.flags));
-  write_word_search(reply, "STREAMS", keys.streams_from);
+  begin_key_spec(reply, keys.flags);
+  begin_half(reply, "begin_search", "keyword", 2);
+  reply.bulk("keyword");
+  reply.bulk("STREAMS");
+  reply.bulk("startfrom");
+  reply.integer(keys.streams_from);
   write_found_keys(reply, {"range", {"lastkey", "keystep", "limit"}, {-1, 1, 2}});
 }
 
@@ -153,60 +130,35 @@ void write_command_info(ReplyWriter& reply, const CommandRow& row) {
   for (const CommandRow& subcommand : subcommands) write_command_info(reply, subcommand);
 }
 
-struct ListFilter {
-  enum class Kind { kAll, kNothing, kCategory, kPattern };
-  Kind kind = Kind::kAll;
-  std::string category;  // with its '@', in lower case
-  std::optional<Glob> pattern;
+// Short forms that share the name of a full command are not listed.
+bool is_listed(const CommandRow& row) {
+  return find_row(row.name) == &row && !row.has(kInternal);
+}
 
-  bool takes(const CommandRow& row) const {
-    switch (kind) {
-      case Kind::kAll:
-        return true;
-      case Kind::kNothing:
-        return false;
-      case Kind::kPattern:
-        return pattern->matches(row.name);
-      case Kind::kCategory: {
-        const Names categories = acl_categories(row);
-        return std::find(categories.begin(), categories.end(), category) != categories.end();
-      }
-    }
-    return false;
+template <typename Filter>
+void write_names(ReplyWriter& reply, const Filter& takes) {
+  std::vector<std::string_view> names;
+  for (const CommandRow& row : command_rows()) {
+    if (is_listed(row) && takes(row)) names.push_back(row.name);
   }
-};
-
-// COMMAND LIST [FILTERBY <MODULE name | ACLCAT category | PATTERN pattern>].
-Result<ListFilter> parse_filter(std::span<const std::string_view> args) {
-  ListFilter filter;
-  if (args.size() == 2) return filter;
-  if (args.size() != 5 || !equals_ignore_case(args[2], "FILTERBY")) return Error{std::string(kSyntaxError)};
-  if (equals_ignore_case(args[3], "MODULE")) {
-    filter.kind = ListFilter::Kind::kNothing;  // there are no modules
-  } else if (equals_ignore_case(args[3], "ACLCAT")) {
-    filter.kind = ListFilter::Kind::kCategory;
-    filter.category = '@' + to_lower(args[4]);
-  } else if (equals_ignore_case(args[3], "PATTERN")) {
-    filter.kind = ListFilter::Kind::kPattern;
-    Result<Glob> pattern = Glob::parse(args[4], GlobCase::kIgnore);
-    if (!pattern) return pattern.error();
-    filter.pattern = std::move(*pattern);
-  } else {
-    return Error{std::string(kSyntaxError)};
-  }
-  return filter;
+  reply.array(names.size());
+  for (const std::string_view name : names) reply.bulk(name);
 }
 
 }  // namespace
+
+std::vector<const CommandRow*> listed_commands() {
+  std::vector<const CommandRow*> listed;
+  for (const CommandRow& row : command_rows()) {
+    if (!row.is_subcommand() && is_listed(row)) listed.push_back(&row);
+  }
+  return listed;
+}
 
 void handle_command(ConnectionContext& context) {
   const std::vector<const CommandRow*> listed = listed_commands();
   context.reply.array(listed.size());
   for (const CommandRow* row : listed) write_command_info(context.reply, *row);
-}
-
-void handle_command_count(ConnectionContext& context) {
-  context.reply.integer(static_cast<std::int64_t>(listed_commands().size()));
 }
 
 void handle_command_info(ConnectionContext& context) {
@@ -223,15 +175,23 @@ void handle_command_info(ConnectionContext& context) {
   }
 }
 
+// COMMAND LIST [FILTERBY <MODULE name | ACLCAT category | PATTERN pattern>].
 void handle_command_list(ConnectionContext& context) {
-  const Result<ListFilter> filter = parse_filter(context.args);
-  if (!filter) return context.reply.error(filter.error().message);
-  std::vector<std::string_view> names;
-  for (const CommandRow& row : command_rows()) {
-    if (is_listed(row) && filter->takes(row)) names.push_back(row.name);
+  const std::span<const std::string_view> args = context.args;
+  ReplyWriter& reply = context.reply;
+  if (args.size() == 2) return write_names(reply, [](const CommandRow& /*row*/) { return true; });
+  if (args.size() != 5 || !equals_ignore_case(args[2], "FILTERBY")) return reply.error(kSyntaxError);
+  if (equals_ignore_case(args[3], "MODULE")) return reply.array(0);  // there are no modules
+  if (equals_ignore_case(args[3], "ACLCAT")) {
+    return write_names(reply, [category = '@' + to_lower(args[4])](const CommandRow& row) {
+      const Names categories = acl_categories(row);
+      return std::find(categories.begin(), categories.end(), category) != categories.end();
+    });
   }
-  context.reply.array(names.size());
-  for (const std::string_view name : names) context.reply.bulk(name);
+  if (!equals_ignore_case(args[3], "PATTERN")) return reply.error(kSyntaxError);
+  const Result<Glob> pattern = Glob::parse(args[4], GlobCase::kIgnore);
+  if (!pattern) return reply.error(pattern.error().message);
+  write_names(reply, [&pattern](const CommandRow& row) { return pattern->matches(row.name); });
 }
 
 }  // namespace ringhold

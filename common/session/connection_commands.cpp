@@ -106,7 +106,7 @@ void execute_connection_command(ConnectionContext& context) {
     case CommandId::kClientId:
       return context.reply.integer(static_cast<std::int64_t>(context.client.id));
     case CommandId::kClientInfo:
-      return handle_client_info(context);
+      return context.reply.verbatim(client_info_line(context.client, context.now) + '\n');
     case CommandId::kClientNoEvict:
       return handle_client_switch(context, &ClientState::no_evict);
     case CommandId::kClientNoTouch:
@@ -122,7 +122,7 @@ void execute_connection_command(ConnectionContext& context) {
     case CommandId::kCommand:
       return handle_command(context);
     case CommandId::kCommandCount:
-      return handle_command_count(context);
+      return context.reply.integer(static_cast<std::int64_t>(listed_commands().size()));
     case CommandId::kCommandDocs:
       return handle_command_docs(context);
     case CommandId::kCommandGetkeys:
@@ -154,28 +154,10 @@ void execute_connection_command(ConnectionContext& context) {
       return context.reply.array(0);
     case CommandId::kLatencyReset:
       return context.reply.integer(0);
-    case CommandId::kAclHelp:
-    case CommandId::kFunctionHelp:
-    case CommandId::kLatencyHelp:
-    case CommandId::kModuleHelp:
-    case CommandId::kPubsubHelp:
-    case CommandId::kClientHelp:
-    case CommandId::kClusterHelp:
-    case CommandId::kCommandHelp:
-    case CommandId::kConfigHelp:
-    case CommandId::kDebugHelp:
-    case CommandId::kMemberHelp:
-    case CommandId::kMemoryHelp:
-    case CommandId::kObjectHelp:
-    case CommandId::kRestHelp:
-    case CommandId::kScriptHelp:
-    case CommandId::kSlowlogHelp:
-    case CommandId::kXgroupHelp:
-    case CommandId::kXinfoHelp:
-      return handle_container_help(context);
     default:
       break;
   }
+  if (context.row.name.ends_with("|help")) return handle_container_help(context);
   // A row was given this routing without a handler; a test goes over all of them.
   context.reply.error("ERR this command is not implemented");
 }

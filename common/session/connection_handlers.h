@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string_view>
+#include <vector>
 
 #include "common/session/connection_commands.h"
 
@@ -14,7 +15,6 @@ void handle_hello(ConnectionContext& context);
 void handle_reset(ConnectionContext& context);
 
 // client_commands.cpp
-void handle_client_info(ConnectionContext& context);
 void handle_client_reply(ConnectionContext& context);
 void handle_client_setinfo(ConnectionContext& context);
 void handle_client_setname(ConnectionContext& context);
@@ -26,8 +26,9 @@ void handle_client_switch(ConnectionContext& context, bool ClientState::*state);
 Result<void> check_client_attribute(std::string_view what, std::string_view text);
 
 // command_info.cpp
+// The rows that clients see as commands, without subcommands, in the table's order.
+std::vector<const CommandRow*> listed_commands();
 void handle_command(ConnectionContext& context);
-void handle_command_count(ConnectionContext& context);
 void handle_command_info(ConnectionContext& context);
 void handle_command_list(ConnectionContext& context);
 // command_docs.cpp

@@ -1,12 +1,11 @@
 // Help for people, all of it made from the command table: HELP, HELP command, CONTAINER HELP. And LOLWUT.
+#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "common/base/compatibility.h"
 #include "common/base/text.h"
 #include "common/session/connection_handlers.h"
-#include "common/session/listed_rows.h"
 
 namespace ringhold {
 namespace {
@@ -32,8 +31,7 @@ Lines describe_container(const CommandRow& container) {
   const std::string name = to_upper(container.name);
   Lines lines = {name + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"};
   for (const CommandRow& row : subcommands_of(container)) {
-    std::string line = usage(row).substr(name.size() + 1);
-    lines.push_back(std::move(line));
+    lines.push_back(usage(row).substr(name.size() + 1));
     lines.push_back(std::string("    ").append(row.summary));
   }
   return lines;
@@ -65,17 +63,11 @@ void add_short_forms(const CommandRow& full, Lines& lines) {
 
 Lines overview() {
   Lines lines = {"HELP command explains one of these:"};
-  std::vector<std::string_view> groups;
+  std::map<CommandGroup, std::size_t> line_of;
   for (const CommandRow* row : listed_commands()) {
-    bool known = false;
-    for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (groups[i] != group_name(row->group)) continue;
-      known = true;
-      lines[i + 1].append(" ").append(to_upper(row->name));
-    }
-    if (known) continue;
-    groups.push_back(group_name(row->group));
-    lines.push_back(std::string(group_name(row->group)).append(": ").append(to_upper(row->name)));
+    const auto [line, is_new] = line_of.try_emplace(row->group, lines.size());
+    if (is_new) lines.push_back(std::string(group_name(row->group)).append(":"));
+    lines[line->second].append(" ").append(to_upper(row->name));
   }
   return lines;
 }

@@ -1,6 +1,5 @@
 #include "common/session/transaction.h"
 
-#include <algorithm>
 #include <bitset>
 #include <set>
 
@@ -98,7 +97,6 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
     needs_room_ = needs_room_ || row.has(kDenyOom);
   }
   changes_ = changes_ || is_message(row);  // which must not be heard twice
-  is_for_shard_ = is_for_shard_ || *place == Place::kShard;
   if (*place == Place::kSession) ++session_commands_;
   const auto first = static_cast<std::uint32_t>(ends_.size());
   for (const std::uint32_t at : positions) keys_.push_back(first + at);

@@ -65,7 +65,7 @@ class Transaction {
   // The database of the combined command; none if it has no keys.
   std::optional<Database> database() const { return watches() ? watched_in_ : used_; }
   // Whether some shard has to execute something.
-  bool needs_shard() const { return watches() || is_for_shard_; }
+  bool needs_shard() const { return watches() || used_.has_value(); }
   // Whether the session has to do more than to send the combined command in the selected database.
   bool needs_session(Database selected) const {
     return session_commands_ > 0 || !needs_shard() || database().value_or(selected) != selected;
@@ -113,7 +113,6 @@ class Transaction {
   Database watched_in_;                // the database of those keys
   std::optional<Database> used_;       // that of the commands for the shard; none: there are none yet
   std::optional<Database> selected_;   // by the last SELECT
-  bool is_for_shard_ = false;          // some command has Place::kShard
   std::size_t session_commands_ = 0;   // those that have Place::kSession
   std::vector<std::string_view> all_;  // the combined command's arguments, or those of command()
   std::deque<std::string> numbers_;    // texts of numbers in it

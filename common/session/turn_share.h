@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <memory>
 
 #include "common/base/guard.h"
 #include "common/base/limits.h"
