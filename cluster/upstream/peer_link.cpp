@@ -25,8 +25,6 @@ PeerLink::PeerLink(World world, PeerLinkOptions options, TopologyHolder& topolog
   spread > 0 ? timer_->start(std::chrono::milliseconds(world_.rng.next() % spread)) : connect();
 }
 
-PeerLink::~PeerLink() = default;
-
 void PeerLink::connect_now() {
   INVARIANT(is_delayed());
   timer_->stop();
@@ -51,7 +49,7 @@ void PeerLink::on_connected() {
   write_message(output(),
                 HelloMessage{link_, generation_, options_.name, topology_.cluster(), topology_.version()});
   flush();
-  timer_->start(until_beat(world_.clock.turn_time(), options_.ping_interval));
+  timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
 }
 
 void PeerLink::on_timer() {
@@ -73,7 +71,7 @@ void PeerLink::on_timer() {
     return;
   }
   if (state_ == State::kUp) ping();
-  timer_->start(until_beat(now, options_.ping_interval));
+  timer_->start(until_beat(now, limits::kPingInterval));
 }
 
 void PeerLink::ping(std::uint64_t number) {
@@ -96,7 +94,7 @@ void PeerLink::on_input() {
         break;
     }
     const std::size_t consumed = parser_.consumed();
-    handle(parser_.frame());
+    if (const Result<void> handled = handle(parser_.frame()); !handled) return fail(handled.error().message);
     // NOLINTNEXTLINE(clang-analyzer-cplusplus.Move): it does not see that the comparison looks for just that
     if (stream_ != nullptr) stream_->input().consume(consumed);
   }
@@ -106,34 +104,22 @@ void PeerLink::on_drained() {
   handler_.on_link_drained(*this);
 }
 
-void PeerLink::handle(const Frame& frame) {
+Result<void> PeerLink::handle(const Frame& frame) {
   const auto type = static_cast<PeerMessage>(frame.type);
   if (type == PeerMessage::kRefusal) {
     RefusalMessage refusal;
-    fail(read_message(frame.body, refusal) ? fmt::format("refused by the server: {}", refusal.reason)
-                                           : "bad refusal");
-    return;
+    if (!read_message(frame.body, refusal)) return Error{"bad refusal"};
+    return Error{fmt::format("refused by the server: {}", refusal.reason)};
   }
-  if (type == PeerMessage::kTopology) {
-    handle_topology(frame.body);
-    return;
-  }
+  if (type == PeerMessage::kTopology) return handle_topology(frame.body);
   if (state_ == State::kGreeting) {
-    if (type == PeerMessage::kWelcome) {
-      handle_welcome(frame.body);
-    } else {
-      fail("its first message was not a Welcome");
-    }
-    return;
+    if (type != PeerMessage::kWelcome) return Error{"its first message was not a Welcome"};
+    return handle_welcome(frame.body);
   }
-  if (type == PeerMessage::kRemembered) {
-    handle_remembered(frame.body);
-    return;
-  }
+  if (type == PeerMessage::kRemembered) return handle_remembered(frame.body);
   if (type == PeerMessage::kGoodbye) {
     said_goodbye_ = true;
-    fail("it is stopping");
-    return;
+    return Error{"it is stopping"};
   }
   bool understood = false;
   if (type == PeerMessage::kReply) {
@@ -168,18 +154,15 @@ void PeerLink::handle(const Frame& frame) {
     EditResultMessage result;
     if ((understood = read_message(frame.body, result))) handler_.on_link_edit_result(*this, result);
   }
-  if (!understood) fail(fmt::format("unexpected message of type {}", frame.type));
+  if (!understood) return Error{fmt::format("unexpected message of type {}", frame.type)};
+  return {};
 }
 
-void PeerLink::handle_welcome(std::string_view body) {
-  if (!read_message(body, welcome_)) {
-    fail("bad welcome");
-    return;
-  }
+Result<void> PeerLink::handle_welcome(std::string_view body) {
+  if (!read_message(body, welcome_)) return Error{"bad welcome"};
   if (!topology_.compatible(welcome_.cluster)) {
-    fail(fmt::format("it belongs to cluster {}, this process to cluster {}", welcome_.cluster.hex(),
-                     topology_.cluster().hex()));
-    return;
+    return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome_.cluster.hex(),
+                             topology_.cluster().hex())};
   }
   state_ = State::kUp;
   reconnect_delay_ = limits::kReconnectDelayMin;
@@ -190,38 +173,27 @@ void PeerLink::handle_welcome(std::string_view body) {
   show_topology();
   ping();  // the first pong brings the server's figures
   handler_.on_link_up(*this);
+  return {};
 }
 
-void PeerLink::handle_topology(std::string_view body) {
+Result<void> PeerLink::handle_topology(std::string_view body) {
   TopologyMessage message;
-  if (!read_message(body, message)) {
-    fail("bad topology message");
-    return;
-  }
+  if (!read_message(body, message)) return Error{"bad topology message"};
   peer_version_ = std::max(peer_version_, message.version);
-  if (const Result<void> offered = topology_.offer(message); !offered) fail(offered.error().message);
+  return topology_.offer(message);
 }
 
 // A restored topology was once decided by the authority, so it is adopted if it is newer than the present
 // one. If this process has none, other servers may have newer ones, so the handler decides.
-void PeerLink::handle_remembered(std::string_view body) {
+Result<void> PeerLink::handle_remembered(std::string_view body) {
   RememberedMessage message;
-  if (!read_message(body, message)) {
-    fail("bad topology message");
-    return;
-  }
-  if (topology_.current() != nullptr) {
-    if (const Result<void> offered = topology_.offer(message.topology); !offered)
-      fail(offered.error().message);
-    return;
-  }
+  if (!read_message(body, message)) return Error{"bad topology message"};
+  if (topology_.current() != nullptr) return topology_.offer(message.topology);
   Result<Topology> decoded = decode_topology(message.topology.payload);
-  if (!decoded) {
-    fail(decoded.error().message);
-    return;
-  }
+  if (!decoded) return decoded.error();
   remembered_ = std::make_shared<const Topology>(std::move(*decoded));
   handler_.on_link_remembered(*this);
+  return {};
 }
 
 void PeerLink::show_topology() {

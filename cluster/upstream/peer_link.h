@@ -46,7 +46,6 @@ struct PeerLinkOptions {
   Address address;
   std::string name;            // this process's name in the server's log
   std::optional<Address> via;  // another replica of its shard, which relays the connection
-  std::chrono::milliseconds ping_interval{limits::kPingInterval};
   // The first attempt to connect is made at a random moment within this time: a TLS handshake takes as much
   // CPU time as a hundred commands, and many at once would hold up clients.
   std::chrono::milliseconds spread{0};
@@ -55,7 +54,6 @@ struct PeerLinkOptions {
 class PeerLink final : private StreamHandler {
  public:
   PeerLink(World world, PeerLinkOptions options, TopologyHolder& topology, PeerLinkHandler& handler);
-  ~PeerLink() override;
 
   const Address& address() const { return options_.address; }
   bool up() const { return state_ == State::kUp; }
@@ -126,10 +124,11 @@ class PeerLink final : private StreamHandler {
   void on_drained() override;
   void on_closed(const Error& why) override;
   void on_timer();
-  void handle(const Frame& frame);
-  void handle_welcome(std::string_view body);
-  void handle_topology(std::string_view body);
-  void handle_remembered(std::string_view body);
+  // An error is the reason to drop the connection.
+  Result<void> handle(const Frame& frame);
+  Result<void> handle_welcome(std::string_view body);
+  Result<void> handle_topology(std::string_view body);
+  Result<void> handle_remembered(std::string_view body);
   void note_log_time(UnixMs log_time);
   void ping(std::uint64_t number = 0);
   // Drops the connection.
