@@ -36,8 +36,6 @@ Control::Control(World world, ControlOptions options)
   };
 }
 
-Control::~Control() = default;
-
 Result<void> Control::start() {
   // Saving a file again applies it, if it was refused or not followed after the start.
   watch_.on_saved_unchanged = [this] {

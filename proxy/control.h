@@ -35,7 +35,6 @@ struct ControlOptions {
 class Control final : private PeerLinkHandler {
  public:
   Control(World world, ControlOptions options);
-  ~Control() override;
 
   // Reads the file and starts connecting. Errors: the file is missing or invalid.
   Result<void> start();

@@ -2,7 +2,6 @@
 // applied like an edit by a person.
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <string>
 #include <utility>
 

@@ -9,7 +9,6 @@
 #include "common/base/log.h"
 #include "common/process/run_id.h"
 #include "proxy/control.h"
-#include "proxy/proxy_session.h"
 #include "proxy/worker.h"
 
 namespace ringhold {

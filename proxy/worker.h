@@ -40,8 +40,6 @@ struct WorkerReport {
 };
 
 // What workers need from the rest of the proxy. Can be called from any worker's thread.
-class ScriptTexts;
-
 class WorkerHost {
  public:
   virtual ~WorkerHost() = default;
@@ -56,11 +54,10 @@ class WorkerHost {
   virtual void post_shutdown_request() = 0;
   virtual const std::vector<std::unique_ptr<Worker>>& workers() const = 0;
   virtual const ProcessFacts& facts() const = 0;
-  // Figures of all keys in the cluster, as last reported by the data servers. From any thread.
+  // Figures of all keys in the cluster, as last reported by the data servers.
   virtual StoreFigures cluster_figures() const = 0;
   // Resets the counters in these figures (CONFIG RESETSTAT).
   virtual void reset_cluster_figures() = 0;
-  // From any thread.
   virtual ScriptTexts& scripts() = 0;
 };
 

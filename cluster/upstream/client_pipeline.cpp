@@ -232,7 +232,6 @@ void ClientPipeline::start(UpstreamRequest& request) {
     return;
   }
   route_changes_ = router_.route_changes();
-  ++outstanding_;
   UpstreamRequest* const one = &request;
   route_all({&one, 1});
 }
@@ -313,6 +312,7 @@ void ClientPipeline::release_if_clear() {
 }
 
 void ClientPipeline::route_all(std::span<UpstreamRequest* const> requests) {
+  outstanding_ += requests.size();
   const bool outermost = !std::exchange(routing_, true);
   for (UpstreamRequest* request : requests) router_.route(*request);
   if (!outermost) return;
@@ -334,11 +334,6 @@ UpstreamRequest& ClientPipeline::make_part(const UpstreamRequest& whole,
   return part;
 }
 
-void ClientPipeline::route_parts(std::span<UpstreamRequest* const> parts) {
-  outstanding_ += parts.size();
-  route_all(parts);
-}
-
 bool ClientPipeline::overloaded() const {
   return argument_bytes_ > limits::kInFlightBytesMax || parked_ > 0 || !held_.empty() || !retry_.empty();
 }
@@ -349,8 +344,7 @@ OutcomeCheck& ClientPipeline::add_outcome_check(std::unique_ptr<OutcomeCheck> ch
 }
 
 void ClientPipeline::remove_outcome_check(OutcomeCheck& check) {
-  std::erase_if(outcome_checks_,
-                [&check](const std::unique_ptr<OutcomeCheck>& held) { return held.get() == &check; });
+  std::erase_if(outcome_checks_, [&check](const auto& held) { return held.get() == &check; });
 }
 
 Scatter& ClientPipeline::add_scatter(std::unique_ptr<Scatter> scatter) {
@@ -359,11 +353,9 @@ Scatter& ClientPipeline::add_scatter(std::unique_ptr<Scatter> scatter) {
 }
 
 void ClientPipeline::remove_scatter(Scatter& scatter) {
-  const auto found =
-      std::find_if(scatters_.begin(), scatters_.end(),
-                   [&scatter](const std::unique_ptr<Scatter>& held) { return held.get() == &scatter; });
-  INVARIANT(found != scatters_.end());
-  scatters_.erase(found);
+  const auto removed =
+      std::erase_if(scatters_, [&scatter](const auto& held) { return held.get() == &scatter; });
+  INVARIANT(removed == 1);
 }
 
 }  // namespace ringhold

@@ -22,7 +22,6 @@
 #include <vector>
 
 #include "cluster/upstream/request.h"
-#include "common/base/result.h"
 
 namespace ringhold {
 
@@ -113,7 +112,7 @@ class ClientPipeline {
   // Makes a part of `whole`, with the same place in the client's order; `sink` gets its reply under `tag`.
   UpstreamRequest& make_part(const UpstreamRequest& whole, std::span<const std::string_view> args,
                              ReplySink& sink, std::uint64_t tag);
-  void route_parts(std::span<UpstreamRequest* const> parts);
+  void route_all(std::span<UpstreamRequest* const> requests);
 
   void record_passed(const UpstreamRequest& request);
   void link(UpstreamRequest& request);
@@ -121,7 +120,6 @@ class ClientPipeline {
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   Stamp next_wait_stamp();
   void start(UpstreamRequest& request);
-  void route_all(std::span<UpstreamRequest* const> requests);
   // Whether the request is a write that must wait for an earlier read of its slot, because writes may be sent
   // again: see Router::retries_writes.
   bool must_follow_read(const UpstreamRequest& request) const;

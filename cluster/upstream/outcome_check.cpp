@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/peer/messages.h"
 #include "cluster/upstream/router.h"
 #include "common/base/check.h"
 #include "common/base/slot.h"
@@ -71,7 +70,7 @@ void OutcomeCheck::ask(UpstreamRequest& request, const std::string& shard, std::
   arguments_ = std::move(request.arguments);
   router_.give_way_to_parts(request);
   UpstreamRequest* const one = &question;
-  pipeline_.route_parts({&one, 1});
+  pipeline_.route_all({&one, 1});
 }
 
 void OutcomeCheck::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::string_view /*arguments*/) {
@@ -85,8 +84,7 @@ void OutcomeCheck::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::
 
 // As a new command, in the old one's place.
 void OutcomeCheck::send_again() {
-  std::vector<std::string_view> args;
-  INVARIANT(decode_arguments(arguments_.view(), args));
+  const std::vector<std::string_view> args = sink_arguments(arguments_.view());
   UpstreamRequest& request = pipeline_.make_request({row_, args, resp_, role_}, sink_, tag_);
   router_.advance_deadline(request, deadline_);
   std::vector<std::uint32_t> positions;
@@ -98,7 +96,7 @@ void OutcomeCheck::send_again() {
   ClientPipeline& pipeline = pipeline_;
   pipeline.remove_outcome_check(*this);  // this object is gone from here on
   UpstreamRequest* const one = &request;
-  pipeline.route_parts({&one, 1});
+  pipeline.route_all({&one, 1});
 }
 
 }  // namespace ringhold

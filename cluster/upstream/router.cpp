@@ -31,8 +31,6 @@ Router::Router(World world, RouterOptions options, TopologyHolder& topology)
   sync_upstreams();
 }
 
-Router::~Router() = default;
-
 // --- topology ---
 
 void Router::go_alone(const Shard& shard) {
@@ -92,19 +90,14 @@ void Router::sync_upstreams() {
 }
 
 std::unique_ptr<ShardUpstream> Router::make_upstream(const Shard& shard, bool has_clients) {
-  ShardUpstreamOptions options{shard.name,        shard.id,        shard.replicas,  options_.conns,
-                               options_.deadline, options_.caller, options_.scripts};
-  options.spare_links_within = options_.spare_links_within;
-  options.has_clients = has_clients;
   ShardUpstreamHandler& handler = *this;
-  return std::make_unique<ShardUpstream>(world_, std::move(options), topology_, stamps_for(shard.name),
-                                         handler);
+  return std::make_unique<ShardUpstream>(world_, shard, options_, has_clients, topology_,
+                                         stamps_for(shard.name), handler);
 }
 
 Stamps& Router::stamps_for(const std::string& shard) {
   const auto had = stamps_.find(shard);
-  return had != stamps_.end() ? had->second
-                              : stamps_.emplace(shard, Stamps(world_.rng.next() | 1U)).first->second;
+  return had != stamps_.end() ? had->second : stamps_.emplace(shard, Stamps(random_session())).first->second;
 }
 
 const std::string& Router::shard_of(const Stamps& stamps) const {
@@ -168,8 +161,7 @@ ShardHealth Router::health(const Shard& shard) const {
 Refusals Router::refusals(Database whole) const {
   const Slot home{static_cast<std::uint16_t>(first_slot(whole))};
   if (topology() == nullptr || !topology()->has_owner(home)) return {};
-  const Shard& shard = topology()->owner(home);
-  const ShardUpstream* upstream = by_index_[static_cast<std::size_t>(&shard - topology()->shards.data())];
+  const ShardUpstream* upstream = by_index_[topology()->owner_index(home)];
   return upstream == nullptr ? Refusals() : upstream->refusals();
 }
 
@@ -327,19 +319,15 @@ bool Router::has_several_owners(std::span<const std::string_view> args, const Co
 
 void Router::route_to_owner(UpstreamRequest& request) {
   if (request.shard.empty()) {
-    send_to(topology()->owner_index(request.slot), request);
-    return;
+    request.shard_index = static_cast<std::uint16_t>(topology()->owner_index(request.slot));
+  } else {
+    const Shard* shard = topology()->find_shard(request.shard);
+    if (!request.version.is_none() && request.version != topology()->version)
+      return complete(request, Scatter::outdated(request));
+    if (shard == nullptr) return fail_without_shard(request);
+    request.shard_index = static_cast<std::uint16_t>(shard - topology()->shards.data());
   }
-  const Shard* shard = topology()->find_shard(request.shard);
-  if (!request.version.is_none() && request.version != topology()->version)
-    return complete(request, Scatter::outdated(request));
-  if (shard == nullptr) return fail_without_shard(request);
-  send_to(static_cast<std::size_t>(shard - topology()->shards.data()), request);
-}
-
-void Router::send_to(std::size_t shard_index, UpstreamRequest& request) {
-  request.shard_index = static_cast<std::uint16_t>(shard_index);
-  upstream_at(shard_index).send(request);
+  upstream_at(request.shard_index).send(request);
 }
 
 void Router::fail_without_shard(UpstreamRequest& request) {

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -19,17 +18,6 @@
 #include "cluster/upstream/shard_upstream.h"
 
 namespace ringhold {
-
-class ScriptTexts;
-
-struct RouterOptions {
-  std::uint32_t conns = 1;                   // links per shard
-  std::chrono::milliseconds deadline{2000};  // of a command, from its arrival
-  std::string caller;                        // this process's name in the servers' logs
-  bool lazy = false;                         // connect to a shard only at the first request for it
-  ScriptTexts* scripts = nullptr;            // outlives the router; null: scripts are not sent to servers
-  std::chrono::milliseconds spare_links_within{0};  // see ShardUpstream
-};
 
 struct RouterFigures {
   std::uint64_t requests = 0;
@@ -51,7 +39,6 @@ struct UpstreamReport {
 class Router final : private ShardUpstreamHandler {
  public:
   Router(World world, RouterOptions options, TopologyHolder& topology);
-  ~Router() override;
   Router(const Router&) = delete;
   Router& operator=(const Router&) = delete;
 
@@ -132,7 +119,6 @@ class Router final : private ShardUpstreamHandler {
   void on_request_unparked(UpstreamRequest& request) override;
 
   void route_to_owner(UpstreamRequest& request);
-  void send_to(std::size_t shard_index, UpstreamRequest& request);
   bool has_several_owners(std::span<const std::string_view> args, const CommandRow& row);
   void add_deadline(UpstreamRequest& request);
   // Gives a waiting request a new deadline, because it must be sent again or answered soon.

@@ -173,7 +173,7 @@ void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* c
   if (request.arguments.size() <= kKeptArgumentBytes || row_.routing == Routing::kScatter)
     arguments_ = std::move(request.arguments);
   router.give_way_to_parts(request);
-  pipeline.route_parts(requests);
+  pipeline.route_all(requests);
 }
 
 // Some shards may have the libraries by now.

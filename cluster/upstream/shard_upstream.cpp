@@ -8,7 +8,6 @@
 #include "cluster/upstream/script_texts.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/script_names.h"
 
@@ -31,24 +30,24 @@ void share_stamp(const UpstreamRequest& request, ReleaseLevel level, CommandMess
 
 }  // namespace
 
-ShardUpstream::ShardUpstream(World world, ShardUpstreamOptions options, TopologyHolder& topology,
-                             Stamps& stamps, ShardUpstreamHandler& handler)
+ShardUpstream::ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
+                             TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler)
     : world_(world),
-      options_(std::move(options)),
+      shard_(shard),
+      options_(options),
+      has_clients_(has_clients),
       topology_(topology),
       stamps_(stamps),
       handler_(handler),
-      leader_(options_.replicas.front()) {
+      leader_(shard_.replicas.front()) {
   INVARIANT(options_.conns > 0);
   lanes_.resize(options_.conns);
   for (Lane& lane : lanes_) {
     lane.link = make_link(lane);
     lane.closed_since = world_.clock.turn_time();
   }
-  watch_replicas(options_.has_clients ? options_.spare_links_within : std::chrono::milliseconds(0));
+  watch_replicas(has_clients_ ? options_.spare_links_within : std::chrono::milliseconds(0));
 }
-
-ShardUpstream::~ShardUpstream() = default;
 
 std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::optional<Address> via,
                                                    std::chrono::milliseconds spread) {
@@ -60,12 +59,12 @@ std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::
 
 // The first lane is never delayed: it stands for the shard's health.
 std::unique_ptr<PeerLink> ShardUpstream::make_link(const Lane& lane) {
-  const bool is_spare = options_.has_clients && !lane.is_used && &lane != &lanes_.front();
+  const bool is_spare = has_clients_ && !lane.is_used && &lane != &lanes_.front();
   return make_link(leader_, via_, is_spare ? options_.spare_links_within : std::chrono::milliseconds(0));
 }
 
 void ShardUpstream::note_use(Lane& lane) {
-  lane.is_used = options_.has_clients = true;
+  lane.is_used = has_clients_ = true;
   for (const auto& watcher : watchers_) {
     if (watcher->is_delayed()) watcher->connect_now();
   }
@@ -81,7 +80,7 @@ void ShardUpstream::retire(std::unique_ptr<PeerLink> link) {
 }
 
 std::string ShardUpstream::describe() const {
-  return fmt::format("shard '{}' at {}", options_.shard, leader_.text());
+  return fmt::format("shard '{}' at {}", shard_.name, leader_.text());
 }
 
 void ShardLinkFigures::add(const ShardLinkFigures& other) {
@@ -110,10 +109,6 @@ ShardLinkFigures ShardUpstream::figures() const {
   }
   figures.in_flight += pending_ - figures.parked;
   return figures;
-}
-
-ShardUpstream::Lane& ShardUpstream::lane_of(const UpstreamRequest& request) {
-  return lanes_[request.lane];
 }
 
 ShardUpstream::Lane* ShardUpstream::lane_of(const PeerLink& link) {
@@ -171,7 +166,7 @@ void ShardUpstream::note_long_scripts(const Lane& lane) const {
 }
 
 void ShardUpstream::send(UpstreamRequest& request) {
-  Lane& lane = lane_of(request);
+  Lane& lane = lanes_[request.lane];
   if (!lane.is_used) note_use(lane);
   if (!understands(lane, request)) return handler_.on_request_refused(*this, request, kTooOld);
   if (const char* why = why_held_back(lane, request))
@@ -349,18 +344,18 @@ void ShardUpstream::return_parked(Lane& lane) {
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
-  Lane& lane = lane_of(request);
+  Lane& lane = lanes_[request.lane];
   --pending_;
   request.upstream = nullptr;
   if (request.state == UpstreamRequest::State::kInFlight) {
     lane.in_flight[request.link_number - lane.first_number] = nullptr;
     // Its server may have just taken it up.
-    if (request.may_wait()) tell_end(lane, request);
+    if (request.may_wait()) end_wait(request);
     return;
   }
   if (request.state == UpstreamRequest::State::kWaiting) {
     lane.waiting.erase(request.link_number);
-    tell_end(lane, request);
+    end_wait(request);
     return;
   }
   const auto found = std::find(lane.parked.begin(), lane.parked.end(), &request);
@@ -370,10 +365,7 @@ void ShardUpstream::forget(UpstreamRequest& request) {
 }
 
 void ShardUpstream::end_wait(const UpstreamRequest& request) {
-  tell_end(lane_of(request), request);
-}
-
-void ShardUpstream::tell_end(const Lane& lane, const UpstreamRequest& request) {
+  const Lane& lane = lanes_[request.lane];
   if (!lane.link->up() || lane.link->peer_level() < kLevelOfWaiting) return;
   write_message(lane.link->output(), EndWaitMessage{request.link_number});
   lane.link->flush();

@@ -90,26 +90,24 @@ struct ShardLinkFigures {
   void add(const ShardLinkFigures& other);
 };
 
-struct ShardUpstreamOptions {
-  std::string shard;              // its name
-  Id128 shard_id;                 // reports about the leader of another shard are ignored
-  std::vector<Address> replicas;  // the first is assumed to be the leader until one reports it
-  std::uint32_t conns = 1;
-  std::chrono::milliseconds deadline{2000};
-  std::string caller;  // PeerLinkOptions::name
-  ScriptTexts* scripts = nullptr;
+// The settings of a Router, which its pools share.
+struct RouterOptions {
+  std::uint32_t conns = 1;                   // links per shard
+  std::chrono::milliseconds deadline{2000};  // of a command, from its arrival
+  std::string caller;                        // this process's name in the servers' logs
+  bool lazy = false;                         // connect to a shard only at the first request for it
+  ScriptTexts* scripts = nullptr;            // outlives the router; null: scripts are not sent to servers
   std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
-  bool has_clients = false;                         // the loop is serving clients already
 };
 
 class ShardUpstream final : private PeerLinkHandler {
  public:
-  // `stamps` numbers this loop's writes to the shard, and outlives its requests.
-  ShardUpstream(World world, ShardUpstreamOptions options, TopologyHolder& topology, Stamps& stamps,
-                ShardUpstreamHandler& handler);
-  ~ShardUpstream() override;
+  // `stamps` numbers this loop's writes to the shard, and outlives its requests. The first replica is assumed
+  // to be the leader until one reports it. `has_clients`: the loop is serving clients already.
+  ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
+                TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler);
 
-  const std::string& shard() const { return options_.shard; }
+  const std::string& shard() const { return shard_.name; }
   // Sets the shard's new replicas.
   void set_shard(const Shard& shard);
   // "shard 'b' at 127.0.0.1:9502", for messages.
@@ -123,7 +121,7 @@ class ShardUpstream final : private PeerLinkHandler {
   void send(UpstreamRequest& request);
   // Drops the request, and the reply if it still arrives. Its memory can be reused after this.
   void forget(UpstreamRequest& request);
-  // Precondition: the request is waiting. A reply follows.
+  // Tells the server to answer the request now. If it is waiting, a reply follows.
   void end_wait(const UpstreamRequest& request);
   // Returns all parked requests (on_requests_returned), to be routed by the new topology.
   void return_parked();
@@ -170,7 +168,6 @@ class ShardUpstream final : private PeerLinkHandler {
                                       std::chrono::milliseconds spread = {});
   std::unique_ptr<PeerLink> make_link(const Lane& lane);
   void note_use(Lane& lane);
-  Lane& lane_of(const UpstreamRequest& request);
   Lane* lane_of(const PeerLink& link);  // null: a watcher
   // Whether it is connected to the leader.
   static bool is_open(const Lane& lane) { return lane.link->up() && lane.link->leads(); }
@@ -185,7 +182,6 @@ class ShardUpstream final : private PeerLinkHandler {
   static const char* why_held_back(const Lane& lane, const UpstreamRequest& request);
   void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
-  static void tell_end(const Lane& lane, const UpstreamRequest& request);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
   void send_parked(Lane& lane);
   void refuse_if_long_closed(Lane& lane);
@@ -198,7 +194,6 @@ class ShardUpstream final : private PeerLinkHandler {
   // New watchers connect at random moments within `spread`.
   void watch_replicas(std::chrono::milliseconds spread = {});
   void hear_leader(const LeaderMessage& leadership);
-  void move_to(const Address& leader);
   void connect_lanes(std::optional<Address> via, const std::string& reason);
   PeerLink* watcher_of(const Address& address) const;
   void retire(std::unique_ptr<PeerLink> link);
@@ -211,7 +206,9 @@ class ShardUpstream final : private PeerLinkHandler {
   void on_link_drained(PeerLink& link) override;
 
   World world_;
-  ShardUpstreamOptions options_;
+  Shard shard_;
+  const RouterOptions& options_;
+  bool has_clients_;
   TopologyHolder& topology_;
   Stamps& stamps_;
   ShardUpstreamHandler& handler_;

@@ -11,14 +11,13 @@
 namespace ringhold {
 
 void ShardUpstream::set_shard(const Shard& shard) {
-  options_.shard_id = shard.id;
-  options_.replicas = shard.replicas;
+  shard_ = shard;
   watch_replicas();
 }
 
 // The only one there is says itself whether it leads.
 void ShardUpstream::watch_replicas(std::chrono::milliseconds spread) {
-  const std::vector<Address>& replicas = options_.replicas;
+  const std::vector<Address>& replicas = shard_.replicas;
   auto before = std::exchange(watchers_, {});
   if (replicas.size() > 1 || leader_ != replicas.front()) {
     for (const Address& address : replicas) {
@@ -53,24 +52,21 @@ bool ShardUpstream::is_looking_for_leader() const {
   const Lane& lane = lanes_.front();
   if (is_open(lane) || world_.clock.turn_time() - lane.closed_since >= limits::kLeaderPatience) return false;
   // While the only replica is down, no other can be elected.
-  return options_.replicas.size() > 1 || !lane.link->has_failed();
+  return shard_.replicas.size() > 1 || !lane.link->has_failed();
 }
 
 void ShardUpstream::hear_leader(const LeaderMessage& leadership) {
   if (leadership.leader.empty() || leadership.term <= term_) return;
-  if (!leadership.shard.is_none() && leadership.shard != options_.shard_id) return;
+  if (!leadership.shard.is_none() && leadership.shard != shard_.id) return;
   const Result<Address> leader = parse_server_address(leadership.leader);
   if (!leader) return;
   has_new_leader_ = has_new_leader_ || (term_ > 0 && *leader != leader_);
   term_ = leadership.term;
   handler_.on_leader_changed();
-  if (*leader != leader_) move_to(*leader);
-}
-
-// What was sent to the one before is lost: it may have been executed, and is sent again with its stamp.
-void ShardUpstream::move_to(const Address& leader) {
-  leader_ = leader;
+  if (*leader == leader_) return;
+  leader_ = *leader;
   if (watchers_.empty()) watch_replicas();
+  // What was sent to the one before is lost: it may have been executed, and is sent again with its stamp.
   connect_lanes({}, "the shard has a new leader");
 }
 

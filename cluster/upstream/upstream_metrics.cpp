@@ -2,21 +2,13 @@
 
 namespace ringhold {
 
-namespace {
-
-using Kind = MetricsWriter::Kind;
-
-void write_shards(MetricsWriter& out, const UpstreamReport& report, std::string_view name,
-                  std::string_view help, std::uint64_t ShardLinkFigures::*figure) {
-  out.family(name, Kind::kGauge, help);
-  for (const auto& [shard, figures] : report.shards) {
-    out.sample({{"shard", shard}}, static_cast<double>(figures.*figure));
-  }
-}
-
-}  // namespace
-
 void write_upstream_metrics(MetricsWriter& out, const UpstreamReport& report) {
+  using Kind = MetricsWriter::Kind;
+  const auto by_shard = [&](std::string_view name, Kind kind, std::string_view help, const auto& value_of) {
+    out.family(name, kind, help);
+    for (const auto& [shard, figures] : report.shards)
+      out.sample({{"shard", shard}}, static_cast<double>(value_of(figures)));
+  };
   const auto count = [&out](std::string_view name, std::string_view help, std::uint64_t value) {
     out.family(name, Kind::kCounter, help).sample(static_cast<double>(value));
   };
@@ -36,17 +28,15 @@ void write_upstream_metrics(MetricsWriter& out, const UpstreamReport& report) {
     out.sample({{"shard", shard}, {"state", "connecting"}}, static_cast<double>(figures.links_connecting));
     out.sample({{"shard", shard}, {"state", "down"}}, static_cast<double>(figures.links_down));
   }
-  write_shards(out, report, "ringhold_pool_requests_in_flight", "Requests that wait for the shard's reply.",
-               &ShardLinkFigures::in_flight);
-  write_shards(out, report, "ringhold_pool_requests_parked",
-               "Requests that wait until the shard can be reached.", &ShardLinkFigures::parked);
-  out.family("ringhold_shard_failovers_total", Kind::kCounter, "How often the shard has changed its leader.");
-  for (const auto& [shard, figures] : report.shards)
-    out.sample({{"shard", shard}}, static_cast<double>(figures.failovers.count));
-  out.family("ringhold_shard_last_failover_seconds", Kind::kGauge,
-             "For how long the shard had no leader during the last failover.");
-  for (const auto& [shard, figures] : report.shards)
-    out.sample({{"shard", shard}}, std::chrono::duration<double>(figures.failovers.last_took).count());
+  by_shard("ringhold_pool_requests_in_flight", Kind::kGauge, "Requests that wait for the shard's reply.",
+           [](const auto& of) { return of.in_flight; });
+  by_shard("ringhold_pool_requests_parked", Kind::kGauge,
+           "Requests that wait until the shard can be reached.", [](const auto& of) { return of.parked; });
+  by_shard("ringhold_shard_failovers_total", Kind::kCounter, "How often the shard has changed its leader.",
+           [](const auto& of) { return of.failovers.count; });
+  by_shard("ringhold_shard_last_failover_seconds", Kind::kGauge,
+           "For how long the shard had no leader during the last failover.",
+           [](const auto& of) { return std::chrono::duration<double>(of.failovers.last_took).count(); });
 }
 
 }  // namespace ringhold
