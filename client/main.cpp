@@ -1,8 +1,6 @@
 // ringhold: the command-line client.
 #include <unistd.h>
 
-#include <algorithm>
-
 #include "client/modes/batch_mode.h"
 #include "client/modes/bigkeys_mode.h"
 #include "client/modes/cluster_mode.h"
@@ -56,26 +54,10 @@ Result<Session> prepare(const ClientOptions& options) {
   return session;
 }
 
-LatencyOptions latency_options(const ClientOptions& options) {
-  LatencyOptions latency{.count = options.count};
-  if (options.interval.count() > 0) latency.interval = options.interval;
-  return latency;
-}
-
 KeyScan::Options scan_options(const ClientOptions& options) {
   KeyScan::Options scan{.pattern = options.pattern, .type = options.type};
   if (options.count > 0) scan.count = options.count;
   return scan;
-}
-
-StatOptions stat_options(const ClientOptions& options) {
-  StatOptions stat{.count = options.count};
-  if (options.interval.count() > 0) stat.interval = options.interval;
-  return stat;
-}
-
-Repetition repetition(const ClientOptions& options) {
-  return {.count = std::max(options.count, 1U), .interval = options.interval};
 }
 
 int run_command(const Session& session, const ClientOptions& options) {
@@ -85,7 +67,7 @@ int run_command(const Session& session, const ClientOptions& options) {
     if (!argument) return report(argument.error());
     command.push_back(std::move(*argument));
   }
-  return run_one_shot(session, command, repetition(options));
+  return run_one_shot(session, command, {options.count, options.interval});
 }
 
 int run(int argc, char** argv) {
@@ -95,11 +77,11 @@ int run(int argc, char** argv) {
   const auto session = prepare(options);
   if (!session) return report(session.error());
   if (options.status) return options.watch ? watch_status(*session, *options.watch) : run_status(*session);
-  if (options.latency) return run_latency(*session, latency_options(options));
+  if (options.latency) return run_latency(*session, {options.count, options.interval});
   if (options.cluster) return run_cluster(*session, options.command, options.waits);
   if (options.scan) return run_scan(*session, scan_options(options), options.interval);
   if (options.bigkeys) return run_bigkeys(*session, options.interval);
-  if (options.stat) return run_stat(*session, stat_options(options));
+  if (options.stat) return run_stat(*session, {options.count, options.interval});
   if (!options.command.empty()) return run_command(*session, options);
   // Into a file, there is nobody to edit lines for.
   if (isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1) return run_interactive(*session);

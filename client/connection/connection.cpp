@@ -97,7 +97,6 @@ Result<ReplyValue> Connection::receive() {
       ++received_;
       return reply;
     }
-    if (on_push_) on_push_(*reply);
   }
 }
 

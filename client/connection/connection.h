@@ -7,7 +7,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -49,7 +48,7 @@ class Connection {
   // Pipelining: queue commands, flush them, then receive as many replies.
   void queue(std::span<const std::string> args);
   Result<void> flush();
-  // SHUTDOWN has no reply: the server ends and says goodbye. That counts as OK.
+  // SHUTDOWN has no reply: the server ends and says goodbye. That counts as OK. RESP3 pushes are dropped.
   Result<ReplyValue> receive();
 
   // For commands that have not one reply each, as SUBSCRIBE: sends one, then receives whatever comes, pushes
@@ -64,8 +63,6 @@ class Connection {
   void set_timeout(std::chrono::milliseconds timeout) { options_.timeout = timeout; }
   // Nothing is waited for beyond it, not even the rest of a reply that is coming.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
-  // What the server sends of its own accord (RESP3 pushes); without a function it is dropped.
-  void on_push(std::function<void(const ReplyValue&)> handler) { on_push_ = std::move(handler); }
 
  private:
   Connection(std::unique_ptr<TlsConnection> transport, const ConnectionOptions& options)
@@ -87,7 +84,6 @@ class Connection {
   std::uint64_t queued_ = 0;               // commands
   std::uint64_t received_ = 0;             // replies
   std::optional<std::uint64_t> shutdown_;  // which command was the last SHUTDOWN
-  std::function<void(const ReplyValue&)> on_push_;
 };
 
 }  // namespace ringhold::client

@@ -22,6 +22,19 @@ std::string common_prefix(const std::vector<std::string>& candidates) {
   return prefix;
 }
 
+// Some keys of Emacs mean the same as a key of the keyboard.
+KeyKind meaning_of(const Key& key) {
+  constexpr std::pair<char, KeyKind> kControl[] = {{'A', KeyKind::kHome}, {'B', KeyKind::kLeft},
+                                                   {'E', KeyKind::kEnd},  {'F', KeyKind::kRight},
+                                                   {'N', KeyKind::kDown}, {'P', KeyKind::kUp}};
+  for (const auto& [letter, meaning] : kControl) {
+    if (key.kind == KeyKind::kControl && key.text.front() == letter) return meaning;
+  }
+  if (key.kind == KeyKind::kAlt && key.text == "b") return KeyKind::kWordLeft;
+  if (key.kind == KeyKind::kAlt && key.text == "f") return KeyKind::kWordRight;
+  return key.kind;
+}
+
 }  // namespace
 
 void EditedLine::begin() {
@@ -42,7 +55,7 @@ std::optional<std::string> EditedLine::search_prompt() const {
 
 Action EditedLine::handle(const Key& key) {
   if (const auto action = search_ ? handle_in_search(key) : std::nullopt) return *action;
-  switch (key.kind) {
+  switch (const KeyKind kind = meaning_of(key)) {
     case KeyKind::kText:
       if (buffer_.text().size() + key.text.size() > limits::kTypedLineBytesMax) return Action::kBeep;
       buffer_.insert(key.text);
@@ -50,7 +63,9 @@ Action EditedLine::handle(const Key& key) {
     case KeyKind::kControl:
       return handle_control(key.text.front());
     case KeyKind::kAlt:
-      return handle_alt(key.text.front());
+      if (key.text != "d") return Action::kBeep;
+      buffer_.cut_word_behind();
+      return Action::kNone;
     case KeyKind::kEnter:
       return Action::kAccept;
     case KeyKind::kTab:
@@ -61,9 +76,9 @@ Action EditedLine::handle(const Key& key) {
       return buffer_.erase_at() ? Action::kNone : Action::kBeep;
     case KeyKind::kUp:
     case KeyKind::kDown:
-      return recall(key.kind == KeyKind::kUp);
+      return recall(kind == KeyKind::kUp);
     default:
-      move_cursor(key.kind);
+      move_cursor(kind);
       return Action::kNone;
   }
 }
@@ -89,31 +104,16 @@ void EditedLine::move_cursor(KeyKind kind) {
 
 Action EditedLine::handle_control(char letter) {
   switch (letter) {
-    case 'A':
-      buffer_.home();
-      break;
-    case 'B':
-      buffer_.left();
-      break;
     case 'C':
       return Action::kInterrupt;
     case 'D':
       if (buffer_.text().empty()) return Action::kEnd;
       return buffer_.erase_at() ? Action::kNone : Action::kBeep;
-    case 'E':
-      buffer_.end();
-      break;
-    case 'F':
-      buffer_.right();
-      break;
     case 'K':
       buffer_.cut_to_end();
       break;
     case 'L':
       return Action::kClearScreen;
-    case 'N':
-    case 'P':
-      return recall(letter == 'P');
     case 'R':
     case 'S':
       search_ = Search{
@@ -137,17 +137,6 @@ Action EditedLine::handle_control(char letter) {
       return Action::kQuit;
     default:
       return Action::kBeep;
-  }
-  return Action::kNone;
-}
-
-Action EditedLine::handle_alt(char letter) {
-  if (letter == 'd') {
-    buffer_.cut_word_behind();
-  } else if (letter == 'b' || letter == 'f') {
-    move_cursor(letter == 'b' ? KeyKind::kWordLeft : KeyKind::kWordRight);
-  } else {
-    return Action::kBeep;
   }
   return Action::kNone;
 }

@@ -61,7 +61,6 @@ class EditedLine {
   };
 
   Action handle_control(char letter);
-  Action handle_alt(char letter);
   void move_cursor(KeyKind kind);
   // None: the key has ended the search, and applies to the line.
   std::optional<Action> handle_in_search(const Key& key);

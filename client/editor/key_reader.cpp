@@ -58,6 +58,11 @@ void KeyReader::take(std::size_t bytes) {
   }
 }
 
+Key KeyReader::take_as(std::size_t bytes, Key key) {
+  take(bytes);
+  return key;
+}
+
 std::optional<Key> KeyReader::next(bool no_more) {
   while (!rest().empty()) {
     const char first = rest().front();
@@ -75,18 +80,10 @@ std::optional<Key> KeyReader::next(bool no_more) {
     }
     if (first == '\x1b') return escape(no_more);
     if (first == '\r' || first == '\n') return enter();
-    if (first == '\t') {
-      take(1);
-      return Key{KeyKind::kTab, {}};
-    }
-    if (first == '\x7f' || first == '\b') {
-      take(1);
-      return Key{KeyKind::kBackspace, {}};
-    }
-    if (static_cast<unsigned char>(first) < 0x20) {
-      take(1);
-      return Key{KeyKind::kControl, std::string(1, static_cast<char>(first + '@'))};
-    }
+    if (first == '\t') return take_as(1, {KeyKind::kTab, {}});
+    if (first == '\x7f' || first == '\b') return take_as(1, {KeyKind::kBackspace, {}});
+    if (static_cast<unsigned char>(first) < 0x20)
+      return take_as(1, {KeyKind::kControl, std::string(1, static_cast<char>(first + '@'))});
     return character(no_more);
   }
   return std::nullopt;
@@ -94,9 +91,7 @@ std::optional<Key> KeyReader::next(bool no_more) {
 
 std::optional<Key> KeyReader::enter() {
   after_return_ = rest().front() == '\r';
-  const bool in_paste = in_paste_;
-  take(1);
-  return Key{KeyKind::kEnter, {}, in_paste};
+  return take_as(1, {KeyKind::kEnter, {}, in_paste_});
 }
 
 std::optional<Key> KeyReader::pasted() {
@@ -109,14 +104,11 @@ std::optional<Key> KeyReader::pasted() {
       return next(false);
     }
     if (kPasteEnd.starts_with(bytes)) return std::nullopt;
-    take(1);
-    return Key{KeyKind::kText, "\x1b", true};
+    return take_as(1, {KeyKind::kText, "\x1b", true});
   }
   // All up to what needs a look: a large paste is not taken letter by letter.
   const std::size_t end = std::min(bytes.find_first_of("\r\n\x1b"), bytes.size());
-  Key key{KeyKind::kText, std::string(bytes.substr(0, end)), true};
-  take(end);
-  return key;
+  return take_as(end, {KeyKind::kText, std::string(bytes.substr(0, end)), true});
 }
 
 std::optional<Key> KeyReader::character(bool no_more) {
@@ -125,31 +117,21 @@ std::optional<Key> KeyReader::character(bool no_more) {
   const std::size_t expected = first < 0xc0 ? 1U : first < 0xe0 ? 2U : first < 0xf0 ? 3U : 4U;
   if (!no_more && bytes.size() < expected) return std::nullopt;
   const CodePoint code_point = first_code_point(bytes);
-  Key key{KeyKind::kText, std::string(bytes.substr(0, code_point.bytes))};
-  take(code_point.bytes);
-  return key;
+  return take_as(code_point.bytes, {KeyKind::kText, std::string(bytes.substr(0, code_point.bytes))});
 }
 
 std::optional<Key> KeyReader::escape(bool no_more) {
   if (rest().size() == 1) {
     if (!no_more) return std::nullopt;
-    take(1);
-    return Key{KeyKind::kEscape, {}};
+    return take_as(1, {KeyKind::kEscape, {}});
   }
   const char second = rest()[1];
   if (second == '[' || second == 'O') return sequence(no_more);
-  if (second == '\x1b') {  // Escape twice, or Alt with an arrow
-    take(1);
-    return Key{KeyKind::kEscape, {}};
-  }
-  if (second == '\x7f' || second == '\b') {
-    take(2);
-    return Key{KeyKind::kControl, "W"};
-  }
-  Key key{KeyKind::kAlt, std::string(1, second)};
-  if (static_cast<unsigned char>(second) < 0x20 || static_cast<unsigned char>(second) >= 0x7f) key = Key{};
-  take(2);
-  return key;
+  if (second == '\x1b') return take_as(1, {KeyKind::kEscape, {}});  // Escape twice, or Alt with an arrow
+  if (second == '\x7f' || second == '\b') return take_as(2, {KeyKind::kControl, "W"});
+  if (static_cast<unsigned char>(second) < 0x20 || static_cast<unsigned char>(second) >= 0x7f)
+    return take_as(2, {});
+  return take_as(2, {KeyKind::kAlt, std::string(1, second)});
 }
 
 std::optional<Key> KeyReader::sequence(bool no_more) {
@@ -162,17 +144,14 @@ std::optional<Key> KeyReader::sequence(bool no_more) {
   }
   if (size >= behind.size()) {
     if (!no_more && size < kSequenceBytesMax) return std::nullopt;
-    take(behind.size() + 1);
-    return Key{};
+    return take_as(behind.size() + 1, {});
   }
   const std::string_view name = behind.substr(0, size + 1);
   Key key;
   for (const Meaning& meaning : kMeanings) {
     if (meaning.bytes == name) key.kind = meaning.kind;
   }
-  take(name.size() + 1);
-  if (key.kind == KeyKind::kEnter) after_return_ = false;
-  return key;
+  return take_as(name.size() + 1, key);
 }
 
 }  // namespace ringhold::client

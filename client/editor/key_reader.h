@@ -52,6 +52,8 @@ class KeyReader {
  private:
   std::string_view rest() const { return std::string_view(pending_).substr(at_); }
   void take(std::size_t bytes);
+  // Takes the bytes that stand for `key`, and returns it.
+  Key take_as(std::size_t bytes, Key key);
   std::optional<Key> escape(bool no_more);
   std::optional<Key> sequence(bool no_more);
   std::optional<Key> pasted();

@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "client/editor/line_view.h"
-#include "common/base/result.h"
 
 namespace ringhold::client {
 

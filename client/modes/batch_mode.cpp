@@ -62,7 +62,7 @@ int run_one_shot(const Session& session, const std::vector<std::string>& args, c
   if (is_about_channels(args)) return run_about_channels(**connection, session, args);
   if (may_block(args)) (*connection)->set_timeout(std::chrono::milliseconds{0});
   int code = kExitOk;
-  for (std::uint32_t i = 0; i < repetition.count; ++i) {
+  for (std::uint32_t i = 0; i < std::max(repetition.count, 1U); ++i) {
     if (i > 0) (void)::poll(nullptr, 0, static_cast<int>(repetition.interval.count()));
     const auto reply = (*connection)->call(args);
     if (!reply) return report(reply.error());

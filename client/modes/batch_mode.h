@@ -1,19 +1,12 @@
 // The ways to run without a person: one command from the command line, or many from a pipe.
 #pragma once
 
-#include <chrono>
-#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "client/modes/session.h"
 
 namespace ringhold::client {
-
-struct Repetition {
-  std::uint32_t count = 1;
-  std::chrono::milliseconds interval{0};
-};
 
 // `ringhold COMMAND ARG...`: the exit code, which is 1 if any reply was an error.
 int run_one_shot(const Session& session, const std::vector<std::string>& args, const Repetition& repetition);

@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "client/editor/terminal.h"
 #include "client/modes/interrupt.h"
 #include "client/modes/whole_input.h"
 #include "client/text/move_view.h"

@@ -19,6 +19,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr auto kRedrawLineAfter = std::chrono::milliseconds(100);
+constexpr auto kPingPause = std::chrono::milliseconds(10);
 constexpr std::uint32_t kCountElsewhere = 100;
 
 double ms(LatencyHistogram::Duration duration) {
@@ -62,7 +63,7 @@ class Line {
 
 }  // namespace
 
-int run_latency(const Session& session, const LatencyOptions& options) {
+int run_latency(const Session& session, const Repetition& repetition) {
   catch_interrupts();
   ConnectionOptions to = session.connection;
   to.interrupt = &interrupted();
@@ -71,7 +72,7 @@ int run_latency(const Session& session, const LatencyOptions& options) {
   const bool json = session.output.format == OutputFormat::kJson;
   const bool terminal = isatty(STDOUT_FILENO) == 1;
   const bool live = terminal && !json && Terminal::can_edit();
-  const std::uint32_t count = options.count == 0 && !terminal ? kCountElsewhere : options.count;
+  const std::uint32_t count = repetition.count == 0 && !terminal ? kCountElsewhere : repetition.count;
 
   LatencyHistogram seen;
   std::optional<Error> lost;
@@ -92,7 +93,7 @@ int run_latency(const Session& session, const LatencyOptions& options) {
       seen.add(Clock::now() - begun);
       line.draw(seen, false);
       if (count == 0 || seen.count() < count)
-        (void)::poll(nullptr, 0, static_cast<int>(options.interval.count()));
+        (void)::poll(nullptr, 0, static_cast<int>(repetition.interval_or(kPingPause).count()));
     }
     line.draw(seen, true);
   }

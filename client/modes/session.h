@@ -19,6 +19,16 @@ struct Session {
   bool colours_on_stderr = false;
 };
 
+// How often a mode asks, and the pause between two times. 0: the mode's default.
+struct Repetition {
+  std::uint32_t count = 0;
+  std::chrono::milliseconds interval{0};
+
+  std::chrono::milliseconds interval_or(std::chrono::milliseconds usual) const {
+    return interval.count() > 0 ? interval : usual;
+  }
+};
+
 // One line on stderr: "ringhold: <why>". Returns kExitFailed.
 int report(const Error& why);
 

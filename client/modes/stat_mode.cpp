@@ -144,12 +144,12 @@ class Stat {
 
 }  // namespace
 
-int run_stat(const Session& session, const StatOptions& options) {
+int run_stat(const Session& session, const Repetition& repetition) {
   catch_interrupts();
   Stat stat(session);
   auto next = std::chrono::steady_clock::now();
-  while (stat.print_line() && (options.count == 0 || stat.lines() < options.count)) {
-    next = std::max(next + options.interval, std::chrono::steady_clock::now());
+  while (stat.print_line() && (repetition.count == 0 || stat.lines() < repetition.count)) {
+    next = std::max(next + repetition.interval_or(std::chrono::seconds(1)), std::chrono::steady_clock::now());
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(next - std::chrono::steady_clock::now());
     if (!interrupted()) (void)::poll(nullptr, 0, static_cast<int>(left.count()));
   }

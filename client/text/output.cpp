@@ -3,7 +3,6 @@
 #include <cstdio>
 
 #include "client/text/format_json.h"
-#include "client/text/format_redis_cli.h"
 #include "common/base/limits.h"
 
 namespace ringhold::client {

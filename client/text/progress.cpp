@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "client/text/characters.h"
 #include "client/text/status_fields.h"
 #include "client/text/text_table.h"
 
