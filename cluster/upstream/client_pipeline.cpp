@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "cluster/upstream/outcome_check.h"
 #include "cluster/upstream/router.h"
-#include "cluster/upstream/scatter.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
@@ -154,7 +152,7 @@ void ClientPipeline::end_wait(std::uint64_t tag) {
 
 std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
   std::vector<std::uint64_t> tags;
-  if (requests_ != waits_.size() || !scatters_.empty() || !outcome_checks_.empty()) return tags;
+  if (requests_ != waits_.size() || !stand_ins_.empty()) return tags;
   for (const auto& [tag, request] : waits_) {
     request->sink = &sink;
     request->looks_until = {};
@@ -164,7 +162,7 @@ std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
 }
 
 bool ClientPipeline::settled() const {
-  return !routing_ && held_.empty() && retry_.empty() && outcome_checks_.empty() &&
+  return !routing_ && held_.empty() && retry_.empty() && outcome_checks_ == 0 &&
          (outstanding_ == 0 || route_changes_ == router_.route_changes());
 }
 
@@ -301,7 +299,7 @@ void ClientPipeline::release_if_clear() {
     while (next != ready.end() && !must_wait(**next)) {
       router_.leave_queue(**next);
       router_.route(**next++);
-      if (!outcome_checks_.empty()) break;
+      if (outcome_checks_ > 0) break;
     }
     // The rest waits for another round.
     outstanding_ -= static_cast<std::size_t>(ready.end() - next);
@@ -338,24 +336,37 @@ bool ClientPipeline::overloaded() const {
   return argument_bytes_ > limits::kInFlightBytesMax || parked_ > 0 || !held_.empty() || !retry_.empty();
 }
 
-OutcomeCheck& ClientPipeline::add_outcome_check(std::unique_ptr<OutcomeCheck> check) {
-  outcome_checks_.push_back(std::move(check));
-  return *outcome_checks_.back();
-}
-
-void ClientPipeline::remove_outcome_check(OutcomeCheck& check) {
-  std::erase_if(outcome_checks_, [&check](const auto& held) { return held.get() == &check; });
-}
-
-Scatter& ClientPipeline::add_scatter(std::unique_ptr<Scatter> scatter) {
-  scatters_.push_back(std::move(scatter));
-  return *scatters_.back();
-}
-
-void ClientPipeline::remove_scatter(Scatter& scatter) {
-  const auto removed =
-      std::erase_if(scatters_, [&scatter](const auto& held) { return held.get() == &scatter; });
+void ClientPipeline::remove_stand_in(const StandIn& stand_in) {
+  const auto removed = std::erase_if(stand_ins_, [&](const auto& held) { return held.get() == &stand_in; });
   INVARIANT(removed == 1);
+}
+
+StandIn::StandIn(Router& router, const UpstreamRequest& request)
+    : router_(router),
+      pipeline_(*request.pipeline),
+      row_(*request.row),
+      resp_(request.resp),
+      role_(request.role),
+      sink_(*request.sink),
+      tag_(request.tag),
+      order_(request.order),
+      retries_(request.retries),
+      deadline_(request.deadline) {}
+
+UpstreamRequest& StandIn::make_in_place(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+  UpstreamRequest& request = pipeline_.make_request(command, sink, tag);
+  request.order = order_;
+  request.retries = retries_;
+  router_.advance_deadline(request, deadline_);
+  return request;
+}
+
+void StandIn::answer(std::string_view reply) {
+  ReplySink& sink = sink_;
+  const std::uint64_t tag = tag_;
+  const ByteBuffer arguments = std::move(arguments_);
+  pipeline_.remove_stand_in(*this);  // this object is gone from here on
+  sink.on_reply(tag, reply, arguments.view());
 }
 
 }  // namespace ringhold

@@ -25,8 +25,6 @@
 
 namespace ringhold {
 
-class OutcomeCheck;
-class Scatter;
 class Router;
 
 struct ClientCommand {
@@ -37,6 +35,30 @@ struct ClientCommand {
   Stamp stamp = {};  // set by the client (CLIENT STAMP)
   Database database = {};
   bool keeps_retrying = false;  // for a subscription: no time-out while its shard is away
+};
+
+// Takes the place of a request, and answers it by requests of its own: a Scatter or an OutcomeCheck. Owned by
+// the client's pipeline.
+class StandIn : public ReplySink {
+ protected:
+  StandIn(Router& router, const UpstreamRequest& request);
+  // Makes a request with the replaced one's order, retries and deadline.
+  UpstreamRequest& make_in_place(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // Destroys this object, and then gives the reply to the replaced request's sink.
+  void answer(std::string_view reply);
+
+  Router& router_;
+  ClientPipeline& pipeline_;
+  // Of the replaced request.
+  const CommandRow& row_;
+  RespVersion resp_;
+  Role role_;
+  ReplySink& sink_;
+  std::uint64_t tag_;
+  std::uint64_t order_;
+  int retries_;
+  MonoTime deadline_;
+  ByteBuffer arguments_;
 };
 
 class ClientPipeline {
@@ -95,20 +117,19 @@ class ClientPipeline {
   void on_unparked() { --parked_; }
 
  private:
-  // Both are parts of the pipeline.
+  // These are parts of the pipeline.
   friend class OutcomeCheck;
   friend class Scatter;
+  friend class StandIn;
 
-  // --- for Scatter ---
-  Scatter& add_scatter(std::unique_ptr<Scatter> scatter);
-  void remove_scatter(Scatter& scatter);
+  template <typename Kind>
+  Kind& add_stand_in(const UpstreamRequest& request) {
+    return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
+  }
+  void remove_stand_in(const StandIn& stand_in);
   // The stamp of a new flush, without a sequence number; and the number of its next part.
   Stamp next_flush_stamp();
   std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }
-  // --- for OutcomeCheck ---
-  OutcomeCheck& add_outcome_check(std::unique_ptr<OutcomeCheck> check);
-  void remove_outcome_check(OutcomeCheck& check);
-
   // Makes a part of `whole`, with the same place in the client's order; `sink` gets its reply under `tag`.
   UpstreamRequest& make_part(const UpstreamRequest& whole, std::span<const std::string_view> args,
                              ReplySink& sink, std::uint64_t tag);
@@ -153,8 +174,8 @@ class ClientPipeline {
   std::deque<UpstreamRequest*> held_;
   std::vector<UpstreamRequest*> retry_;
   std::vector<std::uint32_t> key_positions_;  // scratch
-  std::vector<std::unique_ptr<Scatter>> scatters_;
-  std::vector<std::unique_ptr<OutcomeCheck>> outcome_checks_;  // nothing else is sent until they are settled
+  std::vector<std::unique_ptr<StandIn>> stand_ins_;
+  std::size_t outcome_checks_ = 0;  // among them: nothing else is sent until they are settled
 };
 
 }  // namespace ringhold

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -32,40 +31,25 @@ std::optional<std::string> key_of(const Topology& topology, const std::string& s
 
 }  // namespace
 
-OutcomeCheck::OutcomeCheck(Router& router, UpstreamRequest& request)
-    : router_(router),
-      row_(*request.row),
-      resp_(request.resp),
-      role_(request.role),
-      pipeline_(*request.pipeline),
-      sink_(*request.sink),
-      tag_(request.tag),
-      order_(request.order),
-      deadline_(request.deadline),
-      retries_(request.retries) {}
-
 void OutcomeCheck::settle(Router& router, UpstreamRequest& request, const std::string& shard) {
   const std::optional<std::string> key = key_of(*router.topology(), shard);
   if (!key) {
     return router.fail(
         request, Router::not_executed(request, fmt::format("shard '{}' no longer has any slots", shard)));
   }
-  ClientPipeline& pipeline = *request.pipeline;
-  pipeline.add_outcome_check(std::make_unique<OutcomeCheck>(router, request)).ask(request, shard, *key);
+  ++request.pipeline->outcome_checks_;
+  request.pipeline->add_stand_in<OutcomeCheck>(request).ask(request, shard, *key);
 }
 
 void OutcomeCheck::ask(UpstreamRequest& request, const std::string& shard, std::string_view key) {
   const std::string_view args[] = {"spop", key, "-1"};
   UpstreamRequest& question =
-      pipeline_.make_request({*find_command(args).row, args, resp_, role_, request.stamp}, *this, 0);
-  router_.advance_deadline(question, deadline_);
+      make_in_place({*find_command(args).row, args, resp_, role_, request.stamp}, *this, 0);
   question.stamps = std::exchange(request.stamps, nullptr);
   question.may_have_run = true;
   question.is_part = true;
   question.shard = shard;
   question.slot = slot_of(key);
-  question.order = order_;
-  question.retries = retries_;
   pipeline_.on_done(request);
   arguments_ = std::move(request.arguments);
   router_.give_way_to_parts(request);
@@ -74,27 +58,20 @@ void OutcomeCheck::ask(UpstreamRequest& request, const std::string& shard, std::
 }
 
 void OutcomeCheck::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::string_view /*arguments*/) {
-  if (reply.starts_with(kNoEffectReply)) return send_again();
-  ReplySink& sink = sink_;
-  const std::uint64_t tag = tag_;
-  const ByteBuffer arguments = std::move(arguments_);
-  pipeline_.remove_outcome_check(*this);  // this object is gone from here on
-  sink.on_reply(tag, reply, arguments.view());
+  --pipeline_.outcome_checks_;
+  reply.starts_with(kNoEffectReply) ? send_again() : answer(reply);
 }
 
 // As a new command, in the old one's place.
 void OutcomeCheck::send_again() {
   const std::vector<std::string_view> args = sink_arguments(arguments_.view());
-  UpstreamRequest& request = pipeline_.make_request({row_, args, resp_, role_}, sink_, tag_);
-  router_.advance_deadline(request, deadline_);
+  UpstreamRequest& request = make_in_place({row_, args, resp_, role_}, sink_, tag_);
   std::vector<std::uint32_t> positions;
   INVARIANT(key_positions(row_, args, positions).ok());
   request.slot = slot_of(args[positions.front()]);
   request.many_slots = true;
-  request.order = order_;
-  request.retries = retries_;
   ClientPipeline& pipeline = pipeline_;
-  pipeline.remove_outcome_check(*this);  // this object is gone from here on
+  pipeline.remove_stand_in(*this);  // this object is gone from here on
   UpstreamRequest* const one = &request;
   pipeline.route_all({&one, 1});
 }

@@ -14,37 +14,23 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/upstream/request.h"
+#include "cluster/upstream/client_pipeline.h"
 
 namespace ringhold {
 
-class Router;
-
-class OutcomeCheck final : public ReplySink {
+class OutcomeCheck final : public StandIn {
  public:
   // Replaces `request`, which is freed. Preconditions: one of the router's Stamps has stamped it for `shard`;
   // it is outstanding in its pipeline, and not with any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
-  OutcomeCheck(Router& router, UpstreamRequest& request);
+  OutcomeCheck(Router& router, const UpstreamRequest& request) : StandIn(router, request) {}
 
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
  private:
   void ask(UpstreamRequest& request, const std::string& shard, std::string_view key);
   void send_again();
-
-  Router& router_;
-  const CommandRow& row_;
-  RespVersion resp_;
-  Role role_;
-  ClientPipeline& pipeline_;
-  ReplySink& sink_;
-  std::uint64_t tag_;
-  std::uint64_t order_;
-  MonoTime deadline_;
-  int retries_;
-  ByteBuffer arguments_;
 };
 
 }  // namespace ringhold

@@ -62,19 +62,10 @@ std::vector<std::string_view> scan_arguments(std::span<const std::string_view> a
 }  // namespace
 
 Scatter::Scatter(Router& router, const UpstreamRequest& request)
-    : router_(router),
-      row_(*request.row),
-      resp_(request.resp),
-      pipeline_(*request.pipeline),
-      sink_(*request.sink),
-      tag_(request.tag),
-      role_(request.role),
+    : StandIn(router, request),
       stamp_(request.stamp),
       database_(request.database),
       shard_(request.shard),
-      order_(request.order),
-      retries_(request.retries),
-      deadline_(request.deadline),
       may_have_run_(request.may_have_run) {}
 
 std::string_view Scatter::outdated(const UpstreamRequest& part) {
@@ -86,7 +77,7 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
   std::vector<std::uint32_t> positions;
   const Result<void> found = key_positions(*request.row, args, positions);
   INVARIANT(found.ok());
-  Scatter& scatter = request.pipeline->add_scatter(std::make_unique<Scatter>(router, request));
+  Scatter& scatter = request.pipeline->add_stand_in<Scatter>(request);
 
   // What belongs to a key: itself, and the arguments up to the next key (MSET's values).
   const auto stride = static_cast<std::size_t>(request.row->keys.step);
@@ -126,7 +117,7 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
   if (shards.empty()) return router.fail_without_shard(request);
   const bool is_numbered = is_flush(*request.row) && !request.is_stamped();
   if (is_numbered && !broken(Bug::kScatterOvertaken)) request.stamp = request.pipeline->next_flush_stamp();
-  Scatter& scatter = request.pipeline->add_scatter(std::make_unique<Scatter>(router, request));
+  Scatter& scatter = request.pipeline->add_stand_in<Scatter>(request);
   std::vector<std::string_view> part_args(args.begin(), args.end());
   std::string count;
   if (request.row->gather == Gather::kScan) part_args = scan_arguments(args, shards.size(), count);
@@ -167,13 +158,11 @@ void Scatter::send_to(UpstreamRequest& request, std::span<const std::string_view
 // The parts stand in the request's place, then it goes.
 void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests) {
   missing_ = requests.size();
-  ClientPipeline& pipeline = pipeline_;
-  Router& router = router_;
-  pipeline.on_done(request);
+  pipeline_.on_done(request);
   if (request.arguments.size() <= kKeptArgumentBytes || row_.routing == Routing::kScatter)
     arguments_ = std::move(request.arguments);
-  router.give_way_to_parts(request);
-  pipeline.route_all(requests);
+  router_.give_way_to_parts(request);
+  pipeline_.route_all(requests);
 }
 
 // Some shards may have the libraries by now.
@@ -188,12 +177,9 @@ void Scatter::replace_libraries(std::vector<std::string_view>& args) const {
 
 // The whole command once more, outstanding in its old place.
 UpstreamRequest& Scatter::make_whole(std::span<const std::string_view> args) {
-  UpstreamRequest& whole = pipeline_.make_request({row_, args, resp_, role_, stamp_, database_}, sink_, tag_);
+  UpstreamRequest& whole = make_in_place({row_, args, resp_, role_, stamp_, database_}, sink_, tag_);
   whole.shard = shard_;
-  whole.order = order_;
-  whole.retries = retries_;
   whole.may_have_run = may_have_run_;
-  router_.advance_deadline(whole, deadline_);
   ++pipeline_.outstanding_;
   return whole;
 }
@@ -203,7 +189,7 @@ void Scatter::send_again() {
   replace_libraries(args);
   UpstreamRequest& whole = make_whole(args);
   Router& router = router_;
-  pipeline_.remove_scatter(*this);  // this object is gone from here on
+  pipeline_.remove_stand_in(*this);  // this object is gone from here on
   router.retry(whole, "slots keep moving");
 }
 
@@ -255,11 +241,7 @@ void Scatter::on_reply(std::uint64_t tag, std::string_view reply, std::string_vi
   } else {
     merge_replies(row_.gather, parts_, resp_, whole);
   }
-  ReplySink& sink = sink_;
-  const std::uint64_t client_tag = tag_;
-  const ByteBuffer arguments = std::move(arguments_);
-  pipeline_.remove_scatter(*this);  // this object is gone from here on
-  sink.on_reply(client_tag, whole.view(), arguments.view());
+  answer(whole.view());
 }
 
 }  // namespace ringhold

@@ -5,15 +5,13 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/merge.h"
-#include "cluster/upstream/request.h"
 
 namespace ringhold {
 
-class Router;
-
 // Owned by the client's pipeline, which destroys it when it has answered.
-class Scatter final : public ReplySink {
+class Scatter final : public StandIn {
  public:
   // These replace `request`, which is freed: its parts are routed, and its sink gets the merged reply.
   // Preconditions: the router has a topology; the request is outstanding in its pipeline, and not with any
@@ -49,24 +47,13 @@ class Scatter final : public ReplySink {
   void replace_libraries(std::vector<std::string_view>& args) const;
   void start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests);
 
-  Router& router_;
-  const CommandRow& row_;
-  RespVersion resp_;
-  ClientPipeline& pipeline_;
-  ReplySink& sink_;
-  std::uint64_t tag_;
-  // The whole command, in case it has to be sent again.
-  Role role_;
+  // More of the whole command, in case it has to be sent again.
   Stamp stamp_;
   Database database_;
   std::string shard_;
-  std::uint64_t order_;
-  int retries_;
-  MonoTime deadline_;
   bool is_outdated_ = false;
   bool may_have_run_;               // on some shard
   std::vector<std::string> asked_;  // shards
-  ByteBuffer arguments_;            // the whole command's, for its sink
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;
   std::size_t bytes_ = 0;  // of the replies so far
