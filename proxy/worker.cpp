@@ -38,20 +38,12 @@ Worker::~Worker() = default;
 Result<Address> Worker::listen(const Address& address, Database first_database) {
   const ListenOptions options{options_.connections_max, options_.connections_per_address_max,
                               place_.count > 1};
-  client_ports_.push_back(std::make_unique<ClientPort>(*this, first_database));
+  ClientPort& port = *client_ports_.emplace_back(std::make_unique<ClientPort>(*this, first_database));
   sample_timer_->start(until_beat(world_.clock.turn_time(), limits::kRateSampleInterval));
-  return client_ports_.back()->listen(address, options);
-}
-
-Result<Address> Worker::ClientPort::listen(const Address& address, const ListenOptions& options) {
-  Result<std::unique_ptr<Listener>> listener = worker_.world_.network.listen(address, options, *this);
+  Result<std::unique_ptr<Listener>> listener = world_.network.listen(address, options, port);
   if (!listener) return listener.error();
-  listener_ = std::move(*listener);
-  return listener_->address();
-}
-
-void Worker::ClientPort::on_accept(std::unique_ptr<Stream> stream) {
-  worker_.accept(std::move(stream), listener_->address(), first_database_);
+  port.listener = std::move(*listener);
+  return port.listener->address();
 }
 
 void Worker::sample() {

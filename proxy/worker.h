@@ -96,17 +96,15 @@ class Worker final : private SessionOwner {
 
  private:
   // An address on which clients connect.
-  class ClientPort final : public AcceptHandler {
-   public:
-    ClientPort(Worker& worker, Database first_database) : worker_(worker), first_database_(first_database) {}
-    Result<Address> listen(const Address& address, const ListenOptions& options);
+  struct ClientPort final : AcceptHandler {
+    ClientPort(Worker& owner, Database first) : worker(owner), first_database(first) {}
+    void on_accept(std::unique_ptr<Stream> stream) override {
+      worker.accept(std::move(stream), listener->address(), first_database);
+    }
 
-   private:
-    void on_accept(std::unique_ptr<Stream> stream) override;
-
-    Worker& worker_;
-    Database first_database_;
-    std::unique_ptr<Listener> listener_;
+    Worker& worker;
+    Database first_database;
+    std::unique_ptr<Listener> listener;
   };
   void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database);
   void on_session_closed(RespSession& session) override;
