@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/upstream/cluster_client.h"
+#include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 #include "tests/unit/shrunk_limit.h"
 #include "tests/unit/topology/fake_world.h"
@@ -503,6 +505,44 @@ TEST_CASE_FIXTURE(MixedTransactionFixture,
   fake.scheduler.advance(std::chrono::seconds(1));
   CHECK(session->shards.ended == session->under_way);
   CHECK(answer_with(1, "*-1\r\n") == "*-1\r\n+PONG\r\n");
+}
+
+// Its commands wait in a router that has no topology.
+class RoutedSession final : public RespSession {
+ public:
+  using RespSession::RespSession;
+  bool has_commands() const { return !cluster_.idle(); }
+
+ private:
+  void execute(const CommandRow& row, Args args) override {
+    cluster_.submit(row, args, {}, replies().defer());
+  }
+  Upstream& upstream() override { return cluster_; }
+  void on_gone() override { cluster_.close(); }
+
+  TopologyHolder topology_;
+  Router router_{world(), {}, topology_};
+  AbandonedWaits abandoned_{world().scheduler};
+  ClusterClient cluster_{world().scheduler, router_, abandoned_, client(), replies()};
+};
+
+TEST_CASE_FIXTURE(SessionFixture<RoutedSession>,
+                  "regression: a blocked command may be ended after its connection has closed") {
+  stream->input().append("BLPOP k 1\r\n");
+  session->start();
+  REQUIRE(session->has_commands());
+  session->on_closed(Error{"reset by peer"});
+  REQUIRE(!session->has_commands());
+  SUBCASE("by its timeout") {
+    fake.scheduler.advance(std::chrono::seconds(1));
+  }
+  SUBCASE("by CLIENT UNBLOCK") {
+    session->unblock(/*with_error=*/true);
+  }
+  SUBCASE("by the end of the process") {
+    session->finish();
+  }
+  CHECK(stream->output().empty());
 }
 
 TEST_CASE_FIXTURE(TransactionFixture,

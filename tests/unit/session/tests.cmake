@@ -1,1 +1,1 @@
-ringhold_unit_test(session LINKS rh_session)
+ringhold_unit_test(session LINKS rh_session rh_upstream)
