@@ -302,6 +302,13 @@ TEST_CASE("regression: SAVE at any replica answers when a snapshot has the write
   }
 }
 
+TEST_CASE("regression: BGSAVE at a replica refuses wrong arguments, as at a cache") {
+  Compared w(1);
+  CHECK(w.ask_at(w.leader(), {"BGSAVE", "NOW"}) == "-ERR syntax error\r\n");
+  CHECK(w.ask_at(w.leader(), {"BGSAVE", "SCHEDULE", "NOW"}) == "-ERR syntax error\r\n");
+  CHECK(w.ask_at(w.leader(), {"BGSAVE", "schedule"}) == "+Background saving started\r\n");
+}
+
 TEST_CASE("regression: INFO and the status at a proxy have the write that was just acknowledged") {
   Compared w;
   const auto has = [&w](const std::vector<std::string>& command, const std::string& text) {
