@@ -7,6 +7,16 @@
 
 namespace ringhold {
 
+std::nullopt_t refuse(CommandContext& context, std::string_view error) {
+  context.reply.error(error);
+  return std::nullopt;
+}
+
+bool fail(CommandContext& context, std::string_view error) {
+  context.reply.error(error);
+  return false;
+}
+
 std::optional<std::int64_t> integer_argument(CommandContext& context, std::string_view text) {
   const auto value = parse_int64(text);
   if (!value) context.reply.error(errors::kNotInteger);
@@ -17,8 +27,7 @@ std::optional<std::int64_t> bounded_argument(CommandContext& context, std::strin
                                              std::string_view error) {
   const auto value = parse_int64(text);
   if (value && *value >= min) return value;
-  context.reply.error(error);
-  return std::nullopt;
+  return refuse(context, error);
 }
 
 bool reply_if_no_time(CommandContext& context, std::string_view wait_time) {

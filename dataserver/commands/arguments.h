@@ -29,6 +29,10 @@ inline constexpr std::string_view kDbIndex = "ERR DB index is out of range";
 
 }  // namespace errors
 
+// For parsers of arguments: these reply with the error, and return the parser's result for that case.
+std::nullopt_t refuse(CommandContext& context, std::string_view error);
+bool fail(CommandContext& context, std::string_view error);
+
 // Parses an argument as an int64. Nullopt after replying with an error; the handler then just returns.
 std::optional<std::int64_t> integer_argument(CommandContext& context, std::string_view text);
 

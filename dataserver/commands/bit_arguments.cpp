@@ -1,6 +1,7 @@
 #include "dataserver/commands/bit_arguments.h"
 
 #include "common/base/text.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/store/bitmaps.h"
 
 namespace ringhold {
@@ -16,8 +17,7 @@ std::optional<std::uint64_t> bit_offset_argument(CommandContext& context, std::s
   std::int64_t offset = 0;
   if (!number || *number < 0 || __builtin_mul_overflow(*number, factor, &offset) ||
       static_cast<std::uint64_t>(offset) / 8 >= bitmaps::string_bytes_max(context.store)) {
-    context.reply.error(errors::kBitOffset);
-    return std::nullopt;
+    return refuse(context, errors::kBitOffset);
   }
   return static_cast<std::uint64_t>(offset);
 }

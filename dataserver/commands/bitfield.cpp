@@ -31,8 +31,7 @@ std::optional<Overflow> overflow_argument(CommandContext& context, std::string_v
   if (equals_ignore_case(word, "wrap")) return Overflow::kWrap;
   if (equals_ignore_case(word, "sat")) return Overflow::kSaturate;
   if (equals_ignore_case(word, "fail")) return Overflow::kFail;
-  context.reply.error("ERR Invalid OVERFLOW type specified");
-  return std::nullopt;
+  return refuse(context, "ERR Invalid OVERFLOW type specified");
 }
 
 // With `values` arguments behind the word.
@@ -50,9 +49,9 @@ bool parse_action(CommandContext& context, const KnownAction& known, std::span<c
   step.action = known.action;
   const auto type = FieldType::parse(values[0]);
   if (!type) {
-    context.reply.error(
+    return fail(
+        context,
         "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
-    return false;
   }
   step.type = *type;
   const auto offset = bit_offset_argument(context, values[1], type->bits);
@@ -82,10 +81,7 @@ std::optional<std::vector<Step>> parse_steps(CommandContext& context) {
     for (const KnownAction& candidate : kActions) {
       if (equals_ignore_case(args[at], candidate.word) && left >= candidate.values) known = &candidate;
     }
-    if (known == nullptr) {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
-    }
+    if (known == nullptr) return refuse(context, errors::kSyntax);
     Step step{.overflow = overflow};
     if (!parse_action(context, *known, args.subspan(at + 1, known->values), step)) return std::nullopt;
     steps.push_back(step);

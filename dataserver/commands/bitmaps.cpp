@@ -24,8 +24,7 @@ enum class Unit : std::uint8_t { kBytes, kBits };
 std::optional<Unit> unit_argument(CommandContext& context, std::size_t at) {
   if (at >= context.args.size() || equals_ignore_case(context.args[at], "byte")) return Unit::kBytes;
   if (equals_ignore_case(context.args[at], "bit")) return Unit::kBits;
-  context.reply.error(errors::kSyntax);
-  return std::nullopt;
+  return refuse(context, errors::kSyntax);
 }
 
 // A range as a client gives it, of a string of `size` bytes; negative positions count from its end. Empty if
@@ -84,8 +83,7 @@ std::optional<bitmaps::Operation> operation_argument(CommandContext& context, st
   if (equals_ignore_case(word, "or")) return bitmaps::Operation::kOr;
   if (equals_ignore_case(word, "xor")) return bitmaps::Operation::kXor;
   if (equals_ignore_case(word, "not")) return bitmaps::Operation::kNot;
-  context.reply.error(errors::kSyntax);
-  return std::nullopt;
+  return refuse(context, errors::kSyntax);
 }
 
 void setbit(CommandContext& context) {

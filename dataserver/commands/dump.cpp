@@ -149,23 +149,17 @@ std::optional<RestoreOptions> restore_options(CommandContext& context) {
     } else if (equals_ignore_case(args[i], "idletime") && has_value && !has_frequency) {
       const auto seconds = integer_argument(context, args[++i]);
       if (!seconds) return std::nullopt;
-      if (*seconds < 0) {
-        context.reply.error("ERR Invalid IDLETIME value, must be >= 0");
-        return std::nullopt;
-      }
+      if (*seconds < 0) return refuse(context, "ERR Invalid IDLETIME value, must be >= 0");
       has_idle_time = true;
       options.idle_seconds = *seconds;
     } else if (equals_ignore_case(args[i], "freq") && has_value && !has_idle_time) {
       const auto frequency = integer_argument(context, args[++i]);
       if (!frequency) return std::nullopt;
-      if (*frequency < 0 || *frequency > kFrequencyMax) {
-        context.reply.error("ERR Invalid FREQ value, must be >= 0 and <= 255");
-        return std::nullopt;
-      }
+      if (*frequency < 0 || *frequency > kFrequencyMax)
+        return refuse(context, "ERR Invalid FREQ value, must be >= 0 and <= 255");
       has_frequency = true;  // and counts for nothing: there is no LFU policy
     } else {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
+      return refuse(context, errors::kSyntax);
     }
   }
   return options;

@@ -35,20 +35,12 @@ std::optional<ExpireRule> parse_rule(CommandContext& context) {
                  : equals_ignore_case(word, "gt") ? &rule.gt
                  : equals_ignore_case(word, "lt") ? &rule.lt
                                                   : nullptr;
-    if (flag == nullptr) {
-      context.reply.error(fmt::format("ERR Unsupported option {}", until_nul(word)));
-      return std::nullopt;
-    }
+    if (flag == nullptr) return refuse(context, fmt::format("ERR Unsupported option {}", until_nul(word)));
     *flag = true;
   }
-  if (rule.nx && (rule.xx || rule.gt || rule.lt)) {
-    context.reply.error("ERR NX and XX, GT or LT options at the same time are not compatible");
-    return std::nullopt;
-  }
-  if (rule.gt && rule.lt) {
-    context.reply.error("ERR GT and LT options at the same time are not compatible");
-    return std::nullopt;
-  }
+  if (rule.nx && (rule.xx || rule.gt || rule.lt))
+    return refuse(context, "ERR NX and XX, GT or LT options at the same time are not compatible");
+  if (rule.gt && rule.lt) return refuse(context, "ERR GT and LT options at the same time are not compatible");
   return rule;
 }
 

@@ -122,10 +122,7 @@ std::optional<std::vector<std::string>> add_libraries(CommandContext& context) {
   Result<NewLibraries> added = read_new_libraries(*find_command(context.args).row, context.args, *functions);
   std::string why = added ? std::string() : added.error().message;
   if (added && context.scripts != nullptr) why = check_new_libraries(*added, *functions, *context.scripts);
-  if (!why.empty()) {
-    context.reply.error(why);
-    return std::nullopt;
-  }
+  if (!why.empty()) return refuse(context, why);
   if (added->replaces_all) functions->clear();
   std::vector<std::string> names;
   for (auto& [name, code] : added->codes) {

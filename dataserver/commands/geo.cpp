@@ -22,8 +22,7 @@ std::optional<geo::Position> position_argument(CommandContext& context, std::str
   if (!y) return std::nullopt;
   const geo::Position position{*x, *y};
   if (geo::is_on_map(position)) return position;
-  context.reply.error(fmt::format("ERR invalid longitude,latitude pair {:f},{:f}", *x, *y));
-  return std::nullopt;
+  return refuse(context, fmt::format("ERR invalid longitude,latitude pair {:f},{:f}", *x, *y));
 }
 
 std::optional<double> unit_argument(CommandContext& context, std::string_view unit) {
@@ -35,8 +34,7 @@ std::optional<double> unit_argument(CommandContext& context, std::string_view un
   for (const Unit& known : kUnits) {
     if (equals_ignore_case(unit, known.name)) return known.metres;
   }
-  context.reply.error("ERR unsupported unit provided. please use M, KM, FT, MI");
-  return std::nullopt;
+  return refuse(context, "ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
 void reply_position(CommandContext& context, const geo::Position& position) {

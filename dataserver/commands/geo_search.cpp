@@ -67,10 +67,7 @@ class SearchReader {
       if (is_answered_) return std::nullopt;
     }
     const std::string conflict = find_conflict();
-    if (!conflict.empty()) {
-      context_.reply.error(conflict);
-      return std::nullopt;
-    }
+    if (!conflict.empty()) return refuse(context_, conflict);
     return search_;
   }
 

@@ -22,14 +22,10 @@ constexpr std::string_view kCorrupt = "INVALIDOBJ Corrupted HLL object detected"
 
 // The bytes at `place`, which is not empty; none after replying with an error.
 std::optional<std::string_view> bytes_at(CommandContext& context, const Place& place, IntText& scratch) {
-  if (place.entry->type() != ValueType::kString) {
-    context.reply.error(errors::kWrongType);
-    return std::nullopt;
-  }
+  if (place.entry->type() != ValueType::kString) return refuse(context, errors::kWrongType);
   const std::string_view bytes = place.entry->text(scratch);
   if (hyperloglog::is_one(bytes)) return bytes;
-  context.reply.error(kNotOne);
-  return std::nullopt;
+  return refuse(context, kNotOne);
 }
 
 void store(CommandContext& context, const HashedKey& key, Place& place, std::string& bytes) {
@@ -63,8 +59,7 @@ bool merge_keys(CommandContext& context, std::size_t first, Registers& registers
     if (!bytes) return false;
     has_dense = has_dense || hyperloglog::is_dense(*bytes);
     if (hyperloglog::merge(*bytes, registers)) continue;
-    context.reply.error(kCorrupt);
-    return false;
+    return fail(context, kCorrupt);
   }
   return true;
 }

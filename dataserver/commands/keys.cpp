@@ -47,11 +47,9 @@ std::optional<CopyOptions> parse_copy_options(CommandContext& context) {
       if (!db) return std::nullopt;
       if (*db == 0) continue;
       const bool is_int = *db == static_cast<std::int32_t>(*db);
-      context.reply.error(is_int ? errors::kDbIndex : errors::kNotInt32);
-      return std::nullopt;
+      return refuse(context, is_int ? errors::kDbIndex : errors::kNotInt32);
     } else {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
+      return refuse(context, errors::kSyntax);
     }
   }
   return options;

@@ -36,14 +36,11 @@ std::optional<LcsOptions> parse_options(CommandContext& context) {
       if (!value) return std::nullopt;
       options.match_length_min = *value;
     } else {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
+      return refuse(context, errors::kSyntax);
     }
   }
-  if (options.length_only && options.matches) {
-    context.reply.error("ERR If you want both the length and indexes, please just use IDX.");
-    return std::nullopt;
-  }
+  if (options.length_only && options.matches)
+    return refuse(context, "ERR If you want both the length and indexes, please just use IDX.");
   return options;
 }
 

@@ -45,26 +45,18 @@ std::optional<PopArguments> parse_pop(CommandContext& context) {
   const auto args = context.args;
   const auto keys = bounded_argument(context, args[1], 1, "ERR numkeys should be greater than 0");
   if (!keys) return std::nullopt;
-  if (static_cast<std::uint64_t>(*keys) >= args.size() - 2) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (static_cast<std::uint64_t>(*keys) >= args.size() - 2) return refuse(context, errors::kSyntax);
   PopArguments parsed{.keys = static_cast<std::size_t>(*keys)};
   const auto end = end_argument(context, args[2 + parsed.keys]);
   if (!end) return std::nullopt;
   parsed.end = *end;
   const auto options = args.subspan(3 + parsed.keys);
   if (options.empty()) return parsed;
-  if (!equals_ignore_case(options[0], "count") || options.size() == 1) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (!equals_ignore_case(options[0], "count") || options.size() == 1)
+    return refuse(context, errors::kSyntax);
   const auto count = bounded_argument(context, options[1], 1, "ERR count should be greater than 0");
   if (!count) return std::nullopt;
-  if (options.size() > 2) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (options.size() > 2) return refuse(context, errors::kSyntax);
   parsed.count = *count;
   return parsed;
 }

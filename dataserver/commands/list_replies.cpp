@@ -11,8 +11,7 @@ namespace ringhold {
 std::optional<ListEnd> end_argument(CommandContext& context, std::string_view word) {
   if (equals_ignore_case(word, "left")) return ListEnd::kFront;
   if (equals_ignore_case(word, "right")) return ListEnd::kBack;
-  context.reply.error(errors::kSyntax);
-  return std::nullopt;
+  return refuse(context, errors::kSyntax);
 }
 
 bool reply_if_wrong_type(CommandContext& context, const lists::List& list) {

@@ -23,10 +23,10 @@ bool parse_rank(CommandContext& context, std::string_view text, PositionSearch& 
   const auto rank = integer_argument(context, text);
   if (!rank) return false;
   if (*rank == 0) {
-    context.reply.error(
+    return fail(
+        context,
         "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative "
         "to start from the end of the list");
-    return false;
   }
   search.from = *rank < 0 ? ListEnd::kBack : ListEnd::kFront;
   search.rank = static_cast<std::uint64_t>(*rank);
@@ -51,8 +51,7 @@ std::optional<PositionSearch> parse_search(CommandContext& context) {
       if (!items) return std::nullopt;
       search.items_max = *items == 0 ? List::kAll : static_cast<std::size_t>(*items);
     } else {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
+      return refuse(context, errors::kSyntax);
     }
   }
   return search;

@@ -43,15 +43,12 @@ const Entry* entry_or_reply_null(CommandContext& context) {
 // checked.
 bool samples_ok(CommandContext& context) {
   for (std::size_t i = 3; i < context.args.size(); i += 2) {
-    if (!equals_ignore_case(context.args[i], "samples") || i + 1 == context.args.size()) {
-      context.reply.error(errors::kSyntax);
-      return false;
-    }
+    if (!equals_ignore_case(context.args[i], "samples") || i + 1 == context.args.size())
+      return fail(context, errors::kSyntax);
     const auto samples = integer_argument(context, context.args[i + 1]);
     if (!samples) return false;
     if (*samples >= 0) continue;
-    context.reply.error(errors::kSyntax);
-    return false;
+    return fail(context, errors::kSyntax);
   }
   return true;
 }

@@ -15,18 +15,14 @@ std::optional<RandomArguments> random_arguments(CommandContext& context, std::st
   const auto count = integer_argument(context, args[2]);
   if (!count) return std::nullopt;
   const bool with_values = args.size() == 4 && equals_ignore_case(args[3], with_word);
-  std::string_view error;
   if (*count < -kCountMax) {
-    error = "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
-  } else if (args.size() > 3 && !with_values) {
-    error = errors::kSyntax;
-  } else if (with_values && (*count < -kCountMax / 2 || *count > kCountMax / 2)) {
-    error = "ERR value is out of range";
+    return refuse(
+        context,
+        "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807");
   }
-  if (!error.empty()) {
-    context.reply.error(error);
-    return std::nullopt;
-  }
+  if (args.size() > 3 && !with_values) return refuse(context, errors::kSyntax);
+  if (with_values && (*count < -kCountMax / 2 || *count > kCountMax / 2))
+    return refuse(context, "ERR value is out of range");
   return RandomArguments{.count = static_cast<std::size_t>(*count < 0 ? -*count : *count),
                          .repeated = *count < 0,
                          .with_values = with_values};
@@ -36,8 +32,7 @@ std::optional<std::size_t> picks_of(CommandContext& context, const RandomArgumen
   if (!how.repeated) return std::min(how.count, size);
   if (size == 0) return 0;
   if (how.count <= limits::kRandomPicksMax) return how.count;
-  context.reply.error("ERR value is out of range");
-  return std::nullopt;
+  return refuse(context, "ERR value is out of range");
 }
 
 }  // namespace ringhold

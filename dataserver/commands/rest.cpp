@@ -77,21 +77,16 @@ std::optional<RestOptions> parse(CommandContext& context, std::size_t first, Tak
   RestOptions options;
   for (std::size_t i = first; i < context.args.size(); i += 2) {
     std::optional<std::string_view>* option = option_named(options, context.args[i], takes);
-    if (option == nullptr || option->has_value() || i + 1 == context.args.size()) {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
-    }
+    if (option == nullptr || option->has_value() || i + 1 == context.args.size())
+      return refuse(context, errors::kSyntax);
     *option = context.args[i + 1];
   }
   for (const auto& tags : {options.match, options.nomatch, options.ifrange}) {
     if (!tags || is_tag_list(*tags)) continue;
-    context.reply.error("ERR tags are *, or 16 hexadecimal digits each, separated by commas");
-    return std::nullopt;
+    return refuse(context, "ERR tags are *, or 16 hexadecimal digits each, separated by commas");
   }
-  if (options.range && !parse_byte_range(*options.range)) {
-    context.reply.error("ERR a range is FIRST-LAST, FIRST- or -COUNT, in bytes");
-    return std::nullopt;
-  }
+  if (options.range && !parse_byte_range(*options.range))
+    return refuse(context, "ERR a range is FIRST-LAST, FIRST- or -COUNT, in bytes");
   return options;
 }
 
@@ -119,14 +114,11 @@ bool matches(const Subject& subject, std::string_view tags) {
 // Whether a write may go ahead; else an error has been replied.
 bool may_write(CommandContext& context, const Subject& subject, const RestOptions& options) {
   if (options.match && !matches(subject, *options.match)) {
-    context.reply.error(subject.place ? "PRECONDITION the key holds another value"
-                                      : "PRECONDITION there is no such key");
-    return false;
+    return fail(context, subject.place ? "PRECONDITION the key holds another value"
+                                       : "PRECONDITION there is no such key");
   }
-  if (options.nomatch && matches(subject, *options.nomatch)) {
-    context.reply.error("PRECONDITION the key exists, with a value that the condition excludes");
-    return false;
-  }
+  if (options.nomatch && matches(subject, *options.nomatch))
+    return fail(context, "PRECONDITION the key exists, with a value that the condition excludes");
   return true;
 }
 
@@ -176,10 +168,7 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   }
   // Before the conditions: they do not count where there would be an error without them (RFC 9110, 13.2.1).
   const ValueType type = place.entry->type();
-  if (!has_http_body(type)) {
-    context.reply.error(errors::kWrongType);
-    return std::nullopt;
-  }
+  if (!has_http_body(type)) return refuse(context, errors::kWrongType);
   Subject subject = subject_of(place, true);
   if (options->match && !matches(subject, *options->match)) {
     may_write(context, subject, {.match = options->match});

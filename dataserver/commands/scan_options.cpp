@@ -21,15 +21,13 @@ std::optional<std::uint64_t> cursor_argument(CommandContext& context, std::strin
   errno = 0;
   const auto cursor = std::strtoull(terminated.c_str(), &end, 10);
   if (!blank && *end == '\0' && errno != ERANGE) return cursor;
-  context.reply.error("ERR invalid cursor");
-  return std::nullopt;
+  return refuse(context, "ERR invalid cursor");
 }
 
 std::optional<Glob> pattern_argument(CommandContext& context, std::string_view text) {
   Result<Glob> pattern = Glob::parse(text);
   if (pattern) return std::move(*pattern);
-  context.reply.error(pattern.error().message);
-  return std::nullopt;
+  return refuse(context, pattern.error().message);
 }
 
 std::optional<ScanOptions> scan_options(CommandContext& context, std::size_t first, ScanOf of) {
@@ -52,8 +50,7 @@ std::optional<ScanOptions> scan_options(CommandContext& context, std::size_t fir
       options.type = context.args[i + 1];
       continue;
     }
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
+    return refuse(context, errors::kSyntax);
   }
   return options;
 }

@@ -73,8 +73,7 @@ bool take_option(CommandContext& context, SortArguments& parsed, bool may_store,
     parsed.gets.push_back(args[++i]);
     return parsed.gets.back() == "#" || !reply_if_denied(context, "GET");
   } else {
-    context.reply.error(errors::kSyntax);
-    return false;
+    return fail(context, errors::kSyntax);
   }
   return true;
 }

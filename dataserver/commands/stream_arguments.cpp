@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/command/error_text.h"
+#include "dataserver/commands/arguments.h"
 
 namespace ringhold {
 
@@ -25,10 +26,7 @@ std::optional<StreamId> bound_argument(CommandContext& context, std::string_view
   const std::uint64_t number = bound == Bound::kFirst ? 0 : StreamId::kMax;
   const bool is_excluded = text.size() > 1 && text.front() == '(';
   const auto id = is_excluded ? parse_stream_id(text.substr(1), number) : parse_stream_bound(text, number);
-  if (!id) {
-    context.reply.error(errors::kStreamId);
-    return std::nullopt;
-  }
+  if (!id) return refuse(context, errors::kStreamId);
   if (!is_excluded) return id;
   const auto next = bound == Bound::kFirst ? id->next() : id->previous();
   if (!next)

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 
@@ -35,8 +36,7 @@ std::optional<GroupOptions> group_options(CommandContext& context, bool may_make
       if (!read) return std::nullopt;
       options.read = *read;
       if (*read >= 0 || *read == StreamGroup::kNotKnown) continue;
-      context.reply.error("ERR value for ENTRIESREAD must be positive or -1");
-      return std::nullopt;
+      return refuse(context, "ERR value for ENTRIESREAD must be positive or -1");
     } else {
       reply_bad_subcommand(context, "XGROUP");
       return std::nullopt;

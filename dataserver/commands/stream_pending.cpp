@@ -8,6 +8,7 @@
 
 #include "common/base/text.h"
 #include "common/command/error_text.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
@@ -67,20 +68,14 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
   PendingArguments parsed;
   std::size_t at = 3;
   const bool has_idle = args.size() > 5 && equals_ignore_case(args[3], "idle");
-  if (args.size() < 6 || args.size() > 9) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (args.size() < 6 || args.size() > 9) return refuse(context, errors::kSyntax);
   if (has_idle) {
     const auto idle = integer_argument(context, args[4]);
     if (!idle) return std::nullopt;
     parsed.idle_min = *idle;
     at = 5;
   }
-  if (args.size() < at + 3) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (args.size() < at + 3) return refuse(context, errors::kSyntax);
   const auto count = integer_argument(context, args[at + 2]);
   if (!count) return std::nullopt;
   parsed.count = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
@@ -197,8 +192,7 @@ bool take_claim_option(CommandContext& context, std::size_t& at, ClaimOptions& o
     if (!last) return false;
     options.last = *last;
   } else {
-    context.reply.error(fmt::format("ERR Unrecognized XCLAIM option '{}'", until_nul(word)));
-    return false;
+    return fail(context, fmt::format("ERR Unrecognized XCLAIM option '{}'", until_nul(word)));
   }
   return true;
 }
@@ -245,14 +239,10 @@ std::optional<AutoclaimOptions> autoclaim_options(CommandContext& context) {
       constexpr std::int64_t kCountMax = std::numeric_limits<std::int64_t>::max() / 16;
       const auto count = bounded_argument(context, args[++i], 1, "ERR COUNT must be > 0");
       if (!count) return std::nullopt;
-      if (*count > kCountMax) {
-        context.reply.error("ERR COUNT must be > 0");
-        return std::nullopt;
-      }
+      if (*count > kCountMax) return refuse(context, "ERR COUNT must be > 0");
       options.count = static_cast<std::size_t>(*count);
     } else {
-      context.reply.error(errors::kSyntax);
-      return std::nullopt;
+      return refuse(context, errors::kSyntax);
     }
   }
   return options;

@@ -8,6 +8,7 @@
 #include "common/command/command_table.h"
 #include "common/command/error_text.h"
 #include "common/command/wait_time.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
@@ -37,28 +38,19 @@ class ReadParser {
     for (at_ = 1; at_ < context_.args.size() && parsed_.keys_at == 0; ++at_) {
       if (!take_option()) return std::nullopt;
     }
-    if (parsed_.keys_at == 0) return refuse(errors::kSyntax);
-    if (is_of_group_ && !parsed_.group) return refuse("ERR Missing GROUP option for XREADGROUP");
+    if (parsed_.keys_at == 0) return refuse(context_, errors::kSyntax);
+    if (is_of_group_ && !parsed_.group) return refuse(context_, "ERR Missing GROUP option for XREADGROUP");
     return parsed_;
   }
 
  private:
-  std::nullopt_t refuse(std::string_view error) {
-    context_.reply.error(error);
-    return std::nullopt;
-  }
-  bool fail(std::string_view error) {
-    context_.reply.error(error);
-    return false;
-  }
-
   bool take_option() {
     const auto args = context_.args;
     const std::string_view word = args[at_];
     const std::size_t more = args.size() - at_ - 1;
     if (equals_ignore_case(word, "block") && more > 0) {
       const auto time = parse_wait_ms(args[++at_]);
-      return time || fail(time.error().message);
+      return time || fail(context_, time.error().message);
     }
     if (equals_ignore_case(word, "count") && more > 0) {
       const auto count = integer_argument(context_, args[++at_]);
@@ -67,20 +59,20 @@ class ReadParser {
     }
     if (equals_ignore_case(word, "streams") && more > 0) return take_streams();
     if (equals_ignore_case(word, "group") && more > 1) {
-      if (!is_of_group_) return fail(only_for_groups("GROUP"));
+      if (!is_of_group_) return fail(context_, only_for_groups("GROUP"));
       parsed_.group = args[at_ + 1];
       parsed_.consumer = args[at_ + 2];
       at_ += 2;
       return true;
     }
-    if (!equals_ignore_case(word, "noack")) return fail(errors::kSyntax);
+    if (!equals_ignore_case(word, "noack")) return fail(context_, errors::kSyntax);
     parsed_.acknowledges = true;
-    return is_of_group_ || fail(only_for_groups("NOACK"));
+    return is_of_group_ || fail(context_, only_for_groups("NOACK"));
   }
 
   bool take_streams() {
     const std::size_t both = context_.args.size() - at_ - 1;
-    if (both % 2 != 0) return fail(kUnbalancedStreams);
+    if (both % 2 != 0) return fail(context_, kUnbalancedStreams);
     parsed_.keys_at = at_ + 1;
     parsed_.keys = both / 2;
     return true;
@@ -219,17 +211,16 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
   if (part.group == nullptr) {
-    context.reply.error(
-        fmt::format("NOGROUP No such key '{}' or consumer group '{}' in XREADGROUP with GROUP option",
-                    until_nul(key), until_nul(*arguments.group)));
-    return false;
+    return fail(context,
+                fmt::format("NOGROUP No such key '{}' or consumer group '{}' in XREADGROUP with GROUP option",
+                            until_nul(key), until_nul(*arguments.group)));
   }
   if (id == "$") {
-    context.reply.error(
+    return fail(
+        context,
         "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
         "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return "
         "an empty result set.");
-    return false;
   }
   const auto after = parse_stream_id(id);
   if (id == ">" || after == kLastStreamId) {
@@ -240,10 +231,7 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
     if (part.count > 0) parts.push_back(part);
     return true;
   }
-  if (!after) {
-    context.reply.error(errors::kStreamId);
-    return false;
-  }
+  if (!after) return fail(context, errors::kStreamId);
   part.is_history = true;
   if (const StreamConsumer* consumer = part.group->consumer(arguments.consumer); consumer != nullptr) {
     const auto next = after->next();

@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
@@ -67,34 +68,27 @@ class AddArguments {
       } else if (has_more && equals_ignore_case(word, "limit")) {
         const auto limit = integer_argument(context_, args[++at]);
         if (!limit) return std::nullopt;
-        if (*limit < 0) return refuse("ERR The LIMIT argument must be >= 0.");
+        if (*limit < 0) return refuse(context_, "ERR The LIMIT argument must be >= 0.");
         options.trim.limit = static_cast<std::uint64_t>(*limit);
         options.has_limit = true;
       } else if (is_add_ && equals_ignore_case(word, "nomkstream")) {
         options.makes_stream = false;
       } else if (is_add_) {
-        if (!parse_wanted(word)) return refuse(errors::kStreamId);
+        if (!parse_wanted(word)) return refuse(context_, errors::kStreamId);
         break;
       } else {
-        return refuse(errors::kSyntax);
+        return refuse(context_, errors::kSyntax);
       }
     }
     return is_sensible(options) ? std::optional(at) : std::nullopt;
   }
 
  private:
-  std::nullopt_t refuse(std::string_view error) {
-    context_.reply.error(error);
-    return std::nullopt;
-  }
-
   // [= | ~] threshold; `at` is at the word before it, then at its end.
   bool read_trim(Trim& trim, std::size_t& at) {
     const auto args = context_.args;
-    if (trim.by != Trim::By::kNothing) {
-      refuse("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
-      return false;
-    }
+    if (trim.by != Trim::By::kNothing)
+      return fail(context_, "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
     trim.by = equals_ignore_case(args[at], "maxlen") ? Trim::By::kLength : Trim::By::kId;
     ++at;
     if (at + 1 < args.size() && (args[at] == "~" || args[at] == "=")) trim.is_about = args[at++] == "~";
@@ -105,10 +99,7 @@ class AddArguments {
     }
     const auto length = integer_argument(context_, args[at]);
     if (!length) return false;
-    if (*length < 0) {
-      refuse("ERR The MAXLEN argument must be >= 0.");
-      return false;
-    }
+    if (*length < 0) return fail(context_, "ERR The MAXLEN argument must be >= 0.");
     trim.length = static_cast<std::uint64_t>(*length);
     return true;
   }

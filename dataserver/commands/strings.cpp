@@ -51,8 +51,7 @@ void set_with_time(CommandContext& context, TimeUnit unit, std::string_view comm
 // Redis counts arguments here, not in its table. Precondition: there are some.
 bool has_pairs(CommandContext& context, std::string_view error) {
   if (context.args.size() % 2 == 1) return true;
-  context.reply.error(error);
-  return false;
+  return fail(context, error);
 }
 
 // The first value that is too long, if any, is found before anything is stored.

@@ -41,25 +41,18 @@ std::optional<std::span<const std::string_view>> find_sources(CommandContext& co
   const auto count = integer_argument(context, args[0]);
   if (!count) return std::nullopt;
   if (*count < 1) {
-    context.reply.error("ERR at least 1 input key is needed for '" + std::string(request.command) +
-                        "' command");
-    return std::nullopt;
+    return refuse(context,
+                  "ERR at least 1 input key is needed for '" + std::string(request.command) + "' command");
   }
   const auto keys = static_cast<std::uint64_t>(*count);
-  if (keys > args.size() - 1) {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  }
+  if (keys > args.size() - 1) return refuse(context, errors::kSyntax);
   KeysAhead ahead(context.store, ArgumentKeys(args.subspan(1, keys)));
   for (const std::string_view key : args.subspan(1, keys)) {
     ahead.step();
     const Place place = find(context, key, Use::kRead);
     const bool fits =
         !place || place.entry->type() == ValueType::kZset || place.entry->type() == ValueType::kSet;
-    if (!fits) {
-      context.reply.error(errors::kWrongType);
-      return std::nullopt;
-    }
+    if (!fits) return refuse(context, errors::kWrongType);
     request.sources.emplace_back(place.entry, context.store.member_seed(key));
   }
   const auto size_of = [&request](std::size_t i) { return request.sources[i].size(); };
@@ -91,10 +84,6 @@ bool take_aggregate(Request& request, std::string_view word) {
 
 // False after replying with an error.
 bool take_options(CommandContext& context, Request& request, std::span<const std::string_view> options) {
-  const auto syntax_error = [&context] {
-    context.reply.error(errors::kSyntax);
-    return false;
-  };
   while (!options.empty()) {
     const std::string_view word = options[0];
     std::size_t taken = 1;
@@ -103,7 +92,7 @@ bool take_options(CommandContext& context, Request& request, std::span<const std
       if (!take_weights(context, request, options.subspan(1))) return false;
       taken += request.sources.size();
     } else if (request.combines_scores() && options.size() > 1 && equals_ignore_case(word, "aggregate")) {
-      if (!take_aggregate(request, options[1])) return syntax_error();
+      if (!take_aggregate(request, options[1])) return fail(context, errors::kSyntax);
       taken = 2;
     } else if (!request.stores && request.operation != ZsetOperation::kCount &&
                equals_ignore_case(word, "withscores")) {
@@ -115,7 +104,7 @@ bool take_options(CommandContext& context, Request& request, std::span<const std
       request.limit = *limit;
       taken = 2;
     } else {
-      return syntax_error();
+      return fail(context, errors::kSyntax);
     }
     options = options.subspan(taken);
   }

@@ -77,8 +77,7 @@ std::optional<ScoreRange> score_range_argument(CommandContext& context, std::str
   const auto low = parse_score_bound(min);
   const auto high = parse_score_bound(max);
   if (low && high) return ScoreRange{low->score, high->score, low->open, high->open};
-  context.reply.error("ERR min or max is not a float");
-  return std::nullopt;
+  return refuse(context, "ERR min or max is not a float");
 }
 
 std::optional<NameRange> name_range_argument(CommandContext& context, std::string_view min,
@@ -86,8 +85,7 @@ std::optional<NameRange> name_range_argument(CommandContext& context, std::strin
   const auto low = parse_name_bound(min);
   const auto high = parse_name_bound(max);
   if (low && high) return NameRange{*low, *high};
-  context.reply.error("ERR min or max not valid string range item");
-  return std::nullopt;
+  return refuse(context, "ERR min or max not valid string range item");
 }
 
 const Entry* zset_entry_or_reply(CommandContext& context, std::string_view key, bool& missing) {

@@ -56,8 +56,7 @@ bool take_option(CommandContext& context, RangeOptions& options, bool stores, st
   } else if (!options.by && equals_ignore_case(word, "byscore")) {
     options.by = RangeBy::kScore;
   } else {
-    context.reply.error(errors::kSyntax);
-    return false;
+    return fail(context, errors::kSyntax);
   }
   return true;
 }
@@ -102,14 +101,11 @@ std::optional<ZsetRange> parse_range(CommandContext& context, std::size_t at, Ra
                   .offset = options.offset,
                   .count = options.count};
   if (range.count != -1 && range.by == RangeBy::kRank) {
-    context.reply.error(
-        "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
-    return std::nullopt;
+    return refuse(context,
+                  "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
   }
-  if (range.with_scores && range.by == RangeBy::kName) {
-    context.reply.error("ERR syntax error, WITHSCORES not supported in combination with BYLEX");
-    return std::nullopt;
-  }
+  if (range.with_scores && range.by == RangeBy::kName)
+    return refuse(context, "ERR syntax error, WITHSCORES not supported in combination with BYLEX");
   if (!parse_bounds(context, range, at)) return std::nullopt;
   return range;
 }

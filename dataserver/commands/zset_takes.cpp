@@ -72,10 +72,7 @@ std::optional<ZmpopArguments> parse_zmpop(CommandContext& context) {
   const auto args = context.args;
   const auto keys = bounded_argument(context, args[1], 1, "ERR numkeys should be greater than 0");
   if (!keys) return std::nullopt;
-  const auto syntax_error = [&context] {
-    context.reply.error(errors::kSyntax);
-    return std::nullopt;
-  };
+  const auto syntax_error = [&context] { return refuse(context, errors::kSyntax); };
   if (static_cast<std::uint64_t>(*keys) >= args.size() - 2) return syntax_error();
   ZmpopArguments parsed{.keys = static_cast<std::size_t>(*keys)};
   const std::string_view where = args[2 + parsed.keys];
