@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "dataserver/commands/handler.h"
@@ -40,11 +41,35 @@ std::optional<std::int64_t> integer_argument(CommandContext& context, std::strin
 std::optional<std::int64_t> bounded_argument(CommandContext& context, std::string_view text, std::int64_t min,
                                              std::string_view error);
 
+// Of LMPOP and ZMPOP: numkeys key [key ...] <front | back> [COUNT count], where `front` and `back` are the
+// command's words for the two ends. Nullopt after replying with an error.
+struct PopArguments {
+  std::span<const std::string_view> keys;
+  bool from_front = true;
+  std::int64_t count = 1;
+};
+std::optional<PopArguments> pop_arguments(CommandContext& context, std::span<const std::string_view> args,
+                                          std::string_view front, std::string_view back);
+
 // Checks the time-out of a blocking command. True after replying with an error.
 bool reply_if_no_time(CommandContext& context, std::string_view wait_time);
 
 // "ERR invalid expire time in 'set' command"
 void reply_invalid_expire(CommandContext& context, std::string_view command);
+
+// True after replying that the key of a List, Stream or Zset has another type.
+template <typename Value>
+bool reply_if_wrong_type(CommandContext& context, const Value& value) {
+  if (!value.is_wrong_type()) return false;
+  context.reply.error(errors::kWrongType);
+  return true;
+}
+
+// An element of a collection, as a bulk string.
+inline void reply_item(CommandContext& context, const StringValue& item) {
+  IntText scratch;
+  context.reply.bulk(item.text(scratch));
+}
 
 // The unit of a time argument.
 enum class TimeUnit : std::uint8_t { kSeconds, kMilliseconds };

@@ -19,17 +19,12 @@ std::optional<hashes::Fields> fields_or_error(CommandContext& context, std::stri
   return fields;
 }
 
-void reply_text(CommandContext& context, const StringValue& value) {
-  IntText scratch;
-  context.reply.bulk(value.text(scratch));
-}
-
 void reply_all(CommandContext& context, const hashes::Fields& fields) {
   if (fields.table() != nullptr && reply_slowly(context, *fields.table(), MemberReplyForm::kMap)) return;
   context.reply.map(fields.size());
   fields.for_each([&context](const StringValue& field, const StringValue& value) {
-    reply_text(context, field);
-    reply_text(context, value);
+    reply_item(context, field);
+    reply_item(context, value);
   });
 }
 
@@ -66,8 +61,8 @@ void reply_random_fields(CommandContext& context, const Fields& fields, const Ra
   pick_fields(context, fields, how, [&](const StringValue& field, const StringValue& value) {
     if (bound.is_over()) return;
     if (pairs) context.reply.array(2);
-    reply_text(context, field);
-    if (how.with_values) reply_text(context, value);
+    reply_item(context, field);
+    if (how.with_values) reply_item(context, value);
   });
 }
 
@@ -101,8 +96,8 @@ void scan_packed(CommandContext& context, const Fields& fields, const ScanOption
   for_each_match([&found](const StringValue&, const StringValue&) { ++found; });
   reply_scan_head(context, 0, found * 2);
   for_each_match([&context](const StringValue& field, const StringValue& value) {
-    reply_text(context, field);
-    reply_text(context, value);
+    reply_item(context, field);
+    reply_item(context, value);
   });
 }
 
@@ -114,14 +109,14 @@ void hkeys(CommandContext& context) {
   const auto fields = fields_or_error(context, context.args[1]);
   if (!fields || reply_slowly(context, *fields, MemberReplyForm::kFields)) return;
   context.reply.array(fields->size());
-  fields->for_each([&context](const StringValue& field, const StringValue&) { reply_text(context, field); });
+  fields->for_each([&context](const StringValue& field, const StringValue&) { reply_item(context, field); });
 }
 
 void hvals(CommandContext& context) {
   const auto fields = fields_or_error(context, context.args[1]);
   if (!fields || reply_slowly(context, *fields, MemberReplyForm::kValues)) return;
   context.reply.array(fields->size());
-  fields->for_each([&context](const StringValue&, const StringValue& value) { reply_text(context, value); });
+  fields->for_each([&context](const StringValue&, const StringValue& value) { reply_item(context, value); });
 }
 
 void hrandfield(CommandContext& context) {
@@ -137,7 +132,7 @@ void hrandfield(CommandContext& context) {
   if (counted) return reply_random_fields(context, *fields, how);
   if (fields->empty()) return context.reply.null();
   pick_fields(context, *fields, how,
-              [&context](const StringValue& field, const StringValue&) { reply_text(context, field); });
+              [&context](const StringValue& field, const StringValue&) { reply_item(context, field); });
 }
 
 // The options of a key that is missing or of another type are not looked at, as in Redis.

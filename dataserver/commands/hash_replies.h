@@ -13,8 +13,6 @@ namespace ringhold {
 // is not a hash.
 std::optional<hashes::Fields> fields_or_error(CommandContext& context, std::string_view key);
 
-void reply_text(CommandContext& context, const StringValue& value);
-
 // Replies with all fields and values, in pieces if there are many.
 void reply_all(CommandContext& context, const hashes::Fields& fields);
 

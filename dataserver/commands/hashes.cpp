@@ -38,7 +38,7 @@ void reply_count(CommandContext& context, const hashes::CountResult& result) {
 
 void reply_value(CommandContext& context, const std::optional<StringValue>& value) {
   if (value) {
-    reply_text(context, *value);
+    reply_item(context, *value);
   } else {
     context.reply.null();
   }

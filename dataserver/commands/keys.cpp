@@ -32,37 +32,26 @@ void rename_key(CommandContext& context, IfTaken if_taken) {
   context.reply.integer(1);
 }
 
-struct CopyOptions {
-  bool replace = false;
-};
-
-// There is one database, number 0. Empty after replying with an error.
-std::optional<CopyOptions> parse_copy_options(CommandContext& context) {
-  CopyOptions options;
+void copy(CommandContext& context) {
+  bool replaces = false;
   for (std::size_t i = 3; i < context.args.size(); ++i) {
     if (equals_ignore_case(context.args[i], "replace")) {
-      options.replace = true;
+      replaces = true;
     } else if (equals_ignore_case(context.args[i], "db") && i + 1 < context.args.size()) {
       const auto db = integer_argument(context, context.args[++i]);
-      if (!db) return std::nullopt;
-      if (*db == 0) continue;
+      if (!db) return;
+      // There is one database, number 0.
       const bool is_int = *db == static_cast<std::int32_t>(*db);
-      return refuse(context, is_int ? errors::kDbIndex : errors::kNotInt32);
+      if (*db != 0) return context.reply.error(is_int ? errors::kDbIndex : errors::kNotInt32);
     } else {
-      return refuse(context, errors::kSyntax);
+      return context.reply.error(errors::kSyntax);
     }
   }
-  return options;
-}
-
-void copy(CommandContext& context) {
-  const auto options = parse_copy_options(context);
-  if (!options) return;
   const HashedKey from = context.store.hash(context.args[1]);
   const HashedKey to = context.store.hash(context.args[2]);
   if (from.bytes == to.bytes) return context.reply.error(errors::kSameObject);
   if (!context.store.find(from, context.now, Use::kRead)) return context.reply.integer(0);
-  if (!options->replace && context.store.find(to, context.now, Use::kWrite)) return context.reply.integer(0);
+  if (!replaces && context.store.find(to, context.now, Use::kWrite)) return context.reply.integer(0);
   context.store.copy(from, to, context.now);
   context.reply.integer(1);
 }

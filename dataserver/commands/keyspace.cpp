@@ -5,6 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/scan_options.h"
@@ -14,14 +15,9 @@ namespace ringhold::handlers {
 
 namespace {
 
-void reply_keys(CommandContext& context, const std::vector<std::string_view>& keys) {
-  context.reply.array(keys.size());
-  for (const std::string_view key : keys) context.reply.bulk(key);
-}
-
 void active_expiry(CommandContext& context) {
-  const std::optional<std::int64_t> active = parse_int64(context.args[2]);
-  if (!active) return context.reply.error(errors::kNotInteger);
+  const auto active = integer_argument(context, context.args[2]);
+  if (!active) return;
   context.store.set_active_expiry(*active != 0);
   context.reply.ok();
 }
@@ -35,10 +31,7 @@ void dbsize(CommandContext& context) {
 // the memory is freed in slices. FLUSHALL clears what its client can SELECT: database 0 of the others, or
 // what stands in its place behind a proxy's second door, and 1 to 15.
 void flush(CommandContext& context) {
-  const bool known = context.args.size() == 1 ||
-                     (context.args.size() == 2 && (equals_ignore_case(context.args[1], "async") ||
-                                                   equals_ignore_case(context.args[1], "sync")));
-  if (!known) return context.reply.error(errors::kSyntax);
+  if (!is_flush_option(context.args.subspan(1))) return context.reply.error(errors::kSyntax);
   Store& store = context.store;
   const Database hidden = store.database() == kOneRedis ? Database() : kOneRedis;
   if (equals_ignore_case(context.args[0], "flushdb") && !broken(Bug::kFlushdbFlushesAll)) {
@@ -63,7 +56,8 @@ void keys(CommandContext& context) {
         if (!entry.is_due(context.now) && pattern->matches(entry.key())) found.push_back(entry.key());
       },
       end_slot(database));
-  reply_keys(context, found);
+  context.reply.array(found.size());
+  for (const std::string_view key : found) context.reply.bulk(key);
 }
 
 void randomkey(CommandContext& context) {

@@ -34,42 +34,16 @@ void move(CommandContext& context, ListEnd from, ListEnd to) {
   context.reply.bulk(item);
 }
 
-struct PopArguments {
-  std::size_t keys = 0;
-  ListEnd end = ListEnd::kFront;
-  std::int64_t count = 1;
-};
-
-// numkeys key [key ...] <LEFT | RIGHT> [COUNT count]. Empty after replying with an error.
-std::optional<PopArguments> parse_pop(CommandContext& context) {
-  const auto args = context.args;
-  const auto keys = bounded_argument(context, args[1], 1, "ERR numkeys should be greater than 0");
-  if (!keys) return std::nullopt;
-  if (static_cast<std::uint64_t>(*keys) >= args.size() - 2) return refuse(context, errors::kSyntax);
-  PopArguments parsed{.keys = static_cast<std::size_t>(*keys)};
-  const auto end = end_argument(context, args[2 + parsed.keys]);
-  if (!end) return std::nullopt;
-  parsed.end = *end;
-  const auto options = args.subspan(3 + parsed.keys);
-  if (options.empty()) return parsed;
-  if (!equals_ignore_case(options[0], "count") || options.size() == 1)
-    return refuse(context, errors::kSyntax);
-  const auto count = bounded_argument(context, options[1], 1, "ERR count should be greater than 0");
-  if (!count) return std::nullopt;
-  if (options.size() > 2) return refuse(context, errors::kSyntax);
-  parsed.count = *count;
-  return parsed;
-}
-
-void pop_any(CommandContext& context, const PopArguments& parsed) {
-  for (const std::string_view key : context.args.subspan(2, parsed.keys)) {
+void pop_any_list(CommandContext& context, const PopArguments& parsed) {
+  for (const std::string_view key : parsed.keys) {
     List list(context.store, key, context.now, Use::kWrite);
     if (reply_if_wrong_type(context, list)) return;
     if (list.empty()) continue;
     BoundedReply bound(context.reply);
     context.reply.array(2);
     context.reply.bulk(key);
-    return pop_items(context, bound, list, parsed.end, parsed.count);
+    return pop_items(context, bound, list, parsed.from_front ? ListEnd::kFront : ListEnd::kBack,
+                     parsed.count);
   }
   context.reply.null_array();
 }
@@ -100,11 +74,8 @@ void blmove(CommandContext& context) {
 }
 
 void blmpop(CommandContext& context) {
-  const auto args = context.args;
-  context.args = args.subspan(1);
-  if (const auto parsed = parse_pop(context); parsed && !reply_if_no_time(context, args[1]))
-    pop_any(context, *parsed);
-  context.args = args;
+  const auto parsed = pop_arguments(context, context.args.subspan(2), "left", "right");
+  if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_list(context, *parsed);
 }
 
 void blpop(CommandContext& context) {
@@ -130,7 +101,8 @@ void rpoplpush(CommandContext& context) {
 }
 
 void lmpop(CommandContext& context) {
-  if (const auto parsed = parse_pop(context)) pop_any(context, *parsed);
+  if (const auto parsed = pop_arguments(context, context.args.subspan(1), "left", "right"))
+    pop_any_list(context, *parsed);
 }
 
 }  // namespace

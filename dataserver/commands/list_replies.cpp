@@ -14,17 +14,6 @@ std::optional<ListEnd> end_argument(CommandContext& context, std::string_view wo
   return refuse(context, errors::kSyntax);
 }
 
-bool reply_if_wrong_type(CommandContext& context, const lists::List& list) {
-  if (!list.is_wrong_type()) return false;
-  context.reply.error(errors::kWrongType);
-  return true;
-}
-
-void reply_item(CommandContext& context, const StringValue& item) {
-  IntText scratch;
-  context.reply.bulk(item.text(scratch));
-}
-
 void reply_items(CommandContext& context, BoundedReply& bound, const lists::List& list, std::size_t index,
                  std::size_t count, ListEnd towards) {
   ChunkedList* chunks = towards == ListEnd::kBack ? list.chunks() : nullptr;

@@ -15,10 +15,6 @@ namespace ringhold {
 // Parses LEFT or RIGHT. Nullopt after replying with an error.
 std::optional<ListEnd> end_argument(CommandContext& context, std::string_view word);
 
-// True after replying that the key has another type.
-bool reply_if_wrong_type(CommandContext& context, const lists::List& list);
-
-void reply_item(CommandContext& context, const StringValue& item);
 // Replies with an array of `count` items, beginning at `index`.
 void reply_items(CommandContext& context, BoundedReply& bound, const lists::List& list, std::size_t index,
                  std::size_t count, ListEnd towards);

@@ -7,6 +7,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
+#include "dataserver/store/score_range.h"
 
 namespace ringhold::handlers {
 
@@ -53,20 +54,6 @@ std::optional<std::size_t> index_in(const List& list, std::int64_t index) {
   return static_cast<std::size_t>(index);
 }
 
-// Items `first` to `last`, as LRANGE and LTRIM mean them.
-struct ItemRange {
-  std::size_t first = 0;
-  std::size_t count = 0;
-};
-ItemRange range_in(const List& list, std::int64_t first, std::int64_t last) {
-  const auto size = static_cast<std::int64_t>(list.size());
-  if (first < 0) first = std::max<std::int64_t>(0, first + size);
-  if (last < 0) last += size;
-  last = std::min(last, size - 1);
-  if (first > last) return {};
-  return {static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1)};
-}
-
 void lpush(CommandContext& context) {
   push(context, ListEnd::kFront, IfMissing::kCreate);
 }
@@ -111,7 +98,7 @@ void lrange(CommandContext& context) {
   if (!last) return;
   const List list(context.store, context.args[1], context.now, Use::kRead);
   if (reply_if_wrong_type(context, list)) return;
-  const ItemRange range = range_in(list, *first, *last);
+  const RankRange range = RankRange::between(*first, *last, list.size());
   BoundedReply bound(context.reply);
   reply_items(context, bound, list, range.first, range.count, ListEnd::kBack);
 }
@@ -123,7 +110,7 @@ void ltrim(CommandContext& context) {
   if (!last) return;
   List list(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, list)) return;
-  const ItemRange range = range_in(list, *first, *last);
+  const RankRange range = RankRange::between(*first, *last, list.size());
   list.drop(ListEnd::kBack, list.size() - range.first - range.count);
   list.drop(ListEnd::kFront, range.count == 0 ? list.size() : range.first);
   context.reply.ok();

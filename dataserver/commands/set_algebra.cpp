@@ -58,7 +58,7 @@ void reply_combined(CommandContext& context, SetOperation operation) {
   if (!result) return;
   sort_integers(result->members, context.store.options().encoding.set_integers);
   context.reply.set(result->members.size());
-  for (const StringValue& member : result->members) reply_member(context, member);
+  for (const StringValue& member : result->members) reply_item(context, member);
 }
 
 void store_combined(CommandContext& context, SetOperation operation) {

@@ -67,7 +67,7 @@ void pop_most(CommandContext& context, BoundedReply& bound, const SetMembers& se
       if (stay.contains(item)) {
         kept.push_back(name(item));
       } else if (!bound.is_over()) {
-        reply_member(context, name(item));
+        reply_item(context, name(item));
       }
     });
   });
@@ -112,7 +112,7 @@ void scan_packed(CommandContext& context, const SetMembers& set, const ScanOptio
     if (options.matches(member.text(scratch))) found.push_back(member);
   });
   reply_scan_head(context, 0, found.size());
-  for (const StringValue& member : found) reply_member(context, member);
+  for (const StringValue& member : found) reply_item(context, member);
 }
 
 void spop(CommandContext& context) {
@@ -149,7 +149,7 @@ void srandmember(CommandContext& context) {
   if (counted) context.reply.array(*picks);
   if (*picks == 0) return;
   pick_members(*set, how, context.seed.value(), [&](const StringValue& member) {
-    if (!bound.is_over()) reply_member(context, member);
+    if (!bound.is_over()) reply_item(context, member);
   });
 }
 

@@ -21,7 +21,6 @@ std::optional<SetMembers> members_or_error(CommandContext& context, std::string_
 std::optional<std::vector<SetMembers>> members_or_error(CommandContext& context,
                                                         std::span<const std::string_view> keys);
 
-void reply_member(CommandContext& context, const StringValue& member);
 // Replies with all members, as a set.
 void reply_members(CommandContext& context, BoundedReply& bound, const SetMembers& set);
 

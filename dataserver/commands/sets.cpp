@@ -28,16 +28,11 @@ std::optional<std::vector<SetMembers>> members_or_error(CommandContext& context,
   return sets;
 }
 
-void reply_member(CommandContext& context, const StringValue& member) {
-  IntText scratch;
-  context.reply.bulk(member.text(scratch));
-}
-
 void reply_members(CommandContext& context, BoundedReply& bound, const SetMembers& set) {
   if (set.table() != nullptr && reply_slowly(context, *set.table(), MemberReplyForm::kSet)) return;
   context.reply.set(set.size());
   set.for_each([&](const StringValue& member) {
-    if (!bound.is_over()) reply_member(context, member);
+    if (!bound.is_over()) reply_item(context, member);
   });
 }
 

@@ -67,12 +67,6 @@ std::optional<StreamRange> stream_range(CommandContext& context, std::string_vie
   return to ? std::optional(StreamRange{*from, *to}) : std::nullopt;
 }
 
-bool reply_if_wrong_type(CommandContext& context, const streams::Stream& stream) {
-  if (!stream.is_wrong_type()) return false;
-  context.reply.error(errors::kWrongType);
-  return true;
-}
-
 void reply_no_group(CommandContext& context, std::string_view key, std::string_view group) {
   context.reply.error(
       fmt::format("NOGROUP No such key '{}' or consumer group '{}'", until_nul(key), until_nul(group)));

@@ -34,9 +34,6 @@ std::optional<StreamRange> stream_range(CommandContext& context, std::string_vie
                                         std::string_view last);
 std::optional<StreamId> first_of_range(CommandContext& context, std::string_view text);
 
-// True after replying that the key has another type.
-bool reply_if_wrong_type(CommandContext& context, const streams::Stream& stream);
-
 // "-NOGROUP No such key ... or consumer group ..."
 void reply_no_group(CommandContext& context, std::string_view key, std::string_view group);
 

@@ -96,12 +96,6 @@ const Entry* zset_entry_or_reply(CommandContext& context, std::string_view key, 
   return nullptr;
 }
 
-bool reply_if_wrong_type(CommandContext& context, const zsets::Zset& zset) {
-  if (!zset.is_wrong_type()) return false;
-  context.reply.error(errors::kWrongType);
-  return true;
-}
-
 ScoredMembersReply::ScoredMembersReply(CommandContext& context, std::size_t members, bool with_scores)
     : reply_(context.reply), with_scores_(with_scores) {
   reply_.array(with_scores && reply_.version() == RespVersion::k2 ? 2 * members : members);

@@ -21,9 +21,6 @@ std::optional<NameRange> name_range_argument(CommandContext& context, std::strin
 template <typename Missing>
 std::optional<ZsetView> zset_to_read(CommandContext& context, std::string_view key, Missing&& missing);
 
-// True after replying that the key has another type.
-bool reply_if_wrong_type(CommandContext& context, const zsets::Zset& zset);
-
 // Writes members with or without scores: pairs in RESP3, a flat array in RESP2.
 class ScoredMembersReply {
  public:

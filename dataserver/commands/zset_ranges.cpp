@@ -110,20 +110,10 @@ std::optional<ZsetRange> parse_range(CommandContext& context, std::size_t at, Ra
   return range;
 }
 
-// Ranks from `first` to `last`, both included, of which negative ones count from the end.
-RankRange clamped(std::int64_t first, std::int64_t last, std::size_t members) {
-  const auto size = static_cast<std::int64_t>(members);
-  if (first < 0) first = std::max<std::int64_t>(0, size + first);
-  if (last < 0) last = size + last;
-  last = std::min(last, size - 1);
-  if (first > last) return {};
-  return {static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1)};
-}
-
 RankRange ranks_of(const ZsetView& view, const ZsetRange& range) {
   const bool forward = range.direction == Direction::kForward;
   if (range.by == RangeBy::kRank) {
-    const RankRange ranks = clamped(range.first, range.last, view.size());
+    const RankRange ranks = RankRange::between(range.first, range.last, view.size());
     return {forward ? ranks.first : view.size() - ranks.first - ranks.count, ranks.count};
   }
   if (range.offset < 0) return {};
@@ -225,7 +215,7 @@ void zremrangebyrank(CommandContext& context) {
   if (!first) return;
   const auto last = integer_argument(context, context.args[3]);
   if (!last) return;
-  remove_range(context, [&](const ZsetView& view) { return clamped(*first, *last, view.size()); });
+  remove_range(context, [&](const ZsetView& view) { return RankRange::between(*first, *last, view.size()); });
 }
 
 void zremrangebyscore(CommandContext& context) {

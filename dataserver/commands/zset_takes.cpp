@@ -61,38 +61,9 @@ void pop_end(CommandContext& context, End end) {
   });
 }
 
-struct ZmpopArguments {
-  std::size_t keys = 0;
-  End end = End::kLowest;
-  std::int64_t count = 1;
-};
-
-// numkeys key [key ...] <MIN | MAX> [COUNT count]. Empty after replying with an error.
-std::optional<ZmpopArguments> parse_zmpop(CommandContext& context) {
-  const auto args = context.args;
-  const auto keys = bounded_argument(context, args[1], 1, "ERR numkeys should be greater than 0");
-  if (!keys) return std::nullopt;
-  const auto syntax_error = [&context] { return refuse(context, errors::kSyntax); };
-  if (static_cast<std::uint64_t>(*keys) >= args.size() - 2) return syntax_error();
-  ZmpopArguments parsed{.keys = static_cast<std::size_t>(*keys)};
-  const std::string_view where = args[2 + parsed.keys];
-  if (equals_ignore_case(where, "max")) {
-    parsed.end = End::kHighest;
-  } else if (!equals_ignore_case(where, "min")) {
-    return syntax_error();
-  }
-  const auto options = args.subspan(3 + parsed.keys);
-  if (options.empty()) return parsed;
-  if (options.size() == 1 || !equals_ignore_case(options[0], "count")) return syntax_error();
-  const auto count = bounded_argument(context, options[1], 1, "ERR count should be greater than 0");
-  if (!count) return std::nullopt;
-  if (options.size() > 2) return syntax_error();
-  parsed.count = *count;
-  return parsed;
-}
-
-void pop_any(CommandContext& context, const ZmpopArguments& parsed) {
-  for (const std::string_view key : context.args.subspan(2, parsed.keys)) {
+void pop_any_zset(CommandContext& context, const PopArguments& parsed) {
+  const End end = parsed.from_front ? End::kLowest : End::kHighest;
+  for (const std::string_view key : parsed.keys) {
     Zset zset(context.store, key, context.now);
     if (reply_if_wrong_type(context, zset)) return;
     if (!zset.exists()) continue;
@@ -101,7 +72,7 @@ void pop_any(CommandContext& context, const ZmpopArguments& parsed) {
     context.reply.array(2);
     context.reply.bulk(key);
     context.reply.array(popped);
-    return pop(bound, zset, parsed.end, popped, [&context](std::string_view member, double score) {
+    return pop(bound, zset, end, popped, [&context](std::string_view member, double score) {
       context.reply.array(2);
       context.reply.bulk(member);
       context.reply.number(score);
@@ -173,11 +144,8 @@ void scan_packed(CommandContext& context, const PackedScores& packed, const Scan
 
 // They do not wait here: see common/command/rows_waiting.h.
 void bzmpop(CommandContext& context) {
-  const auto args = context.args;
-  context.args = args.subspan(1);
-  if (const auto parsed = parse_zmpop(context); parsed && !reply_if_no_time(context, args[1]))
-    pop_any(context, *parsed);
-  context.args = args;
+  const auto parsed = pop_arguments(context, context.args.subspan(2), "min", "max");
+  if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_zset(context, *parsed);
 }
 
 void bzpopmax(CommandContext& context) {
@@ -188,7 +156,8 @@ void bzpopmin(CommandContext& context) {
 }
 
 void zmpop(CommandContext& context) {
-  if (const auto parsed = parse_zmpop(context)) pop_any(context, *parsed);
+  if (const auto parsed = pop_arguments(context, context.args.subspan(1), "min", "max"))
+    pop_any_zset(context, *parsed);
 }
 
 void zpopmax(CommandContext& context) {

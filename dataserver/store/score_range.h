@@ -1,6 +1,7 @@
 // What ranges of a sorted set's members commands can ask for, besides ranks: by score, and by name.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
@@ -46,8 +47,18 @@ struct NameRange {
   bool is_empty() const;
 };
 
-// Members by rank.
+// Members by rank, or items of a list by index.
 struct RankRange {
+  // From `first` to `last`, both included, of which negative ones count from the end.
+  static RankRange between(std::int64_t first, std::int64_t last, std::size_t members) {
+    const auto size = static_cast<std::int64_t>(members);
+    if (first < 0) first = std::max<std::int64_t>(0, size + first);
+    if (last < 0) last += size;
+    last = std::min(last, size - 1);
+    if (first > last) return {};
+    return {static_cast<std::size_t>(first), static_cast<std::size_t>(last - first + 1)};
+  }
+
   std::size_t first = 0;
   std::size_t count = 0;
 };
