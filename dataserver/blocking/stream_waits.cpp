@@ -19,11 +19,6 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
              : nullptr;
 }
 
-std::size_t count_entries_after(const ItemsById& entries, const StreamId& after) {
-  const auto next = after.next();
-  return next ? entries.size() - entries.count_before(*next) : 0;
-}
-
 }  // namespace
 
 std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<const std::string_view> args) {
@@ -61,7 +56,7 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
 
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {
   const StreamValue* stream = stream_at(store, key, now);
-  return stream == nullptr ? 0 : count_entries_after(stream->entries(), after);
+  return stream == nullptr ? 0 : stream->size() - stream->entries().count_through(after);
 }
 
 GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now) {
@@ -70,7 +65,7 @@ GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view 
   const StreamGroup* found = stream->group(group);
   if (found == nullptr)
     return {0, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"};
-  return {count_entries_after(stream->entries(), found->last), {}};
+  return {stream->size() - stream->entries().count_through(found->last), {}};
 }
 
 }  // namespace ringhold

@@ -1,5 +1,6 @@
 // XINFO: what is known of a stream, its groups and their consumers.
 #include <algorithm>
+#include <concepts>
 
 #include "common/base/text.h"
 #include "dataserver/commands/handler_tables.h"
@@ -11,12 +12,16 @@ namespace {
 
 using streams::Stream;
 
-void reply_optional(CommandContext& context, std::optional<std::uint64_t> value) {
-  value ? context.reply.integer(static_cast<std::int64_t>(*value)) : context.reply.null();
+// One pair of a map.
+void reply_field(CommandContext& context, std::string_view name, std::string_view text) {
+  context.reply.bulk(name);
+  context.reply.bulk(text);
 }
 
-void reply_read(CommandContext& context, const StreamGroup& group) {
-  group.read == StreamGroup::kNotKnown ? context.reply.null() : context.reply.integer(group.read);
+template <std::integral Number>
+void reply_field(CommandContext& context, std::string_view name, Number number) {
+  context.reply.bulk(name);
+  context.reply.integer(static_cast<std::int64_t>(number));
 }
 
 // How many entries the group has yet to get; none: nobody knows.
@@ -29,27 +34,25 @@ std::optional<std::uint64_t> lag_of(const StreamValue& stream, const StreamGroup
   return read ? std::optional(added - *read) : std::nullopt;
 }
 
-// As Redis stores them, a hundred to a node.
-void reply_tree(CommandContext& context, std::size_t entries) {
-  const auto nodes = static_cast<std::int64_t>((entries + 99) / 100);
-  context.reply.bulk("radix-tree-keys");
-  context.reply.integer(nodes);
-  context.reply.bulk("radix-tree-nodes");
-  context.reply.integer(nodes + 1);
+// How far the group has read: three pairs of a map.
+void reply_progress(CommandContext& context, const StreamValue& stream, const StreamGroup& group) {
+  reply_field(context, "last-delivered-id", group.last.text());
+  context.reply.bulk("entries-read");
+  group.read == StreamGroup::kNotKnown ? context.reply.null() : context.reply.integer(group.read);
+  context.reply.bulk("lag");
+  const auto lag = lag_of(stream, group);
+  lag ? context.reply.integer(static_cast<std::int64_t>(*lag)) : context.reply.null();
 }
 
 void reply_marks(CommandContext& context, const StreamValue& stream) {
-  context.reply.bulk("length");
-  context.reply.integer(static_cast<std::int64_t>(stream.size()));
-  reply_tree(context, stream.size());
-  context.reply.bulk("last-generated-id");
-  reply_id(context, stream.marks.last);
-  context.reply.bulk("max-deleted-entry-id");
-  reply_id(context, stream.marks.max_deleted);
-  context.reply.bulk("entries-added");
-  context.reply.integer(static_cast<std::int64_t>(stream.marks.added));
-  context.reply.bulk("recorded-first-entry-id");
-  reply_id(context, stream.first_id());
+  reply_field(context, "length", stream.size());
+  const std::size_t nodes = (stream.size() + 99) / 100;  // as Redis stores entries, a hundred to a node
+  reply_field(context, "radix-tree-keys", nodes);
+  reply_field(context, "radix-tree-nodes", nodes + 1);
+  reply_field(context, "last-generated-id", stream.marks.last.text());
+  reply_field(context, "max-deleted-entry-id", stream.marks.max_deleted.text());
+  reply_field(context, "entries-added", stream.marks.added);
+  reply_field(context, "recorded-first-entry-id", stream.first_id().text());
 }
 
 // An array of the first ones; `limit` 0: of all.
@@ -66,16 +69,9 @@ void reply_some(CommandContext& context, const ItemsById& items, std::size_t lim
 void reply_whole_group(CommandContext& context, const StreamValue& stream, const std::string& name,
                        const StreamGroup& group, std::size_t limit) {
   context.reply.map(7);
-  context.reply.bulk("name");
-  context.reply.bulk(name);
-  context.reply.bulk("last-delivered-id");
-  reply_id(context, group.last);
-  context.reply.bulk("entries-read");
-  reply_read(context, group);
-  context.reply.bulk("lag");
-  reply_optional(context, lag_of(stream, group));
-  context.reply.bulk("pel-count");
-  context.reply.integer(static_cast<std::int64_t>(group.pending().size()));
+  reply_field(context, "name", name);
+  reply_progress(context, stream, group);
+  reply_field(context, "pel-count", group.pending().size());
   context.reply.bulk("pending");
   reply_some(context, group.pending(), limit, [&](const ItemById& item) {
     const PendingEntry entry = StreamGroup::read_pending(item);
@@ -89,12 +85,9 @@ void reply_whole_group(CommandContext& context, const StreamValue& stream, const
   context.reply.array(group.consumers().size());
   for (const auto& [consumer, about] : group.consumers()) {
     context.reply.map(4);
-    context.reply.bulk("name");
-    context.reply.bulk(consumer);
-    context.reply.bulk("seen-time");
-    context.reply.integer(about.seen_at);
-    context.reply.bulk("pel-count");
-    context.reply.integer(static_cast<std::int64_t>(about.pending.size()));
+    reply_field(context, "name", consumer);
+    reply_field(context, "seen-time", about.seen_at);
+    reply_field(context, "pel-count", about.pending.size());
     context.reply.bulk("pending");
     reply_some(context, about.pending, limit, [&](const ItemById& item) {
       const PendingEntry entry = *group.find_pending(item.id);
@@ -140,12 +133,9 @@ void xinfo_consumers(CommandContext& context) {
   context.reply.array(group->consumers().size());
   for (const auto& [name, consumer] : group->consumers()) {
     context.reply.map(3);
-    context.reply.bulk("name");
-    context.reply.bulk(name);
-    context.reply.bulk("pending");
-    context.reply.integer(static_cast<std::int64_t>(consumer.pending.size()));
-    context.reply.bulk("idle");
-    context.reply.integer(std::max<std::int64_t>(context.now - consumer.seen_at, 0));
+    reply_field(context, "name", name);
+    reply_field(context, "pending", consumer.pending.size());
+    reply_field(context, "idle", std::max<std::int64_t>(context.now - consumer.seen_at, 0));
   }
 }
 
@@ -156,18 +146,10 @@ void xinfo_groups(CommandContext& context) {
   context.reply.array(value->groups().size());
   for (const auto& [name, group] : value->groups()) {
     context.reply.map(6);
-    context.reply.bulk("name");
-    context.reply.bulk(name);
-    context.reply.bulk("consumers");
-    context.reply.integer(static_cast<std::int64_t>(group->consumers().size()));
-    context.reply.bulk("pending");
-    context.reply.integer(static_cast<std::int64_t>(group->pending().size()));
-    context.reply.bulk("last-delivered-id");
-    reply_id(context, group->last);
-    context.reply.bulk("entries-read");
-    reply_read(context, *group);
-    context.reply.bulk("lag");
-    reply_optional(context, lag_of(*value, *group));
+    reply_field(context, "name", name);
+    reply_field(context, "consumers", group->consumers().size());
+    reply_field(context, "pending", group->pending().size());
+    reply_progress(context, *value, *group);
   }
 }
 
@@ -188,8 +170,7 @@ void xinfo_stream(CommandContext& context) {
   }
   context.reply.map(10);
   reply_marks(context, *value);
-  context.reply.bulk("groups");
-  context.reply.integer(static_cast<std::int64_t>(value->groups().size()));
+  reply_field(context, "groups", value->groups().size());
   reply_end(context, *value, "first-entry", /*is_first=*/true);
   reply_end(context, *value, "last-entry", /*is_first=*/false);
 }

@@ -88,16 +88,26 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
 
 // --- XCLAIM, XAUTOCLAIM ---
 
+struct ClaimOptions {
+  std::int64_t idle_min = 0;
+  bool is_brief = false;  // JUSTID
+  // XCLAIM
+  std::vector<StreamId> ids;
+  bool makes = false;  // FORCE: those that are not pending, too
+  std::optional<UnixMs> delivered_at;
+  std::optional<std::uint64_t> deliveries;
+  StreamId last;
+  // XAUTOCLAIM
+  StreamId first;
+  std::size_t count = 100;
+};
+
 // The group, its consumer and the reply of one command that claims entries.
 class Claim {
  public:
-  Claim(CommandContext& context, CountedHeap& heap, const StreamValue& stream, StreamGroup& group)
-      : context_(context), heap_(heap), stream_(stream), group_(group) {}
-
-  std::int64_t idle_min = 0;
-  bool is_brief = false;  // JUSTID
-  UnixMs delivered_at = 0;
-  std::optional<std::uint64_t> deliveries;
+  Claim(CommandContext& context, const ClaimOptions& options, CountedHeap& heap, const StreamValue& stream,
+        StreamGroup& group)
+      : context_(context), options_(options), heap_(heap), stream_(stream), group_(group) {}
 
   // False: there is no such entry any more, and so it is not pending either.
   bool exists(const StreamId& id) {
@@ -107,7 +117,7 @@ class Claim {
   }
   // None: it has been with its consumer for too short a time. It is of `had`.
   bool take(const StreamId& id, const std::optional<PendingEntry>& had) {
-    if (had && idle_min > 0 && idle_ms(context_, *had) < idle_min) return false;
+    if (had && idle_ms(context_, *had) < options_.idle_min) return false;
     const StreamConsumer* consumer = group_.consumer(context_.args[3]);
     if (consumer == nullptr) {
       consumer = &group_.add_consumer(heap_, context_.args[3], context_.now);
@@ -116,10 +126,11 @@ class Claim {
     group_.set_seen_at(consumer->number, context_.now);
     PendingEntry entry = had ? *had : PendingEntry{.id = id};
     entry.consumer = consumer->number;
-    entry.delivered_at = delivered_at;
-    if (deliveries) {
-      entry.deliveries = *deliveries;
-    } else if (!is_brief) {
+    const UnixMs given = options_.delivered_at.value_or(context_.now);
+    entry.delivered_at = given < 0 || given > context_.now ? context_.now : given;
+    if (options_.deliveries) {
+      entry.deliveries = *options_.deliveries;
+    } else if (!options_.is_brief) {
       ++entry.deliveries;
     }
     group_.put_pending(heap_, entry);
@@ -130,27 +141,18 @@ class Claim {
   void reply() const {
     context_.reply.array(taken_.size());
     for (const StreamId& id : taken_) {
-      is_brief ? reply_id(context_, id)
-               : reply_entry(context_, stream_.entries().at(*stream_.entries().find(id)));
+      options_.is_brief ? reply_id(context_, id)
+                        : reply_entry(context_, stream_.entries().at(*stream_.entries().find(id)));
     }
   }
 
  private:
   CommandContext& context_;
+  const ClaimOptions& options_;
   CountedHeap& heap_;
   const StreamValue& stream_;
   StreamGroup& group_;
   std::vector<StreamId> taken_;
-};
-
-struct ClaimOptions {
-  std::int64_t idle_min = 0;
-  std::vector<StreamId> ids;
-  bool makes = false;  // FORCE: those that are not pending, too
-  bool is_brief = false;
-  std::optional<UnixMs> delivered_at;
-  std::optional<std::uint64_t> deliveries;
-  StreamId last;
 };
 
 // The least idle time, at args[4]. Empty after replying with an error.
@@ -216,16 +218,9 @@ std::optional<ClaimOptions> claim_options(CommandContext& context) {
   return options;
 }
 
-struct AutoclaimOptions {
-  std::int64_t idle_min = 0;
-  StreamId first;
-  std::size_t count = 100;
-  bool is_brief = false;
-};
-
-std::optional<AutoclaimOptions> autoclaim_options(CommandContext& context) {
+std::optional<ClaimOptions> autoclaim_options(CommandContext& context) {
   const auto args = context.args;
-  AutoclaimOptions options;
+  ClaimOptions options;
   const auto idle = idle_argument(context, "XAUTOCLAIM");
   if (!idle) return std::nullopt;
   options.idle_min = *idle;
@@ -256,10 +251,7 @@ void xautoclaim(CommandContext& context) {
   StreamGroup* group = pending_group(context, stream);
   if (group == nullptr) return;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
-    Claim claim(context, heap, value, *group);
-    claim.idle_min = options->idle_min;
-    claim.is_brief = options->is_brief;
-    claim.delivered_at = context.now;
+    Claim claim(context, *options, heap, value, *group);
     std::vector<StreamId> gone;
     std::size_t left = options->count;
     std::size_t at = group->pending().count_before(options->first);
@@ -291,12 +283,7 @@ void xclaim(CommandContext& context) {
   if (!options) return;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
     group->last = std::max(group->last, options->last);
-    Claim claim(context, heap, value, *group);
-    claim.idle_min = options->idle_min;
-    claim.is_brief = options->is_brief;
-    claim.deliveries = options->deliveries;
-    const UnixMs given = options->delivered_at.value_or(context.now);
-    claim.delivered_at = given < 0 || given > context.now ? context.now : given;
+    Claim claim(context, *options, heap, value, *group);
     for (const StreamId& id : options->ids) {
       const auto had = group->find_pending(id);
       if (claim.exists(id) && (had || options->makes)) claim.take(id, had);

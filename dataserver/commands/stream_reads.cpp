@@ -97,12 +97,13 @@ struct StreamPart {
   bool is_history = false;  // of what its consumer has got already
   std::size_t from = 0;     // the first item, of the entries or of what is pending
   std::size_t count = 0;
-};
 
-std::size_t limited(std::size_t from, std::size_t size, std::size_t limit) {
-  const std::size_t count = size - from;
-  return limit > 0 ? std::min(count, limit) : count;
-}
+  // Selects the items behind `after`: up to `limit` of them, or all if that is 0.
+  void select(const ItemsById& items, const StreamId& after, std::size_t limit) {
+    from = items.count_through(after);
+    count = limit > 0 ? std::min(items.size() - from, limit) : items.size() - from;
+  }
+};
 
 void reply_head(CommandContext& context, std::size_t streams) {
   context.reply.version() == RespVersion::k3 ? context.reply.map(streams) : context.reply.array(streams);
@@ -224,20 +225,14 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
   }
   const auto after = parse_stream_id(id);
   if (id == ">" || after == kLastStreamId) {
-    const ItemsById& entries = part.stream.value().entries();
-    const auto next = part.group->last.next();
-    part.from = next ? entries.count_before(*next) : entries.size();
-    part.count = limited(part.from, entries.size(), arguments.limit);
+    part.select(part.stream.value().entries(), part.group->last, arguments.limit);
     if (part.count > 0) parts.push_back(part);
     return true;
   }
   if (!after) return fail(context, errors::kStreamId);
   part.is_history = true;
-  if (const StreamConsumer* consumer = part.group->consumer(arguments.consumer); consumer != nullptr) {
-    const auto next = after->next();
-    part.from = next ? consumer->pending.count_before(*next) : consumer->pending.size();
-    part.count = limited(part.from, consumer->pending.size(), arguments.limit);
-  }
+  if (const StreamConsumer* consumer = part.group->consumer(arguments.consumer); consumer != nullptr)
+    part.select(consumer->pending, *after, arguments.limit);
   parts.push_back(part);
   return true;
 }
@@ -259,10 +254,7 @@ void xread(CommandContext& context) {
     const auto after = stream_id_argument(context, id);
     if (!after) return;
     if (!part.stream.exists()) continue;
-    const ItemsById& entries = part.stream.value().entries();
-    const auto next = after->next();
-    part.from = next ? entries.count_before(*next) : entries.size();
-    part.count = limited(part.from, entries.size(), arguments->limit);
+    part.select(part.stream.value().entries(), *after, arguments->limit);
     if (part.count > 0) parts.push_back(part);
   }
   if (parts.empty()) return context.reply.null_array();

@@ -174,8 +174,7 @@ void reply_range(CommandContext& context, std::string_view first, std::string_vi
   if (count == 0) return context.reply.null_array();
   const ItemsById& entries = stream.value().entries();
   const std::size_t from = entries.count_before(range->first);
-  const auto behind = range->last.next();
-  const std::size_t end = behind ? entries.count_before(*behind) : entries.size();
+  const std::size_t end = entries.count_through(range->last);
   std::size_t left = end > from ? end - from : 0;
   if (count > 0) left = std::min(left, static_cast<std::size_t>(count));
   BoundedReply bound(context.reply);

@@ -43,6 +43,11 @@ class ItemsById {
   ItemById at(std::size_t index) const { return read(list_->at(index)); }
   // How many have a smaller ID.
   std::size_t count_before(const StreamId& id) const;
+  // How many have this ID or a smaller one.
+  std::size_t count_through(const StreamId& id) const {
+    const auto next = id.next();
+    return next ? count_before(*next) : size();
+  }
   std::optional<std::size_t> find(const StreamId& id) const;
   // Calls visit(const ItemById&) for items from `index` on, towards the back or the front, until it says
   // false or there are no more.
