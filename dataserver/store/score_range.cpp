@@ -2,60 +2,10 @@
 
 namespace ringhold {
 
-bool NameBound::admits_from(std::string_view other) const {
-  switch (kind) {
-    case Kind::kLowest:
-      return true;
-    case Kind::kHighest:
-      return false;
-    case Kind::kIncluded:
-      return other >= name;
-    case Kind::kExcluded:
-      break;
-  }
-  return other > name;
-}
-
-bool NameBound::admits_to(std::string_view other) const {
-  switch (kind) {
-    case Kind::kLowest:
-      return false;
-    case Kind::kHighest:
-      return true;
-    case Kind::kIncluded:
-      return other <= name;
-    case Kind::kExcluded:
-      break;
-  }
-  return other < name;
-}
-
-ScoreCut NameBound::begin_at(double score) const {
-  switch (kind) {
-    case Kind::kLowest:
-      return {score, ScoreCut::Side::kBeforeScore, {}};
-    case Kind::kHighest:
-      return {score, ScoreCut::Side::kAfterScore, {}};
-    case Kind::kIncluded:
-      return {score, ScoreCut::Side::kBeforeName, name};
-    case Kind::kExcluded:
-      break;
-  }
-  return {score, ScoreCut::Side::kAfterName, name};
-}
-
-ScoreCut NameBound::end_at(double score) const {
-  switch (kind) {
-    case Kind::kLowest:
-      return {score, ScoreCut::Side::kBeforeScore, {}};
-    case Kind::kHighest:
-      return {score, ScoreCut::Side::kAfterScore, {}};
-    case Kind::kIncluded:
-      return {score, ScoreCut::Side::kAfterName, name};
-    case Kind::kExcluded:
-      break;
-  }
-  return {score, ScoreCut::Side::kBeforeName, name};
+ScoreCut NameBound::cut_at(double score, bool is_before_name) const {
+  if (kind == Kind::kLowest) return {score, ScoreCut::Side::kBeforeScore, {}};
+  if (kind == Kind::kHighest) return {score, ScoreCut::Side::kAfterScore, {}};
+  return {score, is_before_name ? ScoreCut::Side::kBeforeName : ScoreCut::Side::kAfterName, name};
 }
 
 bool NameRange::is_empty() const {

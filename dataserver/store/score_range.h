@@ -30,13 +30,15 @@ struct NameBound {
   Kind kind = Kind::kLowest;
   std::string_view name;
 
-  // As the lower bound of a range: are the members with `other` above it?
-  bool admits_from(std::string_view other) const;
-  // As the upper bound.
-  bool admits_to(std::string_view other) const;
-  // The same bounds among members that all have `score`.
-  ScoreCut begin_at(double score) const;
-  ScoreCut end_at(double score) const;
+  // As the lower and as the upper bound of a range, among members that all have `score`.
+  ScoreCut begin_at(double score) const { return cut_at(score, kind == Kind::kIncluded); }
+  ScoreCut end_at(double score) const { return cut_at(score, kind == Kind::kExcluded); }
+  // Whether the name `other` is within that bound.
+  bool admits_from(std::string_view other) const { return !begin_at(0).follows(0, other); }
+  bool admits_to(std::string_view other) const { return end_at(0).follows(0, other); }
+
+ private:
+  ScoreCut cut_at(double score, bool is_before_name) const;
 };
 
 // Members by name make sense only where all have the same score: see ZsetView::name_range.
