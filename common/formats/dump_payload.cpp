@@ -491,26 +491,9 @@ bool Reader::read(const Visit& visit) const {
 }
 
 void Writer::begin(Type type, std::size_t items) {
-  switch (type) {
-    case Type::kList:
-      out_ += static_cast<char>(Form::kList);
-      break;
-    case Type::kSet:
-      out_ += static_cast<char>(Form::kSet);
-      break;
-    case Type::kHash:
-      out_ += static_cast<char>(Form::kHash);
-      break;
-    case Type::kZset:
-      out_ += static_cast<char>(Form::kZset);
-      break;
-    case Type::kString:
-      out_ += static_cast<char>(Form::kString);
-      return;
-    case Type::kStream:
-      INVARIANT(false);
-  }
-  length(items);
+  INVARIANT(type != Type::kStream);
+  out_ += static_cast<char>(type);
+  if (type != Type::kString) length(items);
 }
 
 void Writer::text(std::string_view text) {

@@ -18,7 +18,8 @@
 
 namespace ringhold::dumps {
 
-enum class Type : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream };
+// The numbers are those of the forms in which these types are written.
+enum class Type : std::uint8_t { kString = 0, kList = 1, kSet = 2, kHash = 4, kZset = 5, kStream = 19 };
 
 // One element of a collection; `value` is used by hashes, `score` by sorted sets.
 struct Item {
