@@ -45,24 +45,23 @@ std::optional<ExpireRule> parse_rule(CommandContext& context) {
 }
 
 // A time of any sign as a deadline; empty after replying that it is no number or does not fit.
-std::optional<UnixMs> parse_deadline(CommandContext& context, TimeUnit unit, TimeBase base,
-                                     std::string_view command) {
+std::optional<UnixMs> parse_deadline(CommandContext& context, TimeUnit unit, TimeBase base) {
   const auto time = integer_argument(context, context.args[2]);
   if (!time) return std::nullopt;
   UnixMs deadline = *time;
   const std::int64_t factor = unit == TimeUnit::kSeconds ? 1000 : 1;
   if (__builtin_mul_overflow(deadline, factor, &deadline) ||
       __builtin_add_overflow(deadline, base == TimeBase::kNow ? context.now : 0, &deadline)) {
-    reply_invalid_expire(context, command);
+    reply_invalid_expire(context, to_lower(context.args[0]));
     return std::nullopt;
   }
   return deadline;
 }
 
-void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base, std::string_view command) {
+void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   const auto rule = parse_rule(context);
   if (!rule) return;
-  const auto deadline = parse_deadline(context, unit, base, command);
+  const auto deadline = parse_deadline(context, unit, base);
   if (!deadline) return;
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
@@ -86,32 +85,6 @@ void tell_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   context.reply.integer(ms / 1000 + (ms % 1000 >= 500 ? 1 : 0));  // rounded, as in Redis
 }
 
-void expire(CommandContext& context) {
-  set_expiry(context, TimeUnit::kSeconds, TimeBase::kNow, "expire");
-}
-void expireat(CommandContext& context) {
-  set_expiry(context, TimeUnit::kSeconds, TimeBase::kEpoch, "expireat");
-}
-void pexpire(CommandContext& context) {
-  set_expiry(context, TimeUnit::kMilliseconds, TimeBase::kNow, "pexpire");
-}
-void pexpireat(CommandContext& context) {
-  set_expiry(context, TimeUnit::kMilliseconds, TimeBase::kEpoch, "pexpireat");
-}
-
-void ttl(CommandContext& context) {
-  tell_expiry(context, TimeUnit::kSeconds, TimeBase::kNow);
-}
-void pttl(CommandContext& context) {
-  tell_expiry(context, TimeUnit::kMilliseconds, TimeBase::kNow);
-}
-void expiretime(CommandContext& context) {
-  tell_expiry(context, TimeUnit::kSeconds, TimeBase::kEpoch);
-}
-void pexpiretime(CommandContext& context) {
-  tell_expiry(context, TimeUnit::kMilliseconds, TimeBase::kEpoch);
-}
-
 void persist(CommandContext& context) {
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
@@ -123,15 +96,15 @@ void persist(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kExpiryHandlers = {
-    {CommandId::kExpire, expire},
-    {CommandId::kExpireat, expireat},
-    {CommandId::kExpiretime, expiretime},
+    {CommandId::kExpire, with<set_expiry, TimeUnit::kSeconds, TimeBase::kNow>},
+    {CommandId::kExpireat, with<set_expiry, TimeUnit::kSeconds, TimeBase::kEpoch>},
+    {CommandId::kExpiretime, with<tell_expiry, TimeUnit::kSeconds, TimeBase::kEpoch>},
     {CommandId::kPersist, persist},
-    {CommandId::kPexpire, pexpire},
-    {CommandId::kPexpireat, pexpireat},
-    {CommandId::kPexpiretime, pexpiretime},
-    {CommandId::kPttl, pttl},
-    {CommandId::kTtl, ttl},
+    {CommandId::kPexpire, with<set_expiry, TimeUnit::kMilliseconds, TimeBase::kNow>},
+    {CommandId::kPexpireat, with<set_expiry, TimeUnit::kMilliseconds, TimeBase::kEpoch>},
+    {CommandId::kPexpiretime, with<tell_expiry, TimeUnit::kMilliseconds, TimeBase::kEpoch>},
+    {CommandId::kPttl, with<tell_expiry, TimeUnit::kMilliseconds, TimeBase::kNow>},
+    {CommandId::kTtl, with<tell_expiry, TimeUnit::kSeconds, TimeBase::kNow>},
 };
 
 }  // namespace ringhold::handlers

@@ -16,6 +16,12 @@ struct HandlerRow {
 };
 using HandlerTable = std::initializer_list<HandlerRow>;
 
+// The handler of a command that is one variant of a function: with<push, ListEnd::kFront, ...> for LPUSH.
+template <auto kFunction, auto... kOptions>
+void with(CommandContext& context) {
+  kFunction(context, kOptions...);
+}
+
 // They are constinit so that they are complete before any code runs, whatever the order of linking.
 extern constinit const HandlerTable kBitfieldHandlers;
 extern constinit const HandlerTable kBitmapsHandlers;

@@ -70,20 +70,6 @@ void del(CommandContext& context) {
   context.reply.integer(count);
 }
 
-void exists(CommandContext& context) {
-  count_keys(context, Use::kLook);
-}
-void touch(CommandContext& context) {
-  count_keys(context, Use::kRead);
-}
-
-void rename(CommandContext& context) {
-  rename_key(context, IfTaken::kReplace);
-}
-void renamenx(CommandContext& context) {
-  rename_key(context, IfTaken::kRefuse);
-}
-
 void type(CommandContext& context) {
   const Place place = find(context, context.args[1], Use::kLook);
   context.reply.simple(place ? type_row(place.entry->type()).name : "none");
@@ -92,9 +78,14 @@ void type(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kKeysHandlers = {
-    {CommandId::kCopy, copy},     {CommandId::kDel, del},           {CommandId::kExists, exists},
-    {CommandId::kRename, rename}, {CommandId::kRenamenx, renamenx}, {CommandId::kTouch, touch},
-    {CommandId::kType, type},     {CommandId::kUnlink, del},
+    {CommandId::kCopy, copy},
+    {CommandId::kDel, del},
+    {CommandId::kExists, with<count_keys, Use::kLook>},
+    {CommandId::kRename, with<rename_key, IfTaken::kReplace>},
+    {CommandId::kRenamenx, with<rename_key, IfTaken::kRefuse>},
+    {CommandId::kTouch, with<count_keys, Use::kRead>},
+    {CommandId::kType, type},
+    {CommandId::kUnlink, del},
 };
 
 }  // namespace ringhold::handlers

@@ -49,7 +49,7 @@ void pop_any_list(CommandContext& context, const PopArguments& parsed) {
 }
 
 // key [key ...] timeout
-void pop_first(CommandContext& context, ListEnd end) {
+void pop_first_list(CommandContext& context, ListEnd end) {
   const auto args = context.args;
   if (reply_if_no_time(context, args.back())) return;
   for (const std::string_view key : args.subspan(1, args.size() - 2)) {
@@ -78,13 +78,6 @@ void blmpop(CommandContext& context) {
   if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_list(context, *parsed);
 }
 
-void blpop(CommandContext& context) {
-  pop_first(context, ListEnd::kFront);
-}
-void brpop(CommandContext& context) {
-  pop_first(context, ListEnd::kBack);
-}
-
 void brpoplpush(CommandContext& context) {
   if (!reply_if_no_time(context, context.args[3])) move(context, ListEnd::kBack, ListEnd::kFront);
 }
@@ -108,9 +101,14 @@ void lmpop(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kListMovesHandlers = {
-    {CommandId::kBlmove, blmove}, {CommandId::kBlmpop, blmpop},         {CommandId::kBlpop, blpop},
-    {CommandId::kBrpop, brpop},   {CommandId::kBrpoplpush, brpoplpush}, {CommandId::kLmove, lmove},
-    {CommandId::kLmpop, lmpop},   {CommandId::kRpoplpush, rpoplpush},
+    {CommandId::kBlmove, blmove},
+    {CommandId::kBlmpop, blmpop},
+    {CommandId::kBlpop, with<pop_first_list, ListEnd::kFront>},
+    {CommandId::kBrpop, with<pop_first_list, ListEnd::kBack>},
+    {CommandId::kBrpoplpush, brpoplpush},
+    {CommandId::kLmove, lmove},
+    {CommandId::kLmpop, lmpop},
+    {CommandId::kRpoplpush, rpoplpush},
 };
 
 }  // namespace ringhold::handlers

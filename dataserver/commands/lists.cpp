@@ -25,11 +25,12 @@ void push(CommandContext& context, ListEnd end, IfMissing if_missing) {
   context.reply.integer(static_cast<std::int64_t>(list.size()));
 }
 
-void pop(CommandContext& context, ListEnd end, std::string_view command) {
+void pop_list(CommandContext& context, ListEnd end) {
   const bool has_count = context.args.size() == 3;
   std::int64_t count = 1;
   if (context.args.size() > 3) {
-    return context.reply.error(fmt::format("ERR wrong number of arguments for '{}' command", command));
+    return context.reply.error(
+        fmt::format("ERR wrong number of arguments for '{}' command", to_lower(context.args[0])));
   }
   if (has_count) {
     const auto given =
@@ -52,26 +53,6 @@ std::optional<std::size_t> index_in(const List& list, std::int64_t index) {
   if (index < 0) index += size;
   if (index < 0 || index >= size) return std::nullopt;
   return static_cast<std::size_t>(index);
-}
-
-void lpush(CommandContext& context) {
-  push(context, ListEnd::kFront, IfMissing::kCreate);
-}
-void rpush(CommandContext& context) {
-  push(context, ListEnd::kBack, IfMissing::kCreate);
-}
-void lpushx(CommandContext& context) {
-  push(context, ListEnd::kFront, IfMissing::kRefuse);
-}
-void rpushx(CommandContext& context) {
-  push(context, ListEnd::kBack, IfMissing::kRefuse);
-}
-
-void lpop(CommandContext& context) {
-  pop(context, ListEnd::kFront, "lpop");
-}
-void rpop(CommandContext& context) {
-  pop(context, ListEnd::kBack, "rpop");
 }
 
 void llen(CommandContext& context) {
@@ -160,11 +141,19 @@ void lrem(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kListsHandlers = {
-    {CommandId::kLindex, lindex}, {CommandId::kLinsert, linsert}, {CommandId::kLlen, llen},
-    {CommandId::kLpop, lpop},     {CommandId::kLpush, lpush},     {CommandId::kLpushx, lpushx},
-    {CommandId::kLrange, lrange}, {CommandId::kLrem, lrem},       {CommandId::kLset, lset},
-    {CommandId::kLtrim, ltrim},   {CommandId::kRpop, rpop},       {CommandId::kRpush, rpush},
-    {CommandId::kRpushx, rpushx},
+    {CommandId::kLindex, lindex},
+    {CommandId::kLinsert, linsert},
+    {CommandId::kLlen, llen},
+    {CommandId::kLpop, with<pop_list, ListEnd::kFront>},
+    {CommandId::kLpush, with<push, ListEnd::kFront, IfMissing::kCreate>},
+    {CommandId::kLpushx, with<push, ListEnd::kFront, IfMissing::kRefuse>},
+    {CommandId::kLrange, lrange},
+    {CommandId::kLrem, lrem},
+    {CommandId::kLset, lset},
+    {CommandId::kLtrim, ltrim},
+    {CommandId::kRpop, with<pop_list, ListEnd::kBack>},
+    {CommandId::kRpush, with<push, ListEnd::kBack, IfMissing::kCreate>},
+    {CommandId::kRpushx, with<push, ListEnd::kBack, IfMissing::kRefuse>},
 };
 
 }  // namespace ringhold::handlers

@@ -70,25 +70,6 @@ void store_combined(CommandContext& context, SetOperation operation) {
   context.reply.integer(static_cast<std::int64_t>(size));
 }
 
-void sdiff(CommandContext& context) {
-  reply_combined(context, SetOperation::kDifference);
-}
-void sdiffstore(CommandContext& context) {
-  store_combined(context, SetOperation::kDifference);
-}
-void sinter(CommandContext& context) {
-  reply_combined(context, SetOperation::kIntersection);
-}
-void sinterstore(CommandContext& context) {
-  store_combined(context, SetOperation::kIntersection);
-}
-void sunion(CommandContext& context) {
-  reply_combined(context, SetOperation::kUnion);
-}
-void sunionstore(CommandContext& context) {
-  store_combined(context, SetOperation::kUnion);
-}
-
 // numkeys key [key ...] [LIMIT limit]
 void sintercard(CommandContext& context) {
   const auto args = context.args;
@@ -114,13 +95,13 @@ void sintercard(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kSetAlgebraHandlers = {
-    {CommandId::kSdiff, sdiff},
-    {CommandId::kSdiffstore, sdiffstore},
-    {CommandId::kSinter, sinter},
+    {CommandId::kSdiff, with<reply_combined, SetOperation::kDifference>},
+    {CommandId::kSdiffstore, with<store_combined, SetOperation::kDifference>},
+    {CommandId::kSinter, with<reply_combined, SetOperation::kIntersection>},
     {CommandId::kSintercard, sintercard},
-    {CommandId::kSinterstore, sinterstore},
-    {CommandId::kSunion, sunion},
-    {CommandId::kSunionstore, sunionstore},
+    {CommandId::kSinterstore, with<store_combined, SetOperation::kIntersection>},
+    {CommandId::kSunion, with<reply_combined, SetOperation::kUnion>},
+    {CommandId::kSunionstore, with<store_combined, SetOperation::kUnion>},
 };
 
 }  // namespace ringhold::handlers

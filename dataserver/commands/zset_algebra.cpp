@@ -20,10 +20,11 @@ using zsets::Source;
 
 enum class ZsetOperation : std::uint8_t { kUnion, kIntersection, kDifference, kCount };
 
+enum class ZsetTarget : std::uint8_t { kReply, kKey };
+
 struct Request {
   ZsetOperation operation;
-  std::string_view command;  // its name, for an error
-  bool stores = false;       // the destination stands before the number of keys
+  bool stores = false;  // the destination stands before the number of keys
   std::vector<Source> sources = {};
   Aggregate aggregate = Aggregate::kSum;
   bool with_scores = false;
@@ -42,7 +43,7 @@ std::optional<std::span<const std::string_view>> find_sources(CommandContext& co
   if (!count) return std::nullopt;
   if (*count < 1) {
     return refuse(context,
-                  "ERR at least 1 input key is needed for '" + std::string(request.command) + "' command");
+                  "ERR at least 1 input key is needed for '" + to_lower(context.args[0]) + "' command");
   }
   const auto keys = static_cast<std::uint64_t>(*count);
   if (keys > args.size() - 1) return refuse(context, errors::kSyntax);
@@ -124,7 +125,8 @@ std::vector<zsets::Member> compute(Request& request) {
   return zsets::subtract(request.sources);
 }
 
-void run(CommandContext& context, Request request) {
+void combine_zsets(CommandContext& context, ZsetOperation operation, ZsetTarget target) {
+  Request request{.operation = operation, .stores = target == ZsetTarget::kKey};
   const auto options = find_sources(context, request);
   if (!options || !take_options(context, request, *options)) return;
   if (request.operation == ZsetOperation::kCount) {
@@ -142,44 +144,16 @@ void run(CommandContext& context, Request request) {
   for (const zsets::Member& member : members) reply(member.name, member.score);
 }
 
-void zdiff(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kDifference, .command = "zdiff"});
-}
-
-void zdiffstore(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kDifference, .command = "zdiffstore", .stores = true});
-}
-
-void zinter(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kIntersection, .command = "zinter"});
-}
-
-void zintercard(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kCount, .command = "zintercard"});
-}
-
-void zinterstore(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kIntersection, .command = "zinterstore", .stores = true});
-}
-
-void zunion(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kUnion, .command = "zunion"});
-}
-
-void zunionstore(CommandContext& context) {
-  run(context, {.operation = ZsetOperation::kUnion, .command = "zunionstore", .stores = true});
-}
-
 }  // namespace
 
 constinit const HandlerTable kZsetAlgebraHandlers = {
-    {CommandId::kZdiff, zdiff},
-    {CommandId::kZdiffstore, zdiffstore},
-    {CommandId::kZinter, zinter},
-    {CommandId::kZintercard, zintercard},
-    {CommandId::kZinterstore, zinterstore},
-    {CommandId::kZunion, zunion},
-    {CommandId::kZunionstore, zunionstore},
+    {CommandId::kZdiff, with<combine_zsets, ZsetOperation::kDifference, ZsetTarget::kReply>},
+    {CommandId::kZdiffstore, with<combine_zsets, ZsetOperation::kDifference, ZsetTarget::kKey>},
+    {CommandId::kZinter, with<combine_zsets, ZsetOperation::kIntersection, ZsetTarget::kReply>},
+    {CommandId::kZintercard, with<combine_zsets, ZsetOperation::kCount, ZsetTarget::kReply>},
+    {CommandId::kZinterstore, with<combine_zsets, ZsetOperation::kIntersection, ZsetTarget::kKey>},
+    {CommandId::kZunion, with<combine_zsets, ZsetOperation::kUnion, ZsetTarget::kReply>},
+    {CommandId::kZunionstore, with<combine_zsets, ZsetOperation::kUnion, ZsetTarget::kKey>},
 };
 
 }  // namespace ringhold::handlers

@@ -149,6 +149,11 @@ void reply_range(CommandContext& context, const RangeOptions& given) {
   walk(*view, ranks, range->direction, reply);
 }
 
+// For commands whose names say the kind of range and the direction.
+void reply_fixed_range(CommandContext& context, RangeBy by, Direction direction) {
+  reply_range(context, {.by = by, .direction = direction});
+}
+
 // ZREMRANGEBY…: `ranks` gives the ranks to remove of a view.
 template <typename Ranks>
 void remove_range(CommandContext& context, Ranks&& ranks) {
@@ -175,14 +180,6 @@ void zlexcount(CommandContext& context) {
 
 void zrange(CommandContext& context) {
   reply_range(context, {});
-}
-
-void zrangebylex(CommandContext& context) {
-  reply_range(context, {.by = RangeBy::kName, .direction = Direction::kForward});
-}
-
-void zrangebyscore(CommandContext& context) {
-  reply_range(context, {.by = RangeBy::kScore, .direction = Direction::kForward});
 }
 
 void zrangestore(CommandContext& context) {
@@ -224,33 +221,21 @@ void zremrangebyscore(CommandContext& context) {
   remove_range(context, [&range](const ZsetView& view) { return view.score_range(*range); });
 }
 
-void zrevrange(CommandContext& context) {
-  reply_range(context, {.by = RangeBy::kRank, .direction = Direction::kBackward});
-}
-
-void zrevrangebylex(CommandContext& context) {
-  reply_range(context, {.by = RangeBy::kName, .direction = Direction::kBackward});
-}
-
-void zrevrangebyscore(CommandContext& context) {
-  reply_range(context, {.by = RangeBy::kScore, .direction = Direction::kBackward});
-}
-
 }  // namespace
 
 constinit const HandlerTable kZsetRangesHandlers = {
     {CommandId::kZcount, zcount},
     {CommandId::kZlexcount, zlexcount},
     {CommandId::kZrange, zrange},
-    {CommandId::kZrangebylex, zrangebylex},
-    {CommandId::kZrangebyscore, zrangebyscore},
+    {CommandId::kZrangebylex, with<reply_fixed_range, RangeBy::kName, Direction::kForward>},
+    {CommandId::kZrangebyscore, with<reply_fixed_range, RangeBy::kScore, Direction::kForward>},
     {CommandId::kZrangestore, zrangestore},
     {CommandId::kZremrangebylex, zremrangebylex},
     {CommandId::kZremrangebyrank, zremrangebyrank},
     {CommandId::kZremrangebyscore, zremrangebyscore},
-    {CommandId::kZrevrange, zrevrange},
-    {CommandId::kZrevrangebylex, zrevrangebylex},
-    {CommandId::kZrevrangebyscore, zrevrangebyscore},
+    {CommandId::kZrevrange, with<reply_fixed_range, RangeBy::kRank, Direction::kBackward>},
+    {CommandId::kZrevrangebylex, with<reply_fixed_range, RangeBy::kName, Direction::kBackward>},
+    {CommandId::kZrevrangebyscore, with<reply_fixed_range, RangeBy::kScore, Direction::kBackward>},
 };
 
 }  // namespace ringhold::handlers

@@ -82,7 +82,7 @@ void pop_any_zset(CommandContext& context, const PopArguments& parsed) {
 }
 
 // key [key ...] timeout
-void pop_first(CommandContext& context, End end) {
+void pop_first_zset(CommandContext& context, End end) {
   const auto args = context.args;
   if (reply_if_no_time(context, args.back())) return;
   for (const std::string_view key : args.subspan(1, args.size() - 2)) {
@@ -148,24 +148,9 @@ void bzmpop(CommandContext& context) {
   if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_zset(context, *parsed);
 }
 
-void bzpopmax(CommandContext& context) {
-  pop_first(context, End::kHighest);
-}
-void bzpopmin(CommandContext& context) {
-  pop_first(context, End::kLowest);
-}
-
 void zmpop(CommandContext& context) {
   if (const auto parsed = pop_arguments(context, context.args.subspan(1), "min", "max"))
     pop_any_zset(context, *parsed);
-}
-
-void zpopmax(CommandContext& context) {
-  pop_end(context, End::kHighest);
-}
-
-void zpopmin(CommandContext& context) {
-  pop_end(context, End::kLowest);
 }
 
 void zrandmember(CommandContext& context) {
@@ -213,10 +198,14 @@ void zscan(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kZsetTakesHandlers = {
-    {CommandId::kBzmpop, bzmpop},           {CommandId::kBzpopmax, bzpopmax},
-    {CommandId::kBzpopmin, bzpopmin},       {CommandId::kZmpop, zmpop},
-    {CommandId::kZpopmax, zpopmax},         {CommandId::kZpopmin, zpopmin},
-    {CommandId::kZrandmember, zrandmember}, {CommandId::kZscan, zscan},
+    {CommandId::kBzmpop, bzmpop},
+    {CommandId::kBzpopmax, with<pop_first_zset, End::kHighest>},
+    {CommandId::kBzpopmin, with<pop_first_zset, End::kLowest>},
+    {CommandId::kZmpop, zmpop},
+    {CommandId::kZpopmax, with<pop_end, End::kHighest>},
+    {CommandId::kZpopmin, with<pop_end, End::kLowest>},
+    {CommandId::kZrandmember, zrandmember},
+    {CommandId::kZscan, zscan},
 };
 
 }  // namespace ringhold::handlers

@@ -171,10 +171,6 @@ void zmscore(CommandContext& context) {
   }
 }
 
-void zrank(CommandContext& context) {
-  reply_rank(context, Direction::kForward);
-}
-
 void zrem(CommandContext& context) {
   Zset zset(context.store, context.args[1], context.now);
   if (reply_if_wrong_type(context, zset)) return;
@@ -187,10 +183,6 @@ void zrem(CommandContext& context) {
   context.reply.integer(removed);
 }
 
-void zrevrank(CommandContext& context) {
-  reply_rank(context, Direction::kBackward);
-}
-
 void zscore(CommandContext& context) {
   const auto view = zset_to_read(context, context.args[1], [&] { context.reply.null(); });
   if (view) reply_score(context, view->score(context.args[2]));
@@ -199,9 +191,14 @@ void zscore(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kZsetsHandlers = {
-    {CommandId::kZadd, zadd},         {CommandId::kZcard, zcard},   {CommandId::kZincrby, zincrby},
-    {CommandId::kZmscore, zmscore},   {CommandId::kZrank, zrank},   {CommandId::kZrem, zrem},
-    {CommandId::kZrevrank, zrevrank}, {CommandId::kZscore, zscore},
+    {CommandId::kZadd, zadd},
+    {CommandId::kZcard, zcard},
+    {CommandId::kZincrby, zincrby},
+    {CommandId::kZmscore, zmscore},
+    {CommandId::kZrank, with<reply_rank, Direction::kForward>},
+    {CommandId::kZrem, zrem},
+    {CommandId::kZrevrank, with<reply_rank, Direction::kBackward>},
+    {CommandId::kZscore, zscore},
 };
 
 }  // namespace ringhold::handlers
