@@ -232,9 +232,8 @@ std::optional<ClaimOptions> autoclaim_options(CommandContext& context) {
       options.is_brief = true;
     } else if (equals_ignore_case(args[i], "count") && i + 1 < args.size()) {
       constexpr std::int64_t kCountMax = std::numeric_limits<std::int64_t>::max() / 16;
-      const auto count = bounded_argument(context, args[++i], 1, "ERR COUNT must be > 0");
-      if (!count) return std::nullopt;
-      if (*count > kCountMax) return refuse(context, "ERR COUNT must be > 0");
+      const auto count = parse_int64(args[++i]);
+      if (!count || *count < 1 || *count > kCountMax) return refuse(context, "ERR COUNT must be > 0");
       options.count = static_cast<std::size_t>(*count);
     } else {
       return refuse(context, errors::kSyntax);

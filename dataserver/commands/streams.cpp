@@ -106,18 +106,15 @@ class AddArguments {
 
   bool is_sensible(StreamAddOptions& options) {
     Trim& trim = options.trim;
-    std::string_view error;
-    if (trim.limit > 0 && trim.by == Trim::By::kNothing) {
-      error = "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy";
-    } else if (!is_add_ && trim.by == Trim::By::kNothing) {
-      error = "ERR syntax error, XTRIM must be called with a trimming strategy";
-    } else if (options.has_limit && !trim.is_about) {
-      error = "ERR syntax error, LIMIT cannot be used without the special ~ option";
-    }
-    if (!error.empty()) context_.reply.error(error);
+    if (trim.limit > 0 && trim.by == Trim::By::kNothing)
+      return fail(context_, "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+    if (!is_add_ && trim.by == Trim::By::kNothing)
+      return fail(context_, "ERR syntax error, XTRIM must be called with a trimming strategy");
+    if (options.has_limit && !trim.is_about)
+      return fail(context_, "ERR syntax error, LIMIT cannot be used without the special ~ option");
     if (trim.is_about) trim.step = context_.store.options().encoding.stream_entries;
     if (trim.is_about && !options.has_limit) trim.limit = 100 * trim.step;
-    return error.empty();
+    return true;
   }
 
   CommandContext& context_;

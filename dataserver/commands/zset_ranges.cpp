@@ -14,29 +14,21 @@ namespace {
 
 enum class RangeBy : std::uint8_t { kRank, kScore, kName };
 
-struct RangeOptions {
-  std::optional<RangeBy> by;           // given by the command, or by a word
+// A range with its options, and what its bounds turned out to be.
+struct ZsetRange {
+  std::optional<RangeBy> by;           // given by the command, or by a word; parse_range fills in the default
   std::optional<Direction> direction;  // likewise
   bool with_scores = false;
   std::int64_t offset = 0;
   std::int64_t count = -1;  // negative: all
-};
-
-// A range with what its bounds turned out to be.
-struct ZsetRange {
-  RangeBy by = RangeBy::kRank;
-  Direction direction = Direction::kForward;
-  bool with_scores = false;
-  std::int64_t offset = 0;
-  std::int64_t count = -1;
-  std::int64_t first = 0;  // by rank; negative ones count from the end
+  std::int64_t first = 0;   // by rank; negative ones count from the end
   std::int64_t last = 0;
-  ScoreRange scores;
-  NameRange names;
+  ScoreRange scores = {};
+  NameRange names = {};
 };
 
 // Takes the word at `i` and its values; false after replying with an error.
-bool take_option(CommandContext& context, RangeOptions& options, bool stores, std::size_t& i) {
+bool take_option(CommandContext& context, ZsetRange& options, bool stores, std::size_t& i) {
   const auto args = context.args;
   const std::string_view word = args[i];
   if (!stores && equals_ignore_case(word, "withscores")) {
@@ -66,7 +58,7 @@ bool parse_bounds(CommandContext& context, ZsetRange& range, std::size_t at) {
   const bool swapped = range.direction == Direction::kBackward;
   const std::string_view min = context.args[swapped ? at + 1 : at];
   const std::string_view max = context.args[swapped ? at : at + 1];
-  switch (range.by) {
+  switch (*range.by) {
     case RangeBy::kScore: {
       const auto scores = score_range_argument(context, min, max);
       if (scores) range.scores = *scores;
@@ -90,16 +82,12 @@ bool parse_bounds(CommandContext& context, ZsetRange& range, std::size_t at) {
 }
 
 // From the bounds at args[at] on. Empty after replying with an error.
-std::optional<ZsetRange> parse_range(CommandContext& context, std::size_t at, RangeOptions options,
-                                     bool stores) {
+std::optional<ZsetRange> parse_range(CommandContext& context, std::size_t at, ZsetRange range, bool stores) {
   for (std::size_t i = at + 2; i < context.args.size(); ++i) {
-    if (!take_option(context, options, stores, i)) return std::nullopt;
+    if (!take_option(context, range, stores, i)) return std::nullopt;
   }
-  ZsetRange range{.by = options.by.value_or(RangeBy::kRank),
-                  .direction = options.direction.value_or(Direction::kForward),
-                  .with_scores = options.with_scores,
-                  .offset = options.offset,
-                  .count = options.count};
+  range.by = range.by.value_or(RangeBy::kRank);
+  range.direction = range.direction.value_or(Direction::kForward);
   if (range.count != -1 && range.by == RangeBy::kRank) {
     return refuse(context,
                   "ERR syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
@@ -125,7 +113,7 @@ RankRange ranks_of(const ZsetView& view, const ZsetRange& range) {
     ranks.count -= skipped;
     if (forward) ranks.first += skipped;
   } else {
-    ranks = view.name_range(range.names, range.direction, skipped);
+    ranks = view.name_range(range.names, *range.direction, skipped);
   }
   const std::size_t kept =
       range.count < 0 ? ranks.count : std::min(ranks.count, static_cast<std::size_t>(range.count));
@@ -139,14 +127,14 @@ void walk(const ZsetView& view, const RankRange& ranks, Direction direction, Vis
   view.walk(start, ranks.count, direction, visit);
 }
 
-void reply_range(CommandContext& context, const RangeOptions& given) {
+void reply_range(CommandContext& context, const ZsetRange& given) {
   const auto range = parse_range(context, 2, given, false);
   if (!range) return;
   const auto view = zset_to_read(context, context.args[1], [&] { context.reply.array(0); });
   if (!view) return;
   const RankRange ranks = ranks_of(*view, *range);
   ScoredMembersReply reply(context, ranks.count, range->with_scores);
-  walk(*view, ranks, range->direction, reply);
+  walk(*view, ranks, *range->direction, reply);
 }
 
 // For commands whose names say the kind of range and the direction.

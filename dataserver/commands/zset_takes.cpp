@@ -22,17 +22,20 @@ using zsets::Zset;
 // --- ZPOPMIN, ZPOPMAX, ZMPOP ---
 
 enum class End : std::uint8_t { kLowest, kHighest };
+enum class Scored : std::uint8_t { kFlat, kInPairs };
 
-// Gives `count` members from an end to `visit`, which replies with them, the outermost first; then removes
-// them, unless they are too much for one reply.
-template <typename Visit>
-void pop(BoundedReply& bound, Zset& zset, End end, std::size_t count, Visit&& visit) {
+// Replies with `count` members from an end, the outermost first, each with its score; then removes them,
+// unless they are too much for one reply.
+void pop(CommandContext& context, BoundedReply& bound, Zset& zset, End end, std::size_t count, Scored form) {
   const ZsetView view = zset.view();
   const std::size_t size = view.size();
   const bool is_lowest = end == End::kLowest;
   view.walk(is_lowest ? 0 : size - 1, count, is_lowest ? Direction::kForward : Direction::kBackward,
             [&](std::string_view member, double score) {
-              if (!bound.is_over()) visit(member, score);
+              if (bound.is_over()) return;
+              if (form == Scored::kInPairs) context.reply.array(2);
+              context.reply.bulk(member);
+              context.reply.number(score);
             });
   if (!bound.is_over()) zset.remove_ranks({is_lowest ? 0 : size - count, count});
 }
@@ -53,12 +56,9 @@ void pop_end(CommandContext& context, End end) {
   if (!zset.exists() || count == 0) return context.reply.array(0);
   const std::size_t popped = std::min(zset.view().size(), static_cast<std::size_t>(count));
   BoundedReply bound(context.reply);
-  if (counted) return pop(bound, zset, end, popped, ScoredMembersReply(context, popped, true));
-  context.reply.array(2);
-  pop(bound, zset, end, 1, [&context](std::string_view member, double score) {
-    context.reply.bulk(member);
-    context.reply.number(score);
-  });
+  const bool in_pairs = counted && context.reply.version() == RespVersion::k3;
+  context.reply.array(in_pairs ? popped : 2 * popped);
+  pop(context, bound, zset, end, popped, in_pairs ? Scored::kInPairs : Scored::kFlat);
 }
 
 void pop_any_zset(CommandContext& context, const PopArguments& parsed) {
@@ -72,11 +72,7 @@ void pop_any_zset(CommandContext& context, const PopArguments& parsed) {
     context.reply.array(2);
     context.reply.bulk(key);
     context.reply.array(popped);
-    return pop(bound, zset, end, popped, [&context](std::string_view member, double score) {
-      context.reply.array(2);
-      context.reply.bulk(member);
-      context.reply.number(score);
-    });
+    return pop(context, bound, zset, end, popped, Scored::kInPairs);
   }
   context.reply.null_array();
 }
@@ -92,10 +88,7 @@ void pop_first_zset(CommandContext& context, End end) {
     BoundedReply bound(context.reply);
     context.reply.array(3);
     context.reply.bulk(key);
-    return pop(bound, zset, end, 1, [&context](std::string_view member, double score) {
-      context.reply.bulk(member);
-      context.reply.number(score);
-    });
+    return pop(context, bound, zset, end, 1, Scored::kFlat);
   }
   context.reply.null_array();
 }
