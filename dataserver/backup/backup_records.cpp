@@ -157,16 +157,11 @@ Result<BackupPart> decode_backup_part(std::string_view body) {
 
 // --- EntriesEncoder ---
 
-class EntriesEncoder::Archive : public ArchiveWriter {
- public:
-  using ArchiveWriter::ArchiveWriter;
-};
-
 EntriesEncoder::EntriesEncoder() = default;
 EntriesEncoder::~EntriesEncoder() = default;
 
-EntriesEncoder::Archive& EntriesEncoder::archive() {
-  if (!archive_) archive_ = std::make_unique<Archive>(2 * limits::kBackupChunkBytes);
+ArchiveWriter& EntriesEncoder::archive() {
+  if (!archive_) archive_ = std::make_unique<ArchiveWriter>(2 * limits::kBackupChunkBytes);
   return *archive_;
 }
 

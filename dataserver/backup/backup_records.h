@@ -34,6 +34,8 @@
 
 namespace ringhold {
 
+class ArchiveWriter;
+
 struct BackupHeader {
   std::string software;
   std::uint64_t created_ms = 0;  // wall clock
@@ -100,11 +102,10 @@ class EntriesEncoder {
   std::string take_part(bool is_last);
 
  private:
-  class Archive;
-  Archive& archive();
+  ArchiveWriter& archive();
   void begin_items();
   std::string take();
-  std::unique_ptr<Archive> archive_;
+  std::unique_ptr<ArchiveWriter> archive_;
   std::size_t flags_at_ = 0;  // of the part that is being written
   std::size_t items_at_ = 0;  // offset of the item count in the current record or part
   std::uint32_t items_ = 0;
