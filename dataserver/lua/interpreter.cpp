@@ -137,7 +137,7 @@ void Interpreter::forget_all() {
 void Interpreter::forget(std::string_view name) {
   protect_unlimited([this, name, lua = lua_.get()] {
     push_functions();
-    lua_pushlstring(lua, name.data(), name.size());
+    push_text(lua, name);
     lua_pushnil(lua);
     lua_rawset(lua, -3);
   });
@@ -147,7 +147,7 @@ bool Interpreter::has(std::string_view name) {
   bool is_there = false;
   protect_unlimited([&, lua = lua_.get()] {
     push_functions();
-    lua_pushlstring(lua, name.data(), name.size());
+    push_text(lua, name);
     lua_rawget(lua, -2);
     is_there = !lua_isnil(lua, -1);
   });
@@ -177,7 +177,7 @@ std::string Interpreter::compile(const Script& script) {
 std::string Interpreter::add_script(const Script& script) {
   lua_State* lua = lua_.get();
   push_functions();
-  lua_pushlstring(lua, script.name.data(), script.name.size());
+  push_text(lua, script.name);
   if (load(script.text, kScriptSource) != 0) return std::string(text_at(lua, -1));
   lua_rawset(lua, -3);
   return {};
@@ -226,7 +226,7 @@ std::string Interpreter::add_library(std::string_view prefix, std::string_view c
     functions.push_back(registered_function(lua));
     const std::string name = std::string(prefix) + functions.back().name;
     push_callback(lua);
-    lua_pushlstring(lua, name.data(), name.size());
+    push_text(lua, name);
     lua_insert(lua, -2);
     lua_rawset(lua, globals + 1);
   }
@@ -265,7 +265,7 @@ void Interpreter::push_list(std::span<const std::string_view> values) {
   lua_createtable(lua, static_cast<int>(values.size()), 0);
   int place = 0;
   for (const std::string_view value : values) {
-    lua_pushlstring(lua, value.data(), value.size());
+    push_text(lua, value);
     lua_rawseti(lua, -2, ++place);
   }
 }
@@ -342,7 +342,7 @@ void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWr
   }
   lua_pushcfunction(lua, add_place);
   push_functions();
-  lua_pushlstring(lua, script.name.data(), script.name.size());
+  push_text(lua, script.name);
   lua_rawget(lua, -2);
   lua_remove(lua, -2);
   if (is_function) {

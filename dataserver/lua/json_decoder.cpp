@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "dataserver/lua/json_tokenizer.h"
+#include "dataserver/lua/lua_text.h"
 
 namespace ringhold::lua {
 namespace {
@@ -40,7 +41,7 @@ class JsonDecoder {
       case JsonToken::kArrayBegin:
         return begin_table(false);
       case JsonToken::kString:
-        lua_pushlstring(lua_, tokens_.string().data(), tokens_.string().size());
+        push_text(lua_, tokens_.string());
         return true;
       case JsonToken::kNumber:
         lua_pushnumber(lua_, tokens_.number());
@@ -99,7 +100,7 @@ class JsonDecoder {
 
   void take_key() {
     if (tokens_.token() != JsonToken::kString) fail("object key string");
-    lua_pushlstring(lua_, tokens_.string().data(), tokens_.string().size());
+    push_text(lua_, tokens_.string());
     tokens_.next();
     if (tokens_.token() != JsonToken::kColon) fail("colon");
     tokens_.next();

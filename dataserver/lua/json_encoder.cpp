@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/text_buffer.h"
 
 namespace ringhold::lua {
@@ -78,10 +79,8 @@ class JsonEncoder {
   }
 
   void add_string(int index) {
-    std::size_t length = 0;
-    const char* const text = lua_tolstring(lua_, index, &length);
-    settings_.spend(length);
-    std::string_view rest(text, length);
+    std::string_view rest = text_at(lua_, index);
+    settings_.spend(rest.size());
     out_.append("\"");
     while (true) {
       const auto escaped = std::ranges::find_if(rest, must_be_escaped);

@@ -2,6 +2,8 @@
 
 #include <strings.h>
 
+#include <charconv>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
@@ -20,19 +22,9 @@ bool is_number_beyond_json(const char* text) {
 
 // The value of four hexadecimal digits, -1 if there are not as many.
 int code_unit_at(const char* digits) {
-  int value = 0;
-  for (int i = 0; i < 4; ++i) {
-    const char c = digits[i];
-    const char letter = static_cast<char>(c | 0x20);
-    if (is_digit(c)) {
-      value = value * 16 + (c - '0');
-    } else if ('a' <= letter && letter <= 'f') {
-      value = value * 16 + (letter - 'a' + 10);
-    } else {
-      return -1;
-    }
-  }
-  return value;
+  std::uint16_t value = 0;
+  const char* const end = std::from_chars(digits, digits + strnlen(digits, 4), value, 16).ptr;
+  return end - digits == 4 ? value : -1;
 }
 
 }  // namespace

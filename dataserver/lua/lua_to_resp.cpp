@@ -7,6 +7,7 @@
 #include <string>
 
 #include "common/base/limits.h"
+#include "common/command/error_text.h"
 #include "dataserver/lua/lua_text.h"
 
 namespace ringhold::lua {
@@ -65,8 +66,9 @@ class ValueWriter {
 
   void write_table() {
     if (lua_checkstack(lua_, 5) == 0) return reply_.error("ERR reached lua stack limit");
+    // Redis has errors and simple strings as C strings, which end at a NUL.
     if (has_field("err", LUA_TSTRING)) {
-      reply_.error(trimmed(until_zero(text_at(lua_, -1))));
+      reply_.error(trimmed(until_nul(text_at(lua_, -1))));
     } else if (has_field("ok", LUA_TSTRING)) {
       write_simple(text_at(lua_, -1));
     } else if (has_field("double", LUA_TNUMBER)) {
@@ -89,9 +91,6 @@ class ValueWriter {
     reply_.version() == RespVersion::k3 ? reply_.raw(",-nan\r\n") : reply_.bulk("-nan");
   }
 
-  // As far as C sees it: Redis has these as such strings.
-  static std::string_view until_zero(std::string_view text) { return text.substr(0, text.find('\0')); }
-
   static std::string one_line(std::string_view text) {
     std::string line(text);
     std::replace_if(
@@ -103,7 +102,7 @@ class ValueWriter {
     return text.substr(0, text.find_last_not_of("\r\n") + 1);
   }
 
-  void write_simple(std::string_view text) { reply_.simple(one_line(until_zero(text))); }
+  void write_simple(std::string_view text) { reply_.simple(one_line(until_nul(text))); }
 
   // Of the table on top of the stack.
   void write_pairs(bool has_values) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/msgpack_cost.h"
 #include "dataserver/lua/text_buffer.h"
 
@@ -86,11 +87,10 @@ class MsgpackPacker {
   }
 
   void pack_string() {
-    std::size_t length = 0;
-    const char* const text = lua_tolstring(lua_, -1, &length);
-    spend_on_msgpack(budget_, length);
-    pack_length(kStringTypes, length);
-    out_.append({text, length});
+    const std::string_view text = text_at(lua_, -1);
+    spend_on_msgpack(budget_, text.size());
+    pack_length(kStringTypes, text.size());
+    out_.append(text);
   }
 
   void pack_number(lua_Number number) {

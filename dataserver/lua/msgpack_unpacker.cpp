@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/msgpack_cost.h"
 
 namespace ringhold::lua {
@@ -133,7 +134,7 @@ class MsgpackUnpacker {
   void unpack_string(std::size_t length) {
     const std::string_view text = take(length);
     spend_on_msgpack(budget_, length);
-    lua_pushlstring(lua_, text.data(), text.size());
+    push_text(lua_, text);
   }
 
   void unpack_array(std::size_t size) {

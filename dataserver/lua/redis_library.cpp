@@ -30,10 +30,6 @@ constexpr std::array kNumbers = {Number{"LOG_DEBUG", 0},   Number{"LOG_VERBOSE",
                                  Number{"LOG_WARNING", 3}, Number{"REPL_NONE", 0},    Number{"REPL_AOF", 1},
                                  Number{"REPL_SLAVE", 2},  Number{"REPL_REPLICA", 2}, Number{"REPL_ALL", 3}};
 
-void push_text(lua_State* lua, std::string_view text) {
-  lua_pushlstring(lua, text.data(), text.size());
-}
-
 int error_reply(lua_State* lua) {
   if (lua_gettop(lua) != 1 || lua_type(lua, 1) != LUA_TSTRING) {
     push_error(lua, "ERR wrong number or type of arguments");

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/base/check.h"
+#include "dataserver/lua/lua_text.h"
 
 namespace ringhold::lua {
 
@@ -68,8 +69,6 @@ class ReplyReader {
     return number;
   }
 
-  void push_text(std::string_view text) { lua_pushlstring(lua_, text.data(), text.size()); }
-
   std::string_view take_bytes(std::string_view line) {
     const auto size = static_cast<std::size_t>(number_of(line));
     const std::string_view bytes = rest_.substr(0, size);
@@ -79,7 +78,7 @@ class ReplyReader {
 
   void push_bulk(std::string_view line) {
     if (line.front() == '-') return lua_pushboolean(lua_, 0);
-    push_text(take_bytes(line));
+    push_text(lua_, take_bytes(line));
   }
 
   void push_array(std::string_view line) {
@@ -94,7 +93,7 @@ class ReplyReader {
 
   void push_named(const char* name, std::string_view text) {
     lua_createtable(lua_, 0, 1);
-    push_text(text);
+    push_text(lua_, text);
     lua_setfield(lua_, -2, name);
   }
 
@@ -113,9 +112,9 @@ class ReplyReader {
     const std::string_view bytes = take_bytes(line);
     lua_createtable(lua_, 0, 1);
     lua_createtable(lua_, 0, 2);
-    push_text(bytes.substr(4));
+    push_text(lua_, bytes.substr(4));
     lua_setfield(lua_, -2, "string");
-    push_text(bytes.substr(0, 3));
+    push_text(lua_, bytes.substr(0, 3));
     lua_setfield(lua_, -2, "format");
     lua_setfield(lua_, -2, "verbatim_string");
   }

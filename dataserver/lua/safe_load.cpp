@@ -1,6 +1,7 @@
 #include "dataserver/lua/safe_load.h"
 
 #include "dataserver/lua/long_brackets.h"
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/spending.h"
 #include "dataserver/lua/text_buffer.h"
 
@@ -60,11 +61,10 @@ bool read_all(lua_State* lua, TextBuffer& text) {
       lua_concat(lua, 2);
       return false;
     }
-    std::size_t size = 0;
-    const char* piece = lua_tolstring(lua, -1, &size);
-    if (size == 0) return true;
-    text.append({piece, size});
-    spend_all(budget_of(lua), 1 + size / kCopiedBytesPerStep);
+    const std::string_view piece = text_at(lua, -1);
+    if (piece.empty()) return true;
+    text.append(piece);
+    spend_all(budget_of(lua), 1 + piece.size() / kCopiedBytesPerStep);
     lua_pop(lua, 1);
   }
   return true;
@@ -82,10 +82,9 @@ int load(lua_State* lua) {
 }
 
 int loadstring(lua_State* lua) {
-  std::size_t size = 0;
-  const char* text = luaL_checklstring(lua, 1, &size);
-  const char* name = luaL_optstring(lua, 2, text);
-  return return_loaded(lua, load_text(lua, {text, size}, name, budget_of(lua)));
+  const std::string_view text = check_text(lua, 1);
+  const char* name = luaL_optstring(lua, 2, text.data());
+  return return_loaded(lua, load_text(lua, text, name, budget_of(lua)));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/spending.h"
 #include "dataserver/lua/text_buffer.h"
 
@@ -79,12 +80,11 @@ int concat(lua_State* lua) {
       return luaL_error(lua, "invalid value (%s) at index %d in table for 'concat'", luaL_typename(lua, -1),
                         static_cast<int>(i));
     }
-    std::size_t size = 0;
-    const char* text = lua_tolstring(lua, -1, &size);
-    result.append({text, size});
+    const std::string_view text = text_at(lua, -1);
+    result.append(text);
     lua_pop(lua, 1);
     if (i < last) result.append({separator, separator_size});
-    work += size + separator_size + kCopiedBytesPerStep / kMovesPerStep;
+    work += text.size() + separator_size + kCopiedBytesPerStep / kMovesPerStep;
     spend_all(budget, work / kCopiedBytesPerStep);
     work %= kCopiedBytesPerStep;
   }

@@ -248,10 +248,7 @@ void close_sandbox(lua_State* lua) {
     make_read_only(lua);
     lua_setfield(lua, -2, name);
   }
-  lua_createtable(lua, 0, 1);
-  lua_pushcfunction(lua, refuse_unknown);
-  lua_setfield(lua, -2, "__index");
-  lua_setmetatable(lua, -2);
+  look_further(lua, refuse_unknown);
   lua_pushvalue(lua, -1);
   lua_setfield(lua, LUA_REGISTRYINDEX, kGlobals);
   make_read_only(lua);

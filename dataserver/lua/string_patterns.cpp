@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/pattern_match.h"
 #include "dataserver/lua/spending.h"
 #include "dataserver/lua/text_buffer.h"
@@ -22,15 +23,9 @@ constexpr std::size_t kTemplateBytesPerStep = 32;
 // So many bytes are looked through at once, before others have their turn.
 constexpr std::size_t kSearchBytes = 65'536;
 
-std::string_view check_text(lua_State* lua, int argument) {
-  std::size_t size = 0;
-  const char* text = luaL_checklstring(lua, argument, &size);
-  return {text, size};
-}
-
-void push_text(lua_State* lua, StepBudget& budget, std::string_view text) {
+void push_paid_text(lua_State* lua, StepBudget& budget, std::string_view text) {
   spend_all(budget, text.size() / kCopiedBytesPerStep);
-  lua_pushlstring(lua, text.data(), text.size());
+  push_text(lua, text);
 }
 
 // A match: where it is, and what its parentheses have.
@@ -47,7 +42,7 @@ class Match {
     if (capture.is_position()) {
       lua_pushinteger(lua, capture.start - text_.data() + 1);
     } else {
-      push_text(lua, budget, capture.text());
+      push_paid_text(lua, budget, capture.text());
     }
   }
 
@@ -135,12 +130,11 @@ int match(lua_State* lua) {
 
 // Upvalues: the budget, the text, the pattern, and the offset where to go on.
 int next_match(lua_State* lua) {
-  std::size_t size = 0;
-  const char* data = lua_tolstring(lua, lua_upvalueindex(2), &size);
-  const std::string_view text(data, size);
+  const std::string_view text = text_at(lua, lua_upvalueindex(2));
+  const char* data = text.data();
   StepBudget& budget = budget_of(lua);
   PatternMatcher matcher(text, lua_tostring(lua, lua_upvalueindex(3)), budget);
-  for (const char* at = data + lua_tointeger(lua, lua_upvalueindex(4)); at <= data + size; ++at) {
+  for (const char* at = data + lua_tointeger(lua, lua_upvalueindex(4)); at <= data + text.size(); ++at) {
     const char* end = matcher.match(at);
     if (end == nullptr) continue;
     lua_pushinteger(lua, end - data + (end == at ? 1 : 0));

@@ -1,4 +1,5 @@
 #include "dataserver/lua/string_table.h"
+#include "dataserver/lua/lua_text.h"
 
 #include <xxhash.h>
 
@@ -109,7 +110,7 @@ bool has_expected_layout(lua_State* lua) {
   const lua_Alloc allocate = lua_getallocf(lua, &allocator);
   if (shared_state(lua).allocate != allocate || shared_state(lua).allocator != allocator) return false;
   constexpr std::string_view kSample = "sample";
-  lua_pushlstring(lua, kSample.data(), kSample.size());
+  push_text(lua, kSample);
   std::size_t size = 0;
   const char* bytes = lua_tolstring(lua, -1, &size);
   const bool is_same = std::string_view(bytes, size) == kSample;

@@ -40,6 +40,7 @@ class StructFormat {
   std::size_t size() const { return size_; }
   // Bytes to skip before the value.
   std::size_t padding() const { return padding_; }
+  bool is_integer() const { return std::string_view("bBhHlLTiI").find(option_) != std::string_view::npos; }
   bool big_endian() const { return big_endian_; }
 
   // Applies an option that has no value.
@@ -203,17 +204,6 @@ int struct_pack(lua_State* lua) {
     luaL_addlstring(&out, kZeros.data(), format.padding());
     position += format.padding() + format.size();
     switch (format.option()) {
-      case 'b':
-      case 'B':
-      case 'h':
-      case 'H':
-      case 'l':
-      case 'L':
-      case 'T':
-      case 'i':
-      case 'I':
-        add_struct_integer(&out, luaL_checknumber(lua, argument++), format);
-        break;
       case 'x':
         luaL_addlstring(&out, kZeros.data(), 1);
         break;
@@ -228,7 +218,8 @@ int struct_pack(lua_State* lua) {
         position += add_struct_string(lua, &out, argument++, format) - format.size();
         break;
       default:
-        format.apply();
+        format.is_integer() ? add_struct_integer(&out, luaL_checknumber(lua, argument++), format)
+                            : format.apply();
     }
   }
   luaL_pushresult(&out);
@@ -280,17 +271,6 @@ int struct_unpack(lua_State* lua) {
     const char* const at = data + in.position;
     std::size_t size = format.size();
     switch (format.option()) {
-      case 'b':
-      case 'B':
-      case 'h':
-      case 'H':
-      case 'l':
-      case 'L':
-      case 'T':
-      case 'i':
-      case 'I':
-        lua_pushnumber(lua, struct_integer_at(at, format));
-        break;
       case 'x':
         break;
       case 'f':
@@ -310,7 +290,7 @@ int struct_unpack(lua_State* lua) {
         size = in.push_terminated();
         break;
       default:
-        format.apply();
+        format.is_integer() ? lua_pushnumber(lua, struct_integer_at(at, format)) : format.apply();
     }
     in.position += size;
   }
