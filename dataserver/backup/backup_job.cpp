@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/base/bug.h"
-#include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "dataserver/backup/read_back.h"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <exception>
 #include <limits>
-#include <utility>
 
 #include "common/base/check.h"
 #include "common/base/limits.h"

@@ -3,7 +3,6 @@
 #include <bit>
 #include <cmath>
 
-#include "common/base/check.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/chunked_list.h"
 #include "dataserver/store/hashes.h"

@@ -1,6 +1,5 @@
 #include "dataserver/blocking/stream_waits.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "cluster/peer/messages.h"

@@ -1,7 +1,6 @@
 // PFADD, PFCOUNT and PFMERGE. Unlike Redis's, a count is not written down in its key: a read changes nothing.
 #include "dataserver/store/hyperloglog.h"
 
-#include <cstring>
 #include <memory>
 #include <optional>
 #include <string>

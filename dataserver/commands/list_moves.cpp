@@ -2,7 +2,6 @@
 // These do not wait here: see common/command/rows_waiting.h.
 #include <string>
 
-#include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"

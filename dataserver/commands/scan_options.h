@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "common/base/glob.h"
 #include "dataserver/commands/handler.h"

@@ -1,5 +1,4 @@
 // Consumer groups of streams: XGROUP and XACK.
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <vector>

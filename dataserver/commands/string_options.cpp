@@ -1,7 +1,5 @@
 #include "dataserver/commands/string_options.h"
 
-#include <limits>
-
 #include "common/base/text.h"
 
 namespace ringhold {

@@ -1,7 +1,6 @@
 // Commands on parts of string values, and on strings that are numbers.
 #include <limits>
 
-#include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"

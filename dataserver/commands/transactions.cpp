@@ -1,7 +1,6 @@
 // WATCH, and what EXEC becomes: TRANSACT numkeys key ... watched [key state ...] [arguments argument ...] ...
 #include <algorithm>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "common/base/bug.h"

@@ -1,7 +1,6 @@
 // ZUNION, ZINTER, ZDIFF, ZINTERCARD and the commands that store what they give.
 #include "dataserver/store/zset_algebra.h"
 
-#include <string>
 #include <vector>
 
 #include "common/base/text.h"

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"

@@ -1,6 +1,5 @@
 #include "dataserver/membership/bootstrap_search.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "cluster/control/founders.h"

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cluster/raft_io/file_names.h"
-#include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/reactor/draw_id.h"

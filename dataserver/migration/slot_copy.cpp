@@ -1,6 +1,5 @@
 #include "dataserver/migration/slot_copy.h"
 
-#include <algorithm>
 #include <limits>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "dataserver/migration/slot_migrator.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

@@ -4,7 +4,6 @@
 
 #include <bitset>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <span>
 #include <string>

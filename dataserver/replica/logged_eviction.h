@@ -2,7 +2,6 @@
 // the log, so that all replicas delete the same ones, one batch of keys at a time.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <set>

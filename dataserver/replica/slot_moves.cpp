@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "dataserver/backup/apply_edits.h"

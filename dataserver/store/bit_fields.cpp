@@ -1,7 +1,6 @@
 #include "dataserver/store/bit_fields.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "common/base/text.h"
 

@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "common/base/check.h"
-
 namespace ringhold {
 
 ListReader::ListReader(ChunkedList& list, std::size_t first, std::size_t count, std::size_t& held)

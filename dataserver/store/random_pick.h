@@ -15,7 +15,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <unordered_set>
-#include <utility>
 
 #include "dataserver/store/hashed_items.h"
 #include "dataserver/store/member_table.h"

@@ -10,11 +10,9 @@
 // free it: call free_some until it says true.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <limits>
 #include <string_view>
 
 #include "dataserver/store/counted_heap.h"

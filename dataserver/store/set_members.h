@@ -11,7 +11,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
-#include <utility>
 
 #include "dataserver/store/hashed_items.h"
 #include "dataserver/store/member_collection.h"

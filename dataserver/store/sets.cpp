@@ -1,7 +1,6 @@
 #include "dataserver/store/sets.h"
 
 #include <algorithm>
-#include <cstring>
 #include <string>
 #include <vector>
 
