@@ -57,8 +57,7 @@ bool merge_keys(CommandContext& context, std::size_t first, Registers& registers
     const auto bytes = bytes_at(context, place, scratch);
     if (!bytes) return false;
     has_dense = has_dense || hyperloglog::is_dense(*bytes);
-    if (hyperloglog::merge(*bytes, registers)) continue;
-    return fail(context, kCorrupt);
+    if (!hyperloglog::merge(*bytes, registers)) return fail(context, kCorrupt);
   }
   return true;
 }

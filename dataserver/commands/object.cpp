@@ -47,8 +47,7 @@ bool samples_ok(CommandContext& context) {
       return fail(context, errors::kSyntax);
     const auto samples = integer_argument(context, context.args[i + 1]);
     if (!samples) return false;
-    if (*samples >= 0) continue;
-    return fail(context, errors::kSyntax);
+    if (*samples < 0) return fail(context, errors::kSyntax);
   }
   return true;
 }

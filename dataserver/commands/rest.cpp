@@ -82,8 +82,8 @@ std::optional<RestOptions> parse(CommandContext& context, std::size_t first, Tak
     *option = context.args[i + 1];
   }
   for (const auto& tags : {options.match, options.nomatch, options.ifrange}) {
-    if (!tags || is_tag_list(*tags)) continue;
-    return refuse(context, "ERR tags are *, or 16 hexadecimal digits each, separated by commas");
+    if (tags && !is_tag_list(*tags))
+      return refuse(context, "ERR tags are *, or 16 hexadecimal digits each, separated by commas");
   }
   if (options.range && !parse_byte_range(*options.range))
     return refuse(context, "ERR a range is FIRST-LAST, FIRST- or -COUNT, in bytes");

@@ -34,8 +34,8 @@ std::optional<GroupOptions> group_options(CommandContext& context, bool may_make
       const auto read = integer_argument(context, args[++i]);
       if (!read) return std::nullopt;
       options.read = *read;
-      if (*read >= 0 || *read == StreamGroup::kNotKnown) continue;
-      return refuse(context, "ERR value for ENTRIESREAD must be positive or -1");
+      if (*read < 0 && *read != StreamGroup::kNotKnown)
+        return refuse(context, "ERR value for ENTRIESREAD must be positive or -1");
     } else {
       reply_bad_subcommand(context, "XGROUP");
       return std::nullopt;
