@@ -468,7 +468,7 @@ Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) 
 Result<void> ReplicatedStore::restore(const std::string& path) {
   const auto header = read_backup_header(world_.disk, path);
   if (!header) return header.error();
-  drop_keys(store_.options().seed);
+  drop_keys();
   log_time_ = header->log_time;
   store_.keep_due_after(log_time_);
   // Before the keys: it says how they are ordered.
@@ -482,7 +482,7 @@ Result<void> ReplicatedStore::restore(const std::string& path) {
 }
 
 // What was there counts no more.
-void ReplicatedStore::drop_keys(std::uint64_t seed) {
+void ReplicatedStore::drop_keys() {
   if (saved_) {
     // What it shows is gone.
     job_.reset();
@@ -495,11 +495,11 @@ void ReplicatedStore::drop_keys(std::uint64_t seed) {
   // Else there would be room for both, the old keys and the new ones: nothing is freed in between.
   while (store_.free_slice(limits::kFreeSliceEntries)) {
   }
-  store_.reseed(seed);
+  store_.reseed(store_.options().seed);  // forgets the seeds of slots that were imported
 }
 
 void ReplicatedStore::clear() {
-  drop_keys(store_.options().seed);
+  drop_keys();
   log_time_ = 0;
   store_.keep_due_after(log_time_);
   state_.changed_keys().end();

@@ -165,7 +165,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void evict_ahead(const BatchHead& head, BatchWriter& log);
   bool take_ahead(const BatchHead& head);
   void lose_state();
-  void drop_keys(std::uint64_t seed);
+  void drop_keys();
   void apply_topology(std::string_view payload);
   void apply_level(std::string_view payload);
   void set_log_level(ReleaseLevel level);
