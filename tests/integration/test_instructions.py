@@ -45,7 +45,8 @@ def count_direct():
 
 
 def count_proxied():
-    cluster = Cluster(1, "--threads", 1, "--deadline", "60s")
+    """One link: under valgrind on a busy machine, ten handshakes at once all miss their time-out, again and again."""
+    cluster = Cluster(1, "--threads", 1, "--conns", 1, "--deadline", "60s")
     counted = {"proxy": Counted(cluster.proxy), "data server": Counted(cluster["a"])}
     figures = {}
     with cluster:

@@ -146,7 +146,7 @@ TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
     const std::vector<std::string_view> args = {"get", "key"};
     CommandRow row = *find_command(args).row;
     const auto refusal = [&](Database database) {
-      Call call{.row = &row, .args = args, .database = database};
+      ringhold::Call call{.row = &row, .args = args, .database = database};
       REQUIRE(dispatcher.find_keys(call).ok());
       return dispatcher.admit(call).error;
     };
