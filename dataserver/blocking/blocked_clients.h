@@ -39,7 +39,6 @@ class BlockedClients final : public HeldRequests,
                              private KeyObserver,
                              private ReplicaClient {
  public:
-  // Registers itself as the shard's CommandObserver.
   BlockedClients(const World& world, LocalShard& shard, Dispatcher& dispatcher);
   ~BlockedClients() override;
   BlockedClients(const BlockedClients&) = delete;
