@@ -1,5 +1,6 @@
 // The scenario `everything` draws the whole command table, and its oracle notices what is wrong.
 #include <doctest/doctest.h>
+#include <fmt/core.h>
 
 #include <map>
 #include <set>
@@ -26,17 +27,35 @@ class DrawnRows {
     if (!store_.execute(call.words, call.group.database, {.now = kDrawTime}).is_error())
       succeeded_.insert(call.row);
   }
-  bool has(const CommandRow& row) const { return words_.contains(&row); }
-  bool has_succeeded(const CommandRow& row) const { return succeeded_.contains(&row); }
-  void check_options(const CommandRow& row, const std::vector<SyntaxNode>& nodes) {
-    for (const SyntaxNode& node : nodes) {
-      if (!node.token.empty() && node.token != "...")
-        CHECK_MESSAGE(words_[&row].contains(node.token), std::string(row.name), " never has ", node.token);
-      check_options(row, node.children);
+
+  // One line for each row or option that was not drawn, and for each command that has always failed.
+  std::string gaps() {
+    // Caller sends these around the calls.
+    const std::set<CommandId> frames = {CommandId::kMulti, CommandId::kSelect, CommandId::kClientStamp};
+    std::string lines;
+    for (const CommandRow& row : command_rows()) {
+      if (entrance_of(row) == Entrance::kNone || frames.contains(row.id)) continue;
+      if (words_[&row].empty()) lines += fmt::format("{} is never drawn\n", row.name);
+      if (entrance_of(row) != Entrance::kOnKeys) continue;
+      lines += missing_options(row, parse_syntax(row.syntax));
+      // OBJECT FREQ needs a policy that Ringhold does not have.
+      if (row.id != CommandId::kObjectFreq && !succeeded_.contains(&row))
+        lines += fmt::format("{} always fails: does Vocabulary know its words?\n", row.name);
     }
+    return lines;
   }
 
  private:
+  std::string missing_options(const CommandRow& row, const std::vector<SyntaxNode>& nodes) {
+    std::string lines;
+    for (const SyntaxNode& node : nodes) {
+      if (!node.token.empty() && node.token != "..." && !words_[&row].contains(node.token))
+        lines += fmt::format("{} never has {}\n", row.name, node.token);
+      lines += missing_options(row, node.children);
+    }
+    return lines;
+  }
+
   PlainStore store_;
   std::map<const CommandRow*, std::set<std::string>> words_;
   std::set<const CommandRow*> succeeded_;
@@ -44,7 +63,7 @@ class DrawnRows {
 
 TEST_CASE("everything: each row of the command table is drawn, with each of its options") {
   DrawnRows drawn;
-  for (std::uint64_t seed = 1; seed <= 150; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 1000 && !drawn.gaps().empty(); ++seed) {
     CallDraw draw({.seed = seed});
     const std::vector<KeyGroup> groups = {
         {{static_cast<std::uint8_t>(seed % 2)}, "{" + std::to_string(seed) + "}"}};
@@ -54,19 +73,10 @@ TEST_CASE("everything: each row of the command table is drawn, with each of its 
       for (const Call& call : draw.pipeline(situation)) drawn.add(call);
     }
   }
-  // Caller sends these around the calls.
-  const std::set<CommandId> frames = {CommandId::kMulti, CommandId::kSelect, CommandId::kClientStamp};
+  CHECK_MESSAGE(drawn.gaps().empty(), drawn.gaps());
   for (const CommandRow& row : command_rows()) {
-    if (entrance_of(row) == Entrance::kNone || frames.contains(row.id)) continue;
-    CHECK_MESSAGE(drawn.has(row), std::string(row.name), " is never drawn");
     if (row.is_write() && row.role == Role::kClient)
       CHECK_MESSAGE(entrance_of(row) != Entrance::kChatter, std::string(row.name));
-    if (entrance_of(row) != Entrance::kOnKeys) continue;
-    drawn.check_options(row, parse_syntax(row.syntax));
-    // It needs a policy that Ringhold does not have.
-    if (row.id == CommandId::kObjectFreq) continue;
-    CHECK_MESSAGE(drawn.has_succeeded(row), std::string(row.name),
-                  " always fails: does Vocabulary know its words?");
   }
 }
 
