@@ -84,7 +84,7 @@ bool is_unavailable(const ReplyValue& reply) {
 bool is_refusal(const ReplyValue& reply) {
   return says_one_of(reply, {"CLUSTERDOWN", "BUSY ", "OOM ", "MOVED ", "TRYAGAIN", "NOSCRIPT", "EXECABORT",
                              "too large", "too many", "has exceeded", "too much", "not enough memory",
-                             "not all replicas", "killed by", "transient memory"});
+                             "not all replicas", "killed by", "transient memory", "is limited to"});
 }
 
 std::string describe_reply(const ReplyValue& reply) {
