@@ -24,6 +24,11 @@ bool is_allowed_while_listening(const CommandRow& row) {
          row.id == CommandId::kReset;
 }
 
+// The row that executes XREAD or XREADGROUP with BLOCK.
+const CommandRow& waiting_row(const CommandRow& row) {
+  return command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
+}
+
 }  // namespace
 
 // Whether the command is executed as it was sent: no transaction is open, and a script could call it, too.
@@ -93,7 +98,7 @@ bool RequestRunner::run_other(Args args) {
   CommandLookup found = find_command(args);
   if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
   const CommandRow* row = found.row;
-  if (row != nullptr && must_wait(*row)) return false;
+  if (row != nullptr && must_wait(*row, args)) return false;
   begin_request();
   if (row == nullptr) {
     refuse(found.rejected, found.error);
@@ -119,13 +124,15 @@ bool RequestRunner::run_other(Args args) {
   return true;
 }
 
-bool RequestRunner::must_wait(const CommandRow& row) {
+// The backend is asked about the row that it will execute.
+bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (is_in_transaction() && transactions_->queues(row)) return false;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
   if (is_script(row)) return backend_.must_wait(script_call_row(row));
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
+  if (row.has(kMayBlock) && asks_to_wait(args)) return backend_.must_wait(waiting_row(row));
   if (backend_.must_wait(row)) return true;
   // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
   return !replies_.queue().empty() && (changes_subscriptions(row) || row.id == CommandId::kWait ||
@@ -151,8 +158,7 @@ void RequestRunner::accept(const CommandRow& row, Args args) {
 
 // XREAD or XREADGROUP with BLOCK.
 void RequestRunner::wait_for_entries(const CommandRow& row, Args args) {
-  const CommandRow& executed =
-      command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
+  const CommandRow& executed = waiting_row(row);
   rewritten_.assign(args.begin(), args.end());
   rewritten_.front() = executed.name;
   dispatch(executed, rewritten_, row);

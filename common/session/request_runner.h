@@ -48,7 +48,7 @@ class RequestRunner {
  private:
   bool is_plain(const CommandRow& row) const;
   bool run_other(Args args);
-  bool must_wait(const CommandRow& row);
+  bool must_wait(const CommandRow& row, Args args);
   void begin_request();
   void end_request();
   // Executes or queues a command that is in its full form.

@@ -65,6 +65,15 @@ TEST_CASE("waiting: a consumer is told when its stream expires") {
   }
 }
 
+TEST_CASE("waiting: XREAD BLOCK at a leader does not overtake its client's write") {
+  ClusterWorld w(Plan{.servers = 1, .replicas = 1, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  RespClient& client = w.connect(w.server(0).address);
+  REQUIRE(w.ask(client, {"XADD", "s", "1-0", "f", "v"}) == bulk_of("1-0"));
+  w.server(0).process->files().faults().slow = milliseconds(50);
+  CHECK(w.ask_all(client, {{"DEL", "s"}, {"XREAD", "BLOCK", "200", "STREAMS", "s", "0"}}) == "*-1\r\n");
+}
+
 TEST_CASE("waiting: a client that names many streams, one of them twice, reads each from its own ID") {
   constexpr int kStreams = 2000;
   ClusterWorld w(1);
