@@ -40,6 +40,7 @@ Oracle::Oracle(std::function<UnixMs()> now, Complain complain, const Options& op
     : now_(std::move(now)), complain_(std::move(complain)), store_(options.value_bytes_max) {
   for (std::uint8_t number = 0; options.knows_no_keys && number < kSelectableDatabases; ++number)
     flushed_in_doubt_.insert({number});
+  if (options.knows_no_libraries) flushed_in_doubt_.insert(kLibraries);
 }
 
 bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connection) {

@@ -40,6 +40,7 @@ class Oracle {
   struct Options {
     bool knows_no_keys = false;  // all are uncertain for good
     std::uint64_t value_bytes_max = limits::kValueBytesMax;
+    bool knows_no_libraries = false;
   };
 
   // `now`: the true time.

@@ -110,6 +110,9 @@ void SimCluster::start(SimServer& server) {
       }
       server.program = std::make_unique<DataServer>(loop.world(), options);
       const auto complain = [this, &server](const std::string& why) {
+        // A server that cannot become a replica for lack of room ends, and says so.
+        if (why.find("identity.new cannot be written: No space") != std::string::npos)
+          return restart_later(server, server.process->life());
         world_.violation(fmt::format("{} cannot go on: {}", server.name, why));
       };
       server.program->on_fault(complain);
@@ -237,6 +240,16 @@ std::string SimCluster::describe_replicas() const {
     text += "\n";
   }
   return text;
+}
+
+// As a service manager would, unless that life of the process has ended meanwhile.
+void SimCluster::restart_later(SimServer& server, std::uint32_t life) {
+  world_.after(std::chrono::milliseconds(200), [this, &server, life] {
+    if (server.process->life() != life) return;
+    if (server.process->holds()) return restart_later(server, life);
+    crash(server, CrashMode::kReset);
+    start(server);
+  });
 }
 
 void SimCluster::crash(SimServer& server, CrashMode mode) {

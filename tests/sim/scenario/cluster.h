@@ -99,6 +99,7 @@ class SimCluster {
   void observe(SimProxy& proxy);
   void check_nothing_left(const SimProcess& process);
   void compare_state(SimServer& server);
+  void restart_later(SimServer& server, std::uint32_t life);
 
   SimWorld& world_;
   const Plan& plan_;
