@@ -2,6 +2,7 @@
 
 #include <uv.h>
 
+#include <atomic>
 #include <utility>
 
 #include "common/base/check.h"
@@ -28,6 +29,8 @@ struct JobThread::Thread {
   uv_thread_t id{};
   uv_sem_t given{};
   uv_async_t done{};  // keeps the loop alive while a job is under way
+  // Publishes what the work has written: libuv does not promise that uv_async_send does.
+  std::atomic<bool> is_finished = false;
   std::function<void()> work;
   std::function<void()> then;
 };
@@ -55,11 +58,13 @@ void JobThread::Thread::carry_out() {
     uv_sem_wait(&given);
     is_last = work == nullptr;
     if (!is_last) work();
+    is_finished.store(true, std::memory_order_release);
     uv_async_send(&done);
   }
 }
 
 void JobThread::Thread::on_done() {
+  if (!is_finished.exchange(false, std::memory_order_acquire)) return;
   const CallbackScope scope(loop);
   uv_unref(reinterpret_cast<uv_handle_t*>(&done));
   const auto work_done = std::exchange(work, nullptr);

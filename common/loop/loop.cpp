@@ -50,11 +50,17 @@ Loop::~Loop() {
 }
 
 void Loop::drop_tasks() {
-  while (!deferred_.empty() || !at_turn_end_.empty() || !posted_.empty() || !to_destroy_.empty()) {
-    std::exchange(deferred_, {});
-    std::exchange(at_turn_end_, {});
-    std::exchange(posted_, {});
-    std::exchange(to_destroy_, {});
+  // The thread of a name lookup may still post.
+  const auto take_posted = [this] {
+    const std::scoped_lock lock(posted_mutex_);
+    return std::exchange(posted_, {});
+  };
+  // Destroying a task may add others.
+  for (bool has_dropped = true; has_dropped;) {
+    has_dropped = !std::exchange(deferred_, {}).empty();
+    has_dropped = !std::exchange(at_turn_end_, {}).empty() || has_dropped;
+    has_dropped = !take_posted().empty() || has_dropped;
+    has_dropped = !std::exchange(to_destroy_, {}).empty() || has_dropped;
   }
 }
 
