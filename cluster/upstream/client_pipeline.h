@@ -49,7 +49,7 @@ class StandIn : public ReplySink {
 
   Router& router_;
   ClientPipeline& pipeline_;
-  // Of the replaced request.
+  // These are copied from the replaced request.
   const CommandRow& row_;
   RespVersion resp_;
   Role role_;

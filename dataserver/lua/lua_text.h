@@ -14,7 +14,7 @@ inline std::string_view text_at(lua_State* lua, int index) {
   return text == nullptr ? std::string_view() : std::string_view(text, size);
 }
 
-// Of an argument; raises Lua's error if it is neither a string nor a number.
+// Returns an argument as a string. Raises Lua's error if it is neither a string nor a number.
 inline std::string_view check_text(lua_State* lua, int argument) {
   std::size_t size = 0;
   const char* text = luaL_checklstring(lua, argument, &size);

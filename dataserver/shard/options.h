@@ -22,7 +22,7 @@ enum class Reads : std::uint8_t {
   kLocal,   // any replica answers from its own state
 };
 
-// What is evicted when the store has reached --max-memory.
+// The eviction policy: which keys are removed when the store has reached --max-memory.
 enum class Eviction : std::uint8_t {
   kNone,         // nothing: commands that add data are refused
   kLru,          // the least recently used keys

@@ -65,7 +65,7 @@ void Placement::log_topology(const control::Self& identity) {
     return log::warn("topology {} does not list {}: this server serves no slots{}", now.version.text(),
                      self_.text(), was_standalone ? "; is --advertise right?" : "");
   }
-  // It may serve fewer yet: the shard's log is being read, or keys are on their way.
+  // This server may serve fewer slots for now, while it reads its log or imports keys.
   log::info("topology {}: shard '{}', {} of {} slots", now.version.text(), own->name, now.slots_of(own->name),
             kSlotCount);
   const control::Part part = part_of(now, identity);

@@ -166,7 +166,7 @@ def proxy_that_stood_still():
 
 @case()
 def a_cache_logs_its_topology():
-    """The same place warns of a wrong --advertise or --name. It was reached only after an election, which a cache never has."""
+    """A cache has no elections. The code that logs this line also warns of a wrong --advertise or --name."""
     with Cluster(2) as cluster:
         cluster["a"].wait_log(r"topology \S+: shard 'a', \d+ of 16384 slots")
 
