@@ -7,7 +7,7 @@ import select
 import subprocess
 
 from harness import certs as certificates
-from harness import workspace
+from harness import tcp, workspace
 from harness.case import Skip, case
 from harness.cluster import Cluster, dataserver, standalone
 from harness.processes import run
@@ -170,12 +170,7 @@ def restart():
 
 def received_unread(port):
     """Whether a connection to this port holds bytes that its server has not read."""
-    for line in open("/proc/net/tcp"):
-        fields = line.split()
-        if fields[1].endswith(f":{port:04X}") and fields[3] == "01":
-            if int(fields[4].split(":")[1], 16) > 0:
-                return True
-    return False
+    return any(end.port == port and end.unread > 0 for end in tcp.established())
 
 
 @case(timeout=300)

@@ -4,6 +4,8 @@ import socket
 import ssl
 import time
 
+from harness import tcp
+
 
 class ReplyError(Exception):
     """An error reply, as a value."""
@@ -46,15 +48,9 @@ class Connection:
 
     def in_transit(self):
         """Bytes that were sent and that the server has not read. The kernel may hold tens of megabytes."""
-        ours, theirs = (f":{address[1]:04X}" for address in (self.socket.getsockname(), self.socket.getpeername()))
-        held = 0
-        with open("/proc/net/tcp", encoding="ascii") as table:
-            for _, local, remote, _, queues, *_ in map(str.split, table):
-                if local.endswith(ours) and remote.endswith(theirs):
-                    held += int(queues.split(":")[0], 16)
-                elif local.endswith(theirs) and remote.endswith(ours):
-                    held += int(queues.split(":")[1], 16)
-        return held
+        ours, theirs = self.socket.getsockname()[1], self.socket.getpeername()[1]
+        ends = [end for end in tcp.established() if {end.port, end.peer_port} == {ours, theirs}]
+        return sum(end.unsent if end.port == ours else end.unread for end in ends)
 
     def send_command(self, *words):
         self.send(encode(*words))
