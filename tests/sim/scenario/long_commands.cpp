@@ -53,6 +53,10 @@ microseconds LongCommands::cost_of_turn(const SimServer& server) {
   if (applied <= paid) return {};
   if (!is_over_ && world_.now() >= next_at_) {
     next_cost_ = milliseconds(rng_.between(20, rng_.one_in(3) ? 3000 : 900));
+    // Followers answer each busy signal, and fall silent once these answers have filled their connection. The
+    // smallest simulated window takes those of 2 s; a kernel's, those of more than limits::kBusyMax.
+    if (world_.fabric().weather(*server.process, *server.process).window_bytes < 4 * limits::kKiB)
+      next_cost_ = std::min<microseconds>(next_cost_, milliseconds(2000));
     next_at_ = world_.now() + 2 * next_cost_ + milliseconds(rng_.between(200, 2500));
   }
   auto& costs = costs_[server.shard];
