@@ -13,31 +13,42 @@ PatternOrder::PatternOrder(Router& router, ClientPipeline& pipeline, Subscriptio
     : router_(router), pipeline_(pipeline), handler_(handler), drained_(router.topology()) {}
 
 bool PatternOrder::is_needed() const {
-  return drained_ != router_.topology();
+  return drained_ != router_.topology() || !unanswered_.empty();
 }
 
 void PatternOrder::take(std::uint64_t id, const std::string& shard, std::string_view channel,
                         std::string_view text) {
-  if (drained_->owner(slot_of(channel)).name == shard)
-    return handler_.on_subscription_message(id, channel, text);
+  const bool was_owner = drained_->owner(slot_of(channel)).name == shard;
+  const bool is_owner = router_.topology()->owner(slot_of(channel)).name == shard;
+  // The channel may have been at another shard in between, whose messages are held.
+  if (was_owner && (!is_owner || held_.empty())) return handler_.on_subscription_message(id, channel, text);
+  if (!is_owner && unanswered_.contains(shard)) return;
   held_.push_back({id, shard, std::string(channel), std::string(text), router_.topology()->version});
   bytes_ += held_.back().bytes();
   if (bytes_ > limits::kHeldMessageBytesMax) release(router_.topology()->version);
   if (missing_ == 0) ask_shards();
 }
 
-// Any answer will do.
 void PatternOrder::ask_shards() {
   const TopologyPtr topology = asked_ = router_.topology();
   const std::string_view question[] = {"cluster", "countkeysinslot", "0"};
   missing_ = topology->shards.size();
-  for (const Shard& shard : topology->shards)
-    pipeline_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question}, shard.name, *this,
-                              0);
+  // A shard that has left cannot be asked.
+  for (const Shard& shard : drained_->shards) {
+    if (topology->find_shard(shard.name) == nullptr) unanswered_.insert(shard.name);
+  }
+  for (std::size_t i = 0; i < topology->shards.size(); ++i)
+    pipeline_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question},
+                              topology->shards[i].name, *this, i);
 }
 
-void PatternOrder::on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/,
-                            std::string_view /*arguments*/) {
+void PatternOrder::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+  const std::string& shard = asked_->shards[tag].name;
+  if (reply.starts_with('-')) {
+    unanswered_.insert(shard);
+  } else {
+    unanswered_.erase(shard);
+  }
   if (--missing_ > 0) return;
   drained_ = std::exchange(asked_, nullptr);
   release(drained_->version);

@@ -2,7 +2,8 @@
 //
 // A pattern is registered at all shards, so the new owner's messages could overtake those that are still on
 // the link from the old one. So they are held until each shard has answered a question on the same link as
-// its messages, which takes a round trip, or at most one deadline.
+// its messages, which takes a round trip, or at most one deadline. An old owner's messages that come
+// even later are dropped.
 //
 // Part of a RemoteSubscriptions.
 #pragma once
@@ -10,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -48,6 +50,7 @@ class PatternOrder final : private ReplySink {
   TopologyPtr drained_;  // no message of an earlier owner than this one's is on its way
   TopologyPtr asked_;    // the same, once the missing answers have come
   std::size_t missing_ = 0;
+  std::set<std::string> unanswered_;  // shards whose older messages may still be on their way
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
 };

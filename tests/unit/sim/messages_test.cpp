@@ -69,6 +69,49 @@ TEST_CASE("messages: a pattern hears a channel's new owner after the old one") {
   check_heard_in_order(listener, 2);
 }
 
+TEST_CASE("messages: a pattern keeps the order while a channel moves away and back") {
+  const std::string channel = channel_that_moves();
+  MovingWorld w(0);
+  RespClient& listener = w.connect(w.second_proxy());
+  RespClient& speaker = w.connect();
+  w.ask(listener, {"PSUBSCRIBE", "news*"});
+  w.sim.fabric().stall(w.proxy(1), *w.server(1).process);
+  for (const int heavy : {1, 0}) {
+    w.move(static_cast<std::size_t>(heavy));
+    REQUIRE(w.ask(speaker, {"PUBLISH", channel, std::to_string(2 - heavy)}) == ":1\r\n");
+  }
+  w.sim.run_for(milliseconds(20));
+  w.sim.fabric().unstall_all();
+  w.sim.run_for(milliseconds(100));
+  check_heard_in_order(listener, 2);
+}
+
+TEST_CASE("messages: a pattern misses an old owner's message rather than hear it out of order") {
+  const std::string channel = channel_that_moves();
+  MovingWorld w(0);
+  RespClient& listener = w.connect(w.second_proxy());
+  RespClient& speaker = w.connect();
+  bool leaves = false;
+  SUBCASE("it comes after the deadline") {}
+  SUBCASE("its shard has left") {
+    leaves = true;
+    w.move(1);
+    w.sim.run_for(seconds(1));
+  }
+  w.ask(listener, {"PSUBSCRIBE", "news*"});
+  w.sim.fabric().stall(*w.server(leaves ? 1 : 0).process, w.proxy(1));
+  REQUIRE(w.ask(speaker, {"PUBLISH", channel, "0"}) == ":1\r\n");
+  if (leaves) w.listed.pop_back();
+  w.move(1);
+  REQUIRE(w.ask(speaker, {"PUBLISH", channel, "1"}) == ":1\r\n");
+  w.sim.run_for(milliseconds(2500));
+  w.sim.fabric().unstall_all();
+  w.sim.run_for(milliseconds(100));
+  REQUIRE(w.ask(speaker, {"PUBLISH", channel, "2"}) == ":1\r\n");
+  w.sim.run_for(milliseconds(100));
+  check_heard_in_order(listener, 2);
+}
+
 TEST_CASE("messages: a client that has unsubscribed is not counted") {
   MovingWorld w(0);
   RespClient& listener = w.connect(w.second_proxy());
