@@ -51,7 +51,8 @@ def larger_value_is_refused():
 @case(timeout=120)
 def leader_dies_while_another_replica_is_filled():
     """What the new one was being sent comes from whoever leads next."""
-    with ReplicatedCluster() as cluster:
+    # There is no majority until the killed leader has read its log again and may vote, which can take more than the usual deadline.
+    with ReplicatedCluster(3, 1, "--deadline", "10s") as cluster:
         value = "x" * 100_000
         with cluster.proxy.redis() as client:
             for turn in range(50):
