@@ -182,9 +182,10 @@ def keys_of_scripts_on_several_shards():
 
 @case(timeout=60)
 def others_wait_for_a_script_behind_a_proxy():
-    """For longer than the proxy's --deadline: the server says that it is busy. TIME goes on in the script."""
+    """For longer than the proxy's --deadline: the server says that it is busy. TIME goes on in the script. The read and the
+    increment are concurrent and may run in either order, so each has a key of its own."""
     with ReplicatedCluster(3) as cluster, cluster.proxy.redis() as client:
-        assert client.set("k", 0)
+        assert client.mset({"{k}read": 0, "{k}counted": 0})
         outcomes = {}
 
         def run(name, command, after):
@@ -197,12 +198,13 @@ def others_wait_for_a_script_behind_a_proxy():
                     outcomes[name] = str(error), time.monotonic() - since
 
         script = """local function now() local t = redis.call('TIME') return t[1] * 1000 + t[2] / 1000 end
-            local since = now() while now() < since + 3200 do end return redis.call('INCR', KEYS[1])"""
+            local since = now() while now() < since + 3200 do end
+            redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])"""
         commands = {
-            "script": (lambda own: own.eval(script, 1, "k"), 0),
-            "read": (lambda own: own.get("k"), 0.3),
+            "script": (lambda own: own.eval(script, 2, "{k}read", "{k}counted"), 0),
+            "read": (lambda own: own.get("{k}read"), 0.3),
             "write": (lambda own: own.set("other", 1), 0.4),
-            "increment": (lambda own: own.incr("k"), 0.5),
+            "increment": (lambda own: own.incr("{k}counted"), 0.5),
         }
         threads = [threading.Thread(target=run, args=(name, *command)) for name, command in commands.items()]
         for thread in threads:
