@@ -40,6 +40,7 @@ struct Flags : ServerFlags {
   std::string name;
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
   std::uint64_t max_memory = 0;
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   std::optional<Eviction> eviction;
   std::string data_dir;
   std::string join;
@@ -67,6 +68,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.name = flags.name;
   options.value_bytes_max = flags.value_bytes_max;
   options.max_memory = flags.max_memory;
+  options.archive_log_bytes_max = flags.archive_log_bytes_max;
   // A durable server must not lose keys, so it evicts none by default.
   options.eviction = flags.eviction.value_or(flags.data_dir.empty() ? Eviction::kLru : Eviction::kNone);
   options.data_dir = flags.data_dir;
@@ -189,6 +191,8 @@ int run(int argc, char** argv) {
   line.size("value-bytes-max", flags.value_bytes_max,
             "The largest value that is accepted (with --data-dir: 16mb at most)");
   line.size("max-memory", flags.max_memory, "The memory limit for keys and values (0: no limit)");
+  line.size("archive-log-max", flags.archive_log_bytes_max,
+            "With --data-dir: the most log that is kept for a backup that has fallen behind");
   line.choice(
       "eviction", flags.eviction,
       {{"lru", Eviction::kLru}, {"volatile", Eviction::kVolatileLru}, {"none", Eviction::kNone}},

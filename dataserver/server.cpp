@@ -10,6 +10,7 @@
 #include "common/process/run_id.h"
 #include "common/reactor/beat.h"
 #include "common/reactor/drop_stream.h"
+#include "dataserver/archive/archive_commands.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/replica_acks.h"
 #include "dataserver/dispatch/forwarder.h"
@@ -58,6 +59,9 @@ class DataServer::Impl final : private AcceptHandler,
     if (joiner_ != nullptr) observers.insert(observers.begin(), joiner_.get());
     topology_.on_change = [this](const TopologyPtr& before) { adopt_topology(before); };
   }
+
+  // Snapshots that are being read belong to the replica, which the Joiner closes.
+  ~Impl() override { archive_.release_all(); }
 
   Result<Address> start(const std::function<void(const Result<void>&)>& ready) {
     if (backups_ != nullptr) {
@@ -135,6 +139,7 @@ class DataServer::Impl final : private AcceptHandler,
     // A server that has just started may not know the clocks of the others yet.
     if (shard_.leads()) shard_.clock().check_skew();
     migrator_.tick();
+    archive_.tick();
     update_role();
     shard_.placement().log_topology(shard_.identity());
     control_.tick();
@@ -253,6 +258,7 @@ class DataServer::Impl final : private AcceptHandler,
   void stop_if_done() {
     if (!stopped_ || !sessions_.empty() || !peers_.empty()) return;
     std::function<void()> done = std::exchange(stopped_, nullptr);
+    archive_.release_all();
     has_unsaved_changes() ? backups_->finish(done) : world_.scheduler.defer(std::move(done));
   }
 
@@ -272,7 +278,8 @@ class DataServer::Impl final : private AcceptHandler,
   Housekeeping housekeeping_{world_, shard_, load_};
   Forwarder forwarder_{world_, options_, shard_};
   Backpressure backpressure_{shard_, [this] { resume_sessions(); }};
-  Dispatcher dispatcher_{world_.clock, shard_, backpressure_};
+  ArchiveCommands archive_{world_, shard_, durable_.get()};
+  Dispatcher dispatcher_{world_.clock, shard_, backpressure_, archive_};
   Authority authority_{world_,
                        shard_,
                        durable_.get(),

@@ -193,6 +193,10 @@ void status(ClusterCommandContext& context) {
   context.reply.bulk(cluster_status_json(context.status()));
 }
 
+void encoded_topology(ClusterCommandContext& context) {
+  context.topology == nullptr ? context.reply.null() : context.reply.bulk(encode_topology(*context.topology));
+}
+
 struct Entry {
   CommandId id;
   bool needs_cluster;  // refused where no topology is known, as Redis does with cluster support disabled
@@ -202,6 +206,7 @@ struct Entry {
 
 // What concerns slots alone is answered without a topology too: every store is kept by slot.
 constexpr Entry kEntries[] = {
+    {CommandId::kArchiveTopology, false, false, encoded_topology},
     {CommandId::kClusterCountkeysinslot, false, false, count_keys_in_slot},
     {CommandId::kClusterGetkeysinslot, false, false, get_keys_in_slot},
     {CommandId::kClusterInfo, true, false, info},

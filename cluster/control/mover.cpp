@@ -44,7 +44,7 @@ MoveStep Mover::next(const MoveFacts& facts) {
 bool Mover::is_current(const MoveFacts& facts) const {
   const Shard* own = facts.topology == nullptr ? nullptr : facts.topology->find_shard(facts.shard);
   return set_ && own != nullptr && set_->attempt.term == facts.term && own->settled == set_->number &&
-         are_to_move(*facts.topology, set_->slots, own->id, set_->to);
+         (set_->slots & facts.pinned).none() && are_to_move(*facts.topology, set_->slots, own->id, set_->to);
 }
 
 // Chooses units with the same target, in ascending order.
@@ -57,7 +57,8 @@ void Mover::choose(const MoveFacts& facts, const Shard& own) {
   for (std::uint32_t unit = 0; unit < topology.units() && count < limits::kMoveSlotsMax; ++unit) {
     const Shard& owner = topology.shards[topology.owner_of_unit(unit)];
     const Shard& wanted = topology.shards[topology.wanted_of_unit(unit)];
-    if (&owner != &own || &wanted == &own || (count > 0 && wanted.id != set.to)) continue;
+    if (&owner != &own || &wanted == &own || facts.pinned[unit] || (count > 0 && wanted.id != set.to))
+      continue;
     bytes += facts.bytes_of(unit);
     if (count > 0 && bytes > limits::kMoveBytesMax) break;
     set.to = wanted.id;

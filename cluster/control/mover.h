@@ -28,6 +28,7 @@ struct MoveFacts {
   enum class Left : std::uint8_t { kNothing, kLittle, kMuch };
   Left left = Left::kMuch;
   bool authority_answers = false;
+  SlotSet pinned;  // by a load: these units stay until it has ended
   std::function<std::uint64_t(std::uint32_t unit)> bytes_of;  // see slot.h
 };
 

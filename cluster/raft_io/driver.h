@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "cluster/raft/core.h"
+#include "cluster/raft_io/archive_access.h"
 #include "cluster/raft_io/clock_watch.h"
 #include "cluster/raft_io/consistency_check.h"
 #include "cluster/raft_io/identity.h"
@@ -63,6 +64,8 @@ struct DriverOptions {
   // A snapshot is taken when the log has grown by this since the last one, or by the size of that snapshot if
   // it is larger.
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
+  // At most so much log is kept for archives: see StateMachine::archived_up_to.
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   // For a new replica that creates its shard: the first members, including itself. Empty if it joins a shard.
   raft::Membership founders;
   ReleaseLevel level = kOwnLevel;    // what this replica supports, and tells others
@@ -95,7 +98,7 @@ class DriverHandler {
   virtual void on_followers_near() {}
 };
 
-class Driver final : private TransportHandler {
+class Driver final : public ArchiveAccess, private TransportHandler {
  public:
   Driver(const World& world, DriverOptions options, StateMachine& machine, DriverHandler& handler);
   ~Driver() override;
@@ -164,6 +167,15 @@ class Driver final : private TransportHandler {
 
   // Whether another replica has just said that it is busy, so that entries and reads may have to wait for it.
   bool has_busy_peer() const { return transport_ != nullptr && transport_->has_busy_peer(); }
+
+  // ArchiveAccess. Precondition: started.
+  std::optional<raft::SnapshotMeta> pin_newest(const Id128& reader) override;
+  void unpin(const Id128& reader) override { snapshots_.unpin({reader}); }
+  void read_snapshot(const raft::SnapshotMeta& snapshot, std::uint64_t offset, std::size_t bytes_max,
+                     std::function<void(raft::Payload)> done) override {
+    snapshots_.read_chunk(snapshot, offset, bytes_max, std::move(done));
+  }
+  void read_applied(raft::Position after, std::size_t bytes_max, std::function<void(Entries)> done) override;
 
   // A peer stream whose first frame is a RaftHello.
   void accept(std::unique_ptr<Stream> stream);
@@ -237,6 +249,10 @@ class Driver final : private TransportHandler {
   void serve_refill(raft::ReplicaId to, const RefillRequest& request);
   void begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex last);
   void end_refill(bool is_refilled);
+
+  // driver_archive.cpp
+  std::optional<raft::LogIndex> kept_for_archives() const;
+  void drop_archived_log();
 
   // driver_snapshots.cpp
   void carry_out_snapshots(raft::Output& out);

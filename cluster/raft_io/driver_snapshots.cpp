@@ -126,6 +126,7 @@ void Driver::compact(const raft::SnapshotMeta& snapshot) {
 raft::LogIndex Driver::keep_log_from(const raft::SnapshotMeta& snapshot) const {
   raft::LogIndex keep = std::min(snapshot.position.index.next(), core_->log().memory_first());
   if (const auto pinned = snapshots_.oldest_pinned()) keep = std::min(keep, pinned->next());
+  keep = std::min(keep, kept_for_archives().value_or(keep));
   const auto needed = lags_.needed_from();
   if (needed && lags_.behind(needed->previous()) <= 2 * options_.snapshot_log_bytes)
     keep = std::min(keep, *needed);

@@ -83,6 +83,7 @@ void Driver::open_log(const Started& done) {
   callbacks.on_stalled = guard_.wrap([this](const std::string& why) {
     log::warn("cannot write the log at the moment: {}", why);
     log_stalled_ = true;
+    world_.scheduler.defer(guard_.wrap([this] { drop_archived_log(); }));
     note_disk();
   });
   callbacks.on_works = guard_.wrap([this] {

@@ -53,6 +53,12 @@ void LogStore::read(raft::LogIndex from, std::size_t bytes_max, LogReader::Done 
   reader_.read(from, bytes_max, std::move(done));
 }
 
+std::uint64_t LogStore::bytes_from(raft::LogIndex from) const {
+  std::uint64_t bytes = 0;
+  for (const Segment& segment : segments_) bytes += segment.max_index >= from ? segment.used : 0;
+  return bytes;
+}
+
 LogFigures LogStore::figures() const {
   LogFigures figures = figures_;
   figures.segments = segments_.size();

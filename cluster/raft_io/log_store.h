@@ -93,6 +93,8 @@ class LogStore {
   // turn, without entries if `from` is no longer on disk.
   void read(raft::LogIndex from, std::size_t bytes_max, LogReader::Done done);
 
+  // The size of the segments that have `from` or later entries.
+  std::uint64_t bytes_from(raft::LogIndex from) const;
   LogFigures figures() const;
 
  private:

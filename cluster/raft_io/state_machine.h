@@ -41,6 +41,8 @@ class StateMachine {
   virtual Result<void> restore(const std::string& path) = 0;
   // Resets to the state before the first entry; a current save ends with an error.
   virtual void clear() {}
+  // The last entry that all archives have: the replica keeps later ones. Nullopt: no archive needs the log.
+  virtual std::optional<raft::LogIndex> archived_up_to() const { return std::nullopt; }
   // The approximate size of a snapshot now.
   virtual std::uint64_t bytes() const = 0;
 };

@@ -33,6 +33,12 @@ SlotSet units_where(std::uint32_t end, IsIn&& is_in) {
   return std::bit_cast<SlotSet>(words);
 }
 
+inline SlotSet units_of(DatabaseSet databases) {
+  return units_where(kUnitCount, [databases](std::uint32_t unit) {
+    return databases.has(database_of(first_slot_of(unit)));
+  });
+}
+
 // Calls visit(std::uint32_t) for each unit, in ascending order.
 template <typename Visit>
 void for_each_unit(const SlotSet& units, Visit&& visit) {

@@ -49,6 +49,7 @@ void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::
     start(make_request(command, sink, tag));
     return;
   }
+  if (command.row.routing == Routing::kShard) return submit_to_named_shard(command, sink, tag);
   std::vector<std::uint32_t>& positions = key_positions_;
   if (const Result<void> found = key_positions(command.row, command.args, positions); !found) {
     answer_error(command, sink, tag, found.error().message);
@@ -83,6 +84,16 @@ void ClientPipeline::submit_to_shard(const ClientCommand& command, const std::st
   UpstreamRequest& request = make_request(command, sink, tag);
   request.shard = shard;
   start(request);
+}
+
+void ClientPipeline::submit_to_named_shard(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+  if (router_.topology() == nullptr)
+    return answer_error(command, sink, tag, "CLUSTERDOWN no topology is known yet");
+  for (const Shard& shard : router_.topology()->shards) {
+    if (router_.is_alone() || shard.id.hex() == command.args[kShardArgument])
+      return submit_to_shard(command, shard.name, sink, tag);
+  }
+  answer_error(command, sink, tag, kNoSuchShard);
 }
 
 void ClientPipeline::link(UpstreamRequest& request) {

@@ -70,12 +70,12 @@ class ClientPipeline {
   ClientPipeline(const ClientPipeline&) = delete;
   ClientPipeline& operator=(const ClientPipeline&) = delete;
 
-  // A command on keys (Routing::kKeys, kSplit) or on all shards (kScatter). Exactly one on_reply follows,
-  // perhaps before this returns. `args` is copied.
+  // A command on keys (Routing::kKeys, kSplit), on all shards (kScatter) or on one (kShard). Exactly one
+  // on_reply follows, perhaps before this returns. `args` is copied.
   void submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   // A command about a server, for the owner of `slot`.
   void submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag);
-  // A command of Routing::kScatter that concerns the keys of one shard only.
+  // A command without keys, for one shard only.
   void submit_to_shard(const ClientCommand& command, const std::string& shard, ReplySink& sink,
                        std::uint64_t tag);
 
@@ -135,6 +135,7 @@ class ClientPipeline {
                              ReplySink& sink, std::uint64_t tag);
   void route_all(std::span<UpstreamRequest* const> requests);
 
+  void submit_to_named_shard(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void record_passed(const UpstreamRequest& request);
   void link(UpstreamRequest& request);
   void unlink(UpstreamRequest& request);

@@ -108,6 +108,24 @@ enum class Bug {
   kIdGoesBack,                 // XADD * follows a clock that is behind the last ID
   kTimeoutBeforeLook,          // a short wait ends with nil before it has seen its keys
   kStampUsedByWatch,           // WATCH uses the stamp of its transaction, whose EXEC passes for a repetition
+  // Backups, restores and imports: dataserver/load, dataserver/archive, transfer
+  kUncommittedEntryArchived,  // an entry is archived before it is committed
+  kClaimLostInFailover,       // only a leader keeps the log that an archive needs
+  kIndexBeforeObject,         // an index names an object that is not stored yet
+  kNeededObjectPruned,        // retention deletes the snapshot that a kept time needs
+  kGapUnnoticed,              // an archive goes on behind entries that it has missed
+  kHandOverWithoutTime,       // slots arrive at an earlier archive time than they left
+  kMovingUnitOmitted,         // a cut lacks the slots that are between two shards
+  kUnitFromOldOwner,          // a cut takes slots from the shard that has handed them over
+  kReplayByOwnSeed,           // an archived log is replayed with another hash seed
+  kHalfLoadRestored,          // a database is restored from a cut in the middle of its load
+  kClearedBeforeAllBegan,     // a load clears a shard before all others have begun
+  kStepAppliedTwice,          // a step of a load that is sent again is applied again
+  kStepAfterHole,             // a step of a load is applied although an earlier one is missing
+  kOldRunAccepted,            // a loader that was displaced goes on loading
+  kJobNotInSnapshot,          // a snapshot lacks the job of a load
+  kExpiredWhileLoading,       // keys expire while an import follows their source
+  kSelectLostOnResume,        // an import that goes on forgets the selected database
 };
 
 struct BugRow {

@@ -21,6 +21,32 @@ inline constexpr std::uint8_t kSelectableDatabases = 16;  // SELECT 0 to 15
 inline constexpr std::uint8_t kWholeDatabases = 16;
 inline constexpr Database kOneRedis{16};
 
+class DatabaseSet {
+ public:
+  DatabaseSet() = default;
+  // Bit n stands for database n. Other bits are ignored.
+  explicit DatabaseSet(std::uint64_t bits) : bits_(static_cast<std::uint32_t>(bits) & kAllBits) {}
+  static DatabaseSet all() { return DatabaseSet(kAllBits); }
+
+  std::uint32_t bits() const { return bits_; }
+  bool has(Database database) const { return (bits_ >> database.number & 1U) != 0; }
+  bool any() const { return bits_ != 0; }
+  bool meets(DatabaseSet other) const { return (bits_ & other.bits_) != 0; }
+  void add(Database database) { bits_ |= 1U << database.number; }
+  void add(DatabaseSet other) { bits_ |= other.bits_; }
+  template <typename Visit>
+  void for_each(Visit&& visit) const {
+    for (std::uint8_t number = 0; number <= kWholeDatabases; ++number) {
+      if (has({number})) visit(Database{number});
+    }
+  }
+  bool operator==(const DatabaseSet&) const = default;
+
+ private:
+  static constexpr std::uint32_t kAllBits = (2U << kWholeDatabases) - 1;
+  std::uint32_t bits_ = 0;
+};
+
 // Figures about the keys of a database.
 struct DatabaseFigures {
   Database database;

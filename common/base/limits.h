@@ -510,6 +510,26 @@ inline constexpr auto kBackupPause = std::chrono::milliseconds(1);
 // disk: up to a tenth of the data, or this if it is more. Beyond that, writes wait for the disk.
 inline constexpr std::size_t kBackupSetAsideBytesMin = 64 * kMiB;
 
+// --- Loads and archives, at a data server (those of ringhold-transfer: transfer/base/limits.h) ---
+// What a loader stores with its job. A position has about 70 bytes for each master of a Redis Cluster.
+inline constexpr std::size_t kLoadNoteBytesMax = 128 * kKiB;
+// Large values that are being loaded at the same time. A source has one or two open.
+inline constexpr std::size_t kLoadOpenValuesMax = 1024;
+// Archives for which a shard keeps its log, and snapshots that are being read. One more displaces the one
+// that has been silent longest.
+inline constinit Knob kArchiveClaimsMax = 16;
+// A claim on the log ends after so long a silence: of a single backup, and of one that follows the log.
+inline constexpr auto kArchiveClaimTime = std::chrono::hours(1);
+inline constexpr auto kArchiveFollowClaimTime = std::chrono::hours(7 * 24);
+// A snapshot that nobody reads for so long is given up. It outlasts the retries of one upload.
+inline constexpr auto kArchiveIdleMax = std::chrono::seconds(120);
+// The same for a cache, whose own backups have to wait meanwhile.
+inline constexpr auto kArchiveStreamIdleMax = std::chrono::seconds(30);
+// One reply to an archiver. Clients' replies share its link, and wait for about 1 ms behind it.
+inline constinit Knob kArchiveReadBytes = 512 * kKiB;
+// Default of --archive-log-max.
+inline constexpr std::uint64_t kArchiveLogBytesMax = 2 * kGiB;
+
 // --- A replica's state ---
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for
 // one.

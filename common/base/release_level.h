@@ -14,6 +14,9 @@
 //      one order for all sets of a slot; edits of values that move, and their times
 //      digests that replicas compare; pongs that name their ping; the message Busy
 //      stamps that the parts of a command share
+//   8  LOAD, and its job in snapshots; acknowledgements of archives in the log; the archive time of a
+//   hand-over
+//      RESTORE of streams, and of the payloads of Redis 7.2 and later
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -45,7 +48,10 @@ inline constexpr ReleaseLevel kLevelOfNumberedPings = 7;
 inline constexpr ReleaseLevel kLevelOfSharedStamps = 7;
 inline constexpr ReleaseLevel kLevelOfBounds = 7;
 inline constexpr ReleaseLevel kLevelOfBusy = 7;
+inline constexpr ReleaseLevel kLevelOfLoads = 8;
+inline constexpr ReleaseLevel kLevelOfArchives = 8;
+inline constexpr ReleaseLevel kLevelOfAllDumps = 8;
 
-inline constexpr ReleaseLevel kOwnLevel = 7;
+inline constexpr ReleaseLevel kOwnLevel = 8;
 
 }  // namespace ringhold

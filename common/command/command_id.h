@@ -410,6 +410,26 @@ enum class CommandId : std::uint16_t {
   kUnwatch,
   kWatch,
 
+  // backups and loads (rows_transfer.h)
+  kArchive,
+  kArchiveAck,
+  kArchiveHelp,
+  kArchiveInfo,
+  kArchiveLog,
+  kArchiveRead,
+  kArchiveSnapshot,
+  kArchiveTopology,
+  kLoad,
+  kLoadBegin,
+  kLoadClear,
+  kLoadDigest,
+  kLoadEnd,
+  kLoadFinish,
+  kLoadHelp,
+  kLoadScan,
+  kLoadStatus,
+  kLoadStep,
+
   // Ringhold's short forms, rewritten to full commands before routing (rows_short.h)
   kKeysAll,     // KEYS
   kListGet,     // LGET list index

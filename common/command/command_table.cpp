@@ -25,6 +25,7 @@
 #include "common/command/rows_stream.h"
 #include "common/command/rows_string.h"
 #include "common/command/rows_transactions.h"
+#include "common/command/rows_transfer.h"
 #include "common/command/rows_waiting.h"
 #include "common/command/rows_watching.h"
 
@@ -40,7 +41,7 @@ constexpr std::array<CommandRow, kCommandCount> assemble() {
       rows::kSetRows,         rows::kServerRows,    rows::kIntrospectionRows, rows::kClusterRows,
       rows::kHttpRows,        rows::kScriptingRows, rows::kWaitingRows,       rows::kStreamRows,
       rows::kHyperLogLogRows, rows::kPubSubRows,    rows::kWatchingRows,      rows::kTransactionRows,
-      rows::kShortRows,
+      rows::kTransferRows,    rows::kShortRows,
   };
   for (const std::span<const CommandRow> group : groups) {
     for (const CommandRow& row : group) all[count++] = row;

@@ -30,6 +30,7 @@ enum class Routing : std::uint8_t {
   kKeys,        // by the shard that owns the slot of its keys, all in one slot
   kSplit,       // like kKeys, but its keys may be of several slots: split by shard and gathered
   kScatter,     // by every shard, and merged (DBSIZE, KEYS, FLUSHALL, SCAN, RANDOMKEY)
+  kShard,       // by the leader of the shard that it names (LOAD, ARCHIVE): see rows_transfer.h
 };
 
 // How the replies to a split or scattered command become one.
@@ -82,6 +83,7 @@ enum class Audit : std::uint8_t {
   kName,       // who sent it, and its name
   kArguments,  // ... and its arguments, which never hold data or secrets
   kSettings,   // ... and every second argument: the names of settings, without their values
+  kNever,      // nothing: it is one of thousands, between two commands that are recorded
 };
 
 // What a command does to a key: one of RO, RW, OW, RM, and how (Redis's key specifications).
@@ -152,7 +154,8 @@ struct CommandRow {
   bool is_read_only() const { return (flags & (kReadOnly | kNotOnKeys)) != 0; }
   // Every command is for shards, for the process that the client is connected to, or for its connection.
   bool is_for_shards() const {
-    return routing == Routing::kKeys || routing == Routing::kSplit || routing == Routing::kScatter;
+    return routing == Routing::kKeys || routing == Routing::kSplit || routing == Routing::kScatter ||
+           routing == Routing::kShard;
   }
   bool is_for_process() const {
     return routing == Routing::kProcess || routing == Routing::kCluster || routing == Routing::kMember;
@@ -160,7 +163,7 @@ struct CommandRow {
   bool is_short_form() const { return !rewrite.empty(); }
   bool is_subcommand() const { return name.find('|') != std::string_view::npos; }
   bool has(CommandFlag flag) const { return (flags & flag) != 0; }
-  bool is_audited() const { return audit != Audit::kDefault || role >= Role::kAdmin; }
+  bool is_audited() const { return audit == Audit::kDefault ? role >= Role::kAdmin : audit != Audit::kNever; }
   // Keys that come in groups to the end (MSET key value ...) must come in whole groups.
   bool arity_ok(std::size_t args) const {
     const bool fits =
@@ -198,6 +201,15 @@ inline bool runs_scripts(const CommandRow& row) {
 inline bool is_message(const CommandRow& row) {
   return row.id == CommandId::kPublish || row.id == CommandId::kSpublish;
 }
+
+// The subcommands of ARCHIVE that a shard's leader answers from its files, without the log.
+inline bool is_archive_request(const CommandRow& row) {
+  return row.routing == Routing::kShard && row.has(kNotOnKeys);
+}
+
+// Where a command of Routing::kShard has the shard's id in hex, or kOnlyShard if there is no topology.
+inline constexpr std::size_t kShardArgument = 2;
+inline constexpr std::string_view kOnlyShard = "-";
 
 // The level of the first release that supports the command with these options.
 ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args);

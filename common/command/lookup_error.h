@@ -26,6 +26,13 @@ inline constexpr std::string_view kTransactionBusy =
 inline constexpr std::string_view kTransactionOutOfMemory =
     "EXECABORT Transaction discarded because of: OOM command not allowed when used memory > 'maxmemory'.";
 
+// While a database is being loaded: dataserver/load.
+inline constexpr std::string_view kLoadInProgress =
+    "LOADING a restore or import is in progress; `ringhold status` names it";
+inline constexpr std::string_view kImportFollows =
+    "READONLY this database follows a Redis until `ringhold import --finish`";
+inline constexpr std::string_view kNoSuchShard = "NOSHARD there is no such shard";
+
 inline constexpr std::string_view kUnknownScript = "NOSCRIPT No matching script. Please use EVAL.";
 
 // "ERR unknown command 'foo', with args beginning with: 'a' 'b' "; what is quoted is cut after 128 bytes.

@@ -29,7 +29,11 @@ BackupJob::BackupJob(World world, Store& store, Options options)
 }
 
 BackupJob::~BackupJob() {
-  if (store_.backup_running()) store_.end_backup();
+  end_walk();
+}
+
+void BackupJob::end_walk() {
+  if (std::exchange(is_walking_, false)) store_.end_backup();
 }
 
 template <typename Callback>
@@ -84,9 +88,10 @@ void BackupJob::go_on() {
   }
 }
 
+// Another job may be walking.
 void BackupJob::clear_some() {
-  if (!store_.backup_cleared()) {
-    store_.clear_backup_slice(limits::kBackupClearEntries);
+  if (!is_store_ready()) {
+    if (!store_.backup_running()) store_.clear_backup_slice(limits::kBackupClearEntries);
     timer_->start(limits::kBackupPause);
     return;
   }
@@ -95,6 +100,7 @@ void BackupJob::clear_some() {
 
 void BackupJob::create() {
   state_ = State::kCreating;
+  if (options_.open_stream) return on_created(options_.open_stream());
   world_.disk.create_file(options_.path + kNewSuffix, guarded(&BackupJob::on_created));
 }
 
@@ -105,6 +111,10 @@ void BackupJob::on_created(Result<std::unique_ptr<WritableFile>> file) {
 }
 
 void BackupJob::begin_walk() {
+  if (!flushed_ && !is_store_ready()) {
+    file_.reset();
+    return begin();
+  }
   if (!flushed_ && options_.is_settled && !options_.is_settled()) {
     state_ = State::kSettling;
     timer_->start(limits::kBackupPause);
@@ -124,6 +134,7 @@ void BackupJob::begin_walk() {
   if (!flushed_) {
     take_point();
     store_.begin_backup(*this);
+    is_walking_ = true;
   }
   writer_->append(pending_, ChunkKind::kHeader, encode_backup_header(header_));
   state_ = State::kWalking;
@@ -134,6 +145,7 @@ void BackupJob::begin_walk() {
 
 void BackupJob::take_point() {
   point_ = options_.log_time();
+  held_databases_ = store_.held();
   header_ = options_.about();
   header_.software = fmt::format("Ringhold {}", RINGHOLD_VERSION);
   header_.created_ms = static_cast<std::uint64_t>(world_.clock.wall_ms());
@@ -147,8 +159,12 @@ BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
   return {entry.type(), deadline, entry.idle_ms(point_) / 1000, database};
 }
 
+bool BackupJob::is_left_out(const Entry& entry, Database database) const {
+  return entry.is_due(point_) && !held_databases_.has(database);
+}
+
 Walked BackupJob::write_entry(const Entry& entry, Database database) {
-  if (entry.is_due(point_)) return Walked::kGoOn;
+  if (is_left_out(entry, database)) return Walked::kGoOn;
   ++keys_;
   const BackupKey about = about_key(entry, database);
   const bool is_large = entry.bytes() > limits::kBackupPartBytes;
@@ -219,7 +235,7 @@ void BackupJob::write_large() {
 }
 
 void BackupJob::set_aside(const Entry& entry, Database database) {
-  if (restart_ || entry.is_due(point_)) return;
+  if (restart_ || is_left_out(entry, database)) return;
   ++set_aside_keys_;
   write_entry(entry, database);
   update_full();
@@ -230,7 +246,7 @@ void BackupJob::on_flush() {
   if (!flushed_) return;
   restart_ = true;
   large_.clear();
-  store_.end_backup();
+  end_walk();
   take_point();
 }
 
@@ -240,18 +256,18 @@ void BackupJob::walk_some() {
   if (writing_bytes_ > 0) return;
   // Where nothing is to be written, a turn ends all the same.
   constexpr int kSlicesMax = 80;
-  for (int slices = 0; store_.backup_running() && piled_.empty() && slices < kSlicesMax; ++slices) {
+  for (int slices = 0; is_walking_ && piled_.empty() && slices < kSlicesMax; ++slices) {
     if (!large_.empty()) {
       write_large();
     } else if (!store_.backup_slice(
                    limits::kBackupSliceEntries,
                    [this](const Entry& entry, Database database) { return write_entry(entry, database); }) &&
                large_.empty()) {
-      store_.end_backup();  // not before the last large value is written: FLUSHALL is of interest until then
+      end_walk();  // not before the last large value is written: FLUSHALL is of interest until then
     }
     if (encoder_.bytes() + pending_.size() > 0 && pace_ == Pace::kGentle) break;
   }
-  if (!store_.backup_running()) {
+  if (!is_walking_) {
     seal_entries();
     writer_->append(pending_, ChunkKind::kFooter,
                     encode_backup_footer({keys_, writer_->chunks(), writer_->bytes()}));
@@ -303,6 +319,7 @@ bool BackupJob::may_skip_pause() {
 }
 
 void BackupJob::sync() {
+  if (options_.open_stream) return end({});
   state_ = State::kSyncing;
   if (broken(Bug::kBackupNotSynced)) {
     file_.reset();
@@ -367,7 +384,7 @@ void BackupJob::name() {
 // --- the end ---
 
 void BackupJob::fail(const Error& why) {
-  if (store_.backup_running()) store_.end_backup();
+  end_walk();
   give_up_work();
   file_.reset();
   state_ = State::kNaming;  // nothing more is written

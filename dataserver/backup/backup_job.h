@@ -59,6 +59,9 @@ class BackupJob final : private BackupObserver {
     std::function<bool()> is_settled;
     // Checks the header that was read back, as a start would. May be empty.
     std::function<Result<void>(const BackupHeader&)> check_header;
+    // If set, it makes what gets the bytes in place of a file, and the job ends with the last append. `path`
+    // is then only a name for the log.
+    std::function<std::unique_ptr<WritableFile>()> open_stream;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;
@@ -78,7 +81,7 @@ class BackupJob final : private BackupObserver {
   bool is_settling() const { return state_ == State::kSettling; }
   // Whether too many old values are in memory, so that writes must wait until on_room is called.
   bool writes_must_wait() {
-    if (store_.backup_running()) update_full();
+    if (is_walking_) update_full();
     return full_;
   }
   std::function<void()> on_room;
@@ -108,9 +111,11 @@ class BackupJob final : private BackupObserver {
   void on_flush() override;
 
   void begin();
+  bool is_store_ready() const { return !store_.backup_running() && store_.backup_cleared(); }
   void clear_some();
   void create();
   void begin_walk();
+  void end_walk();
   void on_created(Result<std::unique_ptr<WritableFile>> file);
   // Does the next piece of work, unless the disk is busy.
   void go_on();
@@ -131,6 +136,7 @@ class BackupJob final : private BackupObserver {
 
   // Makes this moment the one that the file shows.
   void take_point();
+  bool is_left_out(const Entry& entry, Database database) const;
   Walked write_entry(const Entry& entry, Database database);
   void write_in_parts(const Entry& entry, const BackupKey& about);
   // Writes the next part of the first pending large value.
@@ -155,6 +161,7 @@ class BackupJob final : private BackupObserver {
   std::unique_ptr<WritableFile> file_;
   std::optional<ChunkWriter> writer_;
   std::unique_ptr<ReadBack> read_back_;
+  bool is_walking_ = false;  // the store is running a backup for this job, and so for no other
   bool is_reading_ = false;  // the disk is reading for it
   EntriesEncoder encoder_;
   std::string pending_;            // the last bytes for the disk, after those in piled_
@@ -167,8 +174,9 @@ class BackupJob final : private BackupObserver {
   int slices_ = 0;                   // since the last pause
   std::uint64_t served_before_ = 0;  // Options::served() at the last pause
   bool full_ = false;
-  UnixMs point_ = 0;     // the moment that the file shows
-  BackupHeader header_;  // as of then
+  UnixMs point_ = 0;            // the moment that the file shows
+  BackupHeader header_;         // as of then
+  DatabaseSet held_databases_;  // likewise: see Store::set_loading
   // Large values that are being written, because it is their turn or they were about to change.
   struct Large {
     Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held)

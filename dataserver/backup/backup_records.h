@@ -44,7 +44,7 @@ struct BackupHeader {
   Id128 cluster;
   std::string shard;
   std::string topology;  // encoded; empty if there was none
-  std::string snapshot;  // of a replica: the snapshot's description from raft_io; empty in other backups
+  std::string snapshot;  // the state beside the keys: of a replica, or of a cache (replica/shard_state.h)
 };
 
 // A deadline that is over, except in a store of keys that are arriving, whose time is 0.

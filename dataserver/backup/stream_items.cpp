@@ -43,6 +43,40 @@ StreamId read_id(WireReader& in) {
 
 }  // namespace
 
+std::string encode_stream_item(const StreamItem& item) {
+  ItemWriter out(static_cast<char>(item.kind));
+  const auto time = static_cast<std::uint64_t>(item.time);
+  switch (item.kind) {
+    case StreamItem::Kind::kHead:
+      return out.id(item.id).id(item.max_deleted).number(item.count).end();
+    case StreamItem::Kind::kEntry:
+      return out.id(item.id).end(item.rest);
+    case StreamItem::Kind::kGroup:
+      return out.id(item.id).number(item.count).end(item.rest);
+    case StreamItem::Kind::kConsumer:
+      return out.number(item.consumer).number(time).end(item.rest);
+    case StreamItem::Kind::kPending:
+      break;
+  }
+  return out.id(item.id).number(item.consumer).number(time).number(item.count).end();
+}
+
+std::optional<StreamItem> decode_stream_item(std::string_view bytes) {
+  WireReader in(bytes);
+  const auto kind = static_cast<char>(in.u8());
+  if (std::string_view("hegcp").find(kind) == std::string_view::npos) return std::nullopt;
+  StreamItem item{.kind = static_cast<StreamItem::Kind>(kind)};
+  if (kind != kConsumer) item.id = read_id(in);
+  if (kind == kHead) item.max_deleted = read_id(in);
+  if (kind == kConsumer || kind == kPending) {
+    item.consumer = static_cast<std::uint32_t>(in.varint());
+    item.time = static_cast<UnixMs>(in.varint());
+  }
+  if (kind != kEntry && kind != kConsumer) item.count = in.varint();
+  item.rest = in.rest();
+  return in.ok() ? std::optional(item) : std::nullopt;
+}
+
 // --- out ---
 
 StreamReader::StreamReader(StreamValue& stream, std::size_t& held) : SlowReader(held), stream_(stream) {

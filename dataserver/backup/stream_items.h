@@ -22,6 +22,21 @@
 
 namespace ringhold {
 
+// One item, taken apart.
+struct StreamItem {
+  enum class Kind : char { kHead = 'h', kEntry = 'e', kGroup = 'g', kConsumer = 'c', kPending = 'p' };
+  Kind kind = Kind::kHead;
+  StreamId id;                 // of all but a consumer
+  StreamId max_deleted;        // of the head
+  std::uint64_t count = 0;     // entries ever added; entries read + 1; deliveries
+  std::uint32_t consumer = 0;  // its number
+  UnixMs time = 0;             // seen at; delivered at
+  std::string_view rest;       // fields, or a name
+};
+std::string encode_stream_item(const StreamItem& item);
+// Nullopt if it is malformed. `rest` is a view into `bytes`.
+std::optional<StreamItem> decode_stream_item(std::string_view bytes);
+
 // Reads the items one after the other, as they were when the reader was created.
 class StreamReader final : public SlowReader {
  public:

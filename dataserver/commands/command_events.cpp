@@ -154,7 +154,9 @@ class Teller {
   }
   const Entry* find(std::string_view key) const {
     const Entry* entry = context_.store.peek(context_.store.hash(key));
-    return entry == nullptr || entry->is_due(context_.now) ? nullptr : entry;
+    return entry == nullptr || context_.store.is_due(*entry, context_.store.database(), context_.now)
+               ? nullptr
+               : entry;
   }
   bool has_deadline(std::string_view key) const {
     const Entry* entry = find(key);

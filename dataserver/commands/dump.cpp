@@ -224,7 +224,8 @@ void restore(CommandContext& context) {
   if (!payload.read(count)) return context.reply.error(kBadData);
   if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
 
-  const bool is_over = *deadline != kNoDeadline && *deadline <= context.now;
+  const bool is_over =
+      *deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now);
   if (before) context.store.erase(key, before, is_over ? KeyEvent::kDel : KeyEvent::kNone);
   if (!is_over) {
     Builder builder(context, type);

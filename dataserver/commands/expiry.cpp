@@ -66,7 +66,7 @@ void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
   if (!place || !rule->allows(place.entry->deadline(), *deadline)) return context.reply.integer(0);
-  if (*deadline <= context.now) {
+  if (context.store.is_over(*deadline, context.store.database(), context.now)) {
     context.store.erase(key, place);
   } else {
     context.store.set_deadline(key, place, *deadline);

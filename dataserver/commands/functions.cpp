@@ -16,6 +16,7 @@
 #include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/store/store.h"
 
 namespace ringhold {
 
@@ -123,6 +124,7 @@ std::optional<std::vector<std::string>> add_libraries(CommandContext& context) {
   std::string why = added ? std::string() : added.error().message;
   if (added && context.scripts != nullptr) why = check_new_libraries(*added, *functions, *context.scripts);
   if (!why.empty()) return refuse(context, why);
+  context.store.note_change();
   if (added->replaces_all) functions->clear();
   std::vector<std::string> names;
   for (auto& [name, code] : added->codes) {
@@ -184,13 +186,16 @@ void function_restore(CommandContext& context) {
 void function_delete(CommandContext& context) {
   FunctionLibraries* const functions = libraries_or_error(context);
   if (functions == nullptr) return;
-  functions->remove(context.args[2]) ? context.reply.ok() : context.reply.error("ERR Library not found");
+  if (!functions->remove(context.args[2])) return context.reply.error("ERR Library not found");
+  context.store.note_change();
+  context.reply.ok();
 }
 
 void function_flush(CommandContext& context) {
   if (!is_flush_option(context.args.subspan(2)))
     return context.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   if (context.functions != nullptr) context.functions->clear();
+  context.store.note_change();
   context.reply.ok();
 }
 

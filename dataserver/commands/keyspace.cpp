@@ -5,6 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
@@ -33,6 +34,9 @@ void dbsize(CommandContext& context) {
 void flush(CommandContext& context) {
   if (!is_flush_option(context.args.subspan(1))) return context.reply.error(errors::kSyntax);
   Store& store = context.store;
+  // In a transaction or script, too.
+  if (store.is_loading() && equals_ignore_case(context.args[0], "flushall"))
+    return context.reply.error(kLoadInProgress);
   const Database hidden = store.database() == kOneRedis ? Database() : kOneRedis;
   if (equals_ignore_case(context.args[0], "flushdb") && !broken(Bug::kFlushdbFlushesAll)) {
     store.flush(store.database());
@@ -53,7 +57,8 @@ void keys(CommandContext& context) {
   context.store.scan(
       {first_slot(database), 0}, std::numeric_limits<std::size_t>::max(),
       [&](const Entry& entry) {
-        if (!entry.is_due(context.now) && pattern->matches(entry.key())) found.push_back(entry.key());
+        if (!context.store.is_due(entry, database, context.now) && pattern->matches(entry.key()))
+          found.push_back(entry.key());
       },
       end_slot(database));
   context.reply.array(found.size());
@@ -75,12 +80,12 @@ void scan(CommandContext& context) {
   const auto options = scan_options(context, 2, ScanOf::kKeys);
   if (!options) return;
   std::vector<std::string_view> found;
+  const Database database = context.store.database();
   const auto visit = [&](const Entry& entry) {
-    if (entry.is_due(context.now) || !options->matches(entry.key())) return;
+    if (context.store.is_due(entry, database, context.now) || !options->matches(entry.key())) return;
     if (options->type && !equals_ignore_case(*options->type, type_row(entry.type()).name)) return;
     found.push_back(entry.key());
   };
-  const Database database = context.store.database();
   const ScanPosition next = context.store.scan(ScanPosition::from_cursor(*cursor, database), options->count,
                                                visit, end_slot(database));
   reply_scan_head(context, next.cursor(database), found.size());

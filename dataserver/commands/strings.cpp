@@ -106,7 +106,7 @@ void getex(CommandContext& context) {
     deadline = kNoDeadline;
   }
   if (!reply_text(context, *place.entry) || !deadline) return;
-  if (*deadline != kNoDeadline && *deadline <= context.now) {
+  if (*deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now)) {
     context.store.erase(key, place);
   } else {
     context.store.set_deadline(key, place, *deadline);

@@ -1,3 +1,3 @@
 ringhold_library(rh_dispatch
   SOURCES admission.cpp dispatcher.cpp forwarder.cpp
-  LINKS rh_shard rh_upstream)
+  LINKS rh_archive rh_upstream)

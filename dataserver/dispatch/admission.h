@@ -25,6 +25,7 @@ enum class Action : std::uint8_t {
   kRunScript,  // execute it now, in slices
   kLog,        // submit it to the log
   kWait,       // hold it until an element, a message or a replica's acknowledgement arrives
+  kArchive,    // answer it from the shard's snapshots and log
   kRefuse,
 };
 
@@ -65,6 +66,7 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts);
   }
   if (row.has(kBlocking)) return {Action::kWait, {}};
   if (facts.needs_log) return {Action::kLog, {}};
+  if (is_archive_request(row)) return {Action::kArchive, {}};
   return {runs_scripts(row) ? Action::kRunScript : Action::kRun, {}};
 }
 

@@ -6,6 +6,7 @@
 #include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "dataserver/archive/archive_commands.h"
 #include "dataserver/commands/functions.h"
 #include "dataserver/replica/shared_stamps.h"
 
@@ -80,6 +81,10 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       sharing = StampSharing::kNone;
   }
   shard_.submit(command, &call, client, tag);
+}
+
+void Dispatcher::ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done) {
+  archive_.answer(call, done);
 }
 
 bool Dispatcher::may_run_now(const Call& call) {

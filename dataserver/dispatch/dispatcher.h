@@ -17,10 +17,16 @@
 
 namespace ringhold {
 
+class ArchiveCommands;
+
 class Dispatcher {
  public:
-  Dispatcher(Clock& clock, LocalShard& shard, Backpressure& backpressure)
-      : clock_(clock), shard_(shard), backpressure_(backpressure), has_log_(shard.deduplicates()) {}
+  Dispatcher(Clock& clock, LocalShard& shard, Backpressure& backpressure, ArchiveCommands& archive)
+      : clock_(clock),
+        shard_(shard),
+        backpressure_(backpressure),
+        archive_(archive),
+        has_log_(shard.deduplicates()) {}
 
   // Sets the call's keys and slot. The error is Redis's, for arguments that do not say which keys are meant.
   Result<void> find_keys(Call& call);
@@ -47,6 +53,8 @@ class Dispatcher {
   // Action::kRunScript. Calls `done` with the reply, during this call or later. The script goes on even if
   // its session ends.
   void run_script(const Call& call, MonoTime now, const std::function<void(std::string_view reply)>& done);
+  // Action::kArchive. Calls `done` with the reply, during this call or later.
+  void ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done);
   // Action::kLog. The outcome goes to `client`, in a later callback.
   void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
@@ -69,6 +77,7 @@ class Dispatcher {
   Clock& clock_;
   LocalShard& shard_;
   Backpressure& backpressure_;
+  ArchiveCommands& archive_;
   const bool has_log_;                    // saves a cache the virtual calls that ask for the log
   std::vector<std::uint32_t> positions_;  // Call::keys
   ByteBuffer encoded_;                    // Call::encoded

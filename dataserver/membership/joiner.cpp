@@ -13,6 +13,26 @@
 
 namespace ringhold {
 
+namespace {
+
+// A snapshot has its cluster's topology: a proxy that learnt it here would join that cluster, and write
+// there.
+Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
+  const auto names = disk.list_directory(directory);
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
+    if (!name.starts_with("snapshot-") || !name.ends_with(".rh")) continue;
+    return Error{
+        fmt::format("{0}/{1} was copied from another replica, and would lead into that one's cluster: move "
+                    "it out of {0}, "
+                    "start this server empty, and load the file with `ringhold restore FILE`",
+                    directory, name)};
+  }
+  return {};
+}
+
+}  // namespace
+
 Joiner::Joiner(const World& world, const DataServerOptions& options, DurableShard& shard)
     : world_(world),
       options_(options),
@@ -63,7 +83,7 @@ Result<void> Joiner::open_directory() {
   const auto found = raft_io::read_identity(disk, directory_);
   if (!found) return found.error();
   if (found->has_value()) identity_ = **found;
-  return {};
+  return identity_.has_log ? Result<void>() : refuse_copied_snapshot(disk, directory_);
 }
 
 void Joiner::on_identity_saved(const Done& done) {

@@ -1,5 +1,8 @@
 #include "dataserver/migration/slot_migrator.h"
 
+#include <fmt/core.h>
+
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -52,6 +55,7 @@ MoveFacts SlotMigrator::facts() const {
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
   if (broken(Bug::kFenceNotLogged) && placement_.closed().any() && mover_.set() != nullptr)
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
+  facts.pinned = shard_.state().loader().pinned();
   facts.bytes_of = [this](std::uint32_t unit) {
     std::uint64_t bytes = 0;
     for_each_slot_of(unit, [&](Slot slot) { bytes += shard_.store().slot_bytes(slot); });
@@ -73,6 +77,11 @@ MoveFacts SlotMigrator::facts() const {
 }
 
 std::string SlotMigrator::why_waiting() const {
+  const ShardLoader& loader = shard_.state().loader();
+  if (loader.restricts() && mover_.set() == nullptr && moves_.topology() != nullptr &&
+      !moves_.topology()->wanted.empty())
+    return fmt::format("`ringhold {}` has not ended; finish it, or give it up with --abort",
+                       loader.job()->spec.title);
   const auto leader = leaders_.find(asked_);
   const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
   return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();
@@ -237,6 +246,8 @@ void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
     keys.step = is_last ? Arrival::Step::kEnd : Arrival::Step::kKeys;
     keys.replies = replies.view();
     keys.functions = functions.view();
+    if (is_last && target_level_ >= kLevelOfArchives && !broken(Bug::kHandOverWithoutTime))
+      keys.archive_time = std::max(keys.log_time, shard_.archive_time());
     piece.put_into(keys);
     return encode_payload(keys);
   });
@@ -259,6 +270,7 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
       [this, step](const EditResultMessage& result) {
         if (result.status == EditStatus::kApplied) {
           mover_.on_taken(step);
+          target_level_ = result.level;
           if (step == MoveStep::kOpen && copy_ != nullptr) copy_->set_target_level(result.level);
           if (step == MoveStep::kCopy) pause_for_clients();
         } else {

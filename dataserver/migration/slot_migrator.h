@@ -63,8 +63,9 @@ class SlotMigrator final : public ShardObserver {
   Authority& authority_;
   const LoadGauge& load_;
   control::Mover mover_;
-  std::unique_ptr<SlotCopy> copy_;     // of mover_.set()
-  MoveAttempt copied_;                 // the attempt that copy_ belongs to
+  std::unique_ptr<SlotCopy> copy_;  // of mover_.set()
+  MoveAttempt copied_;              // the attempt that copy_ belongs to
+  ReleaseLevel target_level_ = kFirstLevel;
   std::uint64_t next_place_ = 0;       // the number of that attempt's next step
   std::optional<MonoTime> walked_at_;  // when every key had been sent once
   bool is_in_step_ = false;

@@ -156,15 +156,17 @@ void write_keys(WireWriter& writer, const Arrival& arrival) {
   }
   writer.bytes(arrival.entries);
   writer.bytes(arrival.part);
-  if (whole == 0 && arrival.functions.empty() && arrival.edits.empty()) return;
+  const bool has_edits = !arrival.edits.empty() || arrival.archive_time != 0;
+  if (whole == 0 && arrival.functions.empty() && !has_edits) return;
   writer.varint(static_cast<std::uint64_t>(whole));
   for (const Arrival::Gone& key : arrival.gone) {
     if (!in_whole(key)) continue;
     writer.u8(key.database.number);
     writer.bytes(key.name);
   }
-  if (!arrival.functions.empty() || !arrival.edits.empty()) writer.bytes(arrival.functions);
-  if (!arrival.edits.empty()) writer.bytes(arrival.edits);
+  if (!arrival.functions.empty() || has_edits) writer.bytes(arrival.functions);
+  if (has_edits) writer.bytes(arrival.edits);
+  if (arrival.archive_time != 0) writer.varint(static_cast<std::uint64_t>(arrival.archive_time));
 }
 
 void read_keys(WireReader& in, Arrival& arrival) {
@@ -180,6 +182,7 @@ void read_keys(WireReader& in, Arrival& arrival) {
   }
   if (in.left() > 0) arrival.functions = in.bytes();
   if (in.left() > 0) arrival.edits = in.bytes();
+  if (in.left() > 0) arrival.archive_time = static_cast<UnixMs>(in.varint());
 }
 
 }  // namespace
@@ -243,6 +246,76 @@ std::optional<Arrival> decode_arrival(std::string_view payload) {
       return std::nullopt;
   }
   return in.ok() ? std::optional(std::move(arrival)) : std::nullopt;
+}
+
+std::string encode_payload(const ArchiveAck& ack) {
+  ByteBuffer out;
+  WireWriter writer(out);
+  writer.u8(byte_of(PayloadKind::kArchiveAck));
+  writer.varint(static_cast<std::uint64_t>(ack.time));
+  writer.u8(static_cast<std::uint8_t>(ack.kind));
+  writer.id(ack.archive);
+  writer.u64(ack.token);
+  writer.u8(ack.follows ? 1 : 0);
+  writer.varint(ack.stored);
+  writer.varint(static_cast<std::uint64_t>(ack.backup_at));
+  return std::string(out.view());
+}
+
+std::optional<ArchiveAck> decode_archive_ack(std::string_view payload) {
+  WireReader in(payload);
+  if (in.u8() != byte_of(PayloadKind::kArchiveAck)) return std::nullopt;
+  ArchiveAck ack;
+  ack.time = static_cast<UnixMs>(in.varint());
+  ack.kind = static_cast<ArchiveAck::Kind>(in.u8());
+  ack.archive = in.id();
+  ack.token = in.u64();
+  ack.follows = in.u8() != 0;
+  ack.stored = in.varint();
+  ack.backup_at = static_cast<UnixMs>(in.varint());
+  const bool is_valid =
+      in.ok() && ack.kind <= ArchiveAck::Kind::kRelease && ack.time >= 0 && ack.backup_at >= 0;
+  return is_valid ? std::optional(ack) : std::nullopt;
+}
+
+UnixMs time_brought_by(std::string_view payload) {
+  if (payload.empty()) return 0;
+  if (static_cast<PayloadKind>(payload.front()) == PayloadKind::kCommands)
+    return BatchReader(payload).head().wall_ms;
+  if (const std::optional<ArchiveAck> ack = decode_archive_ack(payload)) return ack->time;
+  const std::optional<Arrival> arrival = decode_arrival(payload);
+  return arrival ? arrival->archive_time : 0;
+}
+
+std::string_view PayloadJoiner::peek(const raft::Entry& entry, std::string& scratch) const {
+  if (entry.kind != raft::EntryKind::kCommand || entry.payload_bytes() == 0) return {};
+  const std::string_view payload = *entry.payload;
+  const auto kind = static_cast<PayloadKind>(payload.front());
+  if (kind != PayloadKind::kLastPart) return kind == PayloadKind::kPart ? std::string_view() : payload;
+  return scratch.assign(term == entry.position.term ? std::string_view(parts) : "").append(payload.substr(1));
+}
+
+std::string_view PayloadJoiner::take(const raft::Entry& entry, std::string& scratch) {
+  if (std::exchange(term, entry.position.term) != entry.position.term) parts.clear();
+  if (entry.kind != raft::EntryKind::kCommand || entry.payload_bytes() == 0) return {};
+  const std::string_view payload = *entry.payload;
+  const auto kind = static_cast<PayloadKind>(payload.front());
+  if (kind != PayloadKind::kPart && kind != PayloadKind::kLastPart) return payload;
+  parts.append(payload.substr(1));
+  if (kind == PayloadKind::kPart) return {};
+  scratch = std::exchange(parts, {});
+  return scratch;
+}
+
+// By compare-and-set: if two leaders that did not know of each other made topologies, the first one counts.
+TopologyPtr topology_after(std::string_view payload, TopologyVersion present) {
+  TopologyVersion expected;
+  std::string_view encoded;
+  if (!decode_topology_payload(payload, expected, encoded) || (!expected.is_none() && expected != present))
+    return nullptr;
+  Result<Topology> topology = decode_topology(encoded);
+  if (!topology || topology->version <= present) return nullptr;
+  return std::make_shared<const Topology>(std::move(*topology));
 }
 
 std::string encode_topology_payload(TopologyVersion expected, std::string_view topology) {

@@ -17,7 +17,11 @@
 //              | if there are any: bytes: functions | bytes: edits (apply_edits.h), from kLevelOfValueEdits
 //              on
 //     end      u8 3 | varint log time there | bytes: replies to writes that may be sent again
-//              | the last keys, as in that step
+//              | the last keys, as in that step | from kLevelOfArchives on, behind all of their fields:
+//              varint archive time there
+//   archived   u8 8 | varint archive time | u8 ArchiveAck::Kind | 16 bytes: the archive | u64 token
+//              | u8 1 if it follows the log | varint last entry that it has | varint time of its newest
+//              backup
 //
 //   attempt    varint term | varint count
 //   slots      varint 2048 | a bit for each slot; or varint 2050 | ... and for each whole database
@@ -37,6 +41,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/raft/types.h"
 #include "cluster/topology/topology.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
@@ -55,8 +60,9 @@ enum class PayloadKind : std::uint8_t {
   kPart = 3,
   kLastPart = 4,
   kLevel = 5,
-  kFence = 6,    // from kLevelOfMoves on
-  kArrival = 7,  // likewise
+  kFence = 6,       // from kLevelOfMoves on
+  kArrival = 7,     // likewise
+  kArchiveAck = 8,  // from kLevelOfArchives on
 };
 
 struct BatchHead {
@@ -140,17 +146,54 @@ struct Arrival {
   std::string_view edits;
   std::string_view replies;    // of kEnd
   std::string_view functions;  // likewise, as FunctionLibraries writes them; empty: none
+  UnixMs archive_time = 0;     // likewise, of the other shard; 0: not said
 };
 
+// An archiver says how much of the log it has stored: dataserver/archive/README.md.
+struct ArchiveAck {
+  enum class Kind : std::uint8_t {
+    kClaim,    // the archive is this token's from now on
+    kRenew,    // counts only with the claim's token
+    kRelease,  // likewise; or with token 0
+  };
+  UnixMs time = 0;  // later entries have at least this archive time
+  Kind kind = Kind::kClaim;
+  Id128 archive;
+  std::uint64_t token = 0;
+  bool follows = false;
+  std::uint64_t stored = 0;  // replicas keep the entries after this one
+  UnixMs backup_at = 0;  // the newest moment that the archive can restore, by the archiver's clock; 0: none
+};
+
+std::string encode_payload(const ArchiveAck& ack);
 std::string encode_payload(const Fence& fence);
 std::string encode_payload(const Arrival& arrival);
 // Nullopt if the payload is malformed. Views point into `payload`.
 std::optional<Fence> decode_fence(std::string_view payload);
 std::optional<Arrival> decode_arrival(std::string_view payload);
+std::optional<ArchiveAck> decode_archive_ack(std::string_view payload);
+
+// The time that a whole payload brings; 0 if it has none. An entry's archive time is the highest of these so
+// far.
+UnixMs time_brought_by(std::string_view payload);
+
+// PayloadJoiner: puts payloads together that came in parts.
+struct PayloadJoiner {
+  // The payload that `entry` completes; empty if it completes none. The result may be a view into `scratch`.
+  std::string_view peek(const raft::Entry& entry, std::string& scratch) const;
+  // The same, and goes on behind the entry.
+  std::string_view take(const raft::Entry& entry, std::string& scratch);
+
+  std::string parts;
+  raft::Term term;  // of the last entry. What an earlier leader did not get to the end of will not come.
+};
 
 std::string encode_topology_payload(TopologyVersion expected, std::string_view topology);
 // False if the payload is malformed.
 bool decode_topology_payload(std::string_view payload, TopologyVersion& expected, std::string_view& topology);
+
+// The topology that such a payload puts in force in a log that has `present`; null if it has no effect.
+TopologyPtr topology_after(std::string_view payload, TopologyVersion present);
 
 std::string encode_level_payload(ReleaseLevel level);
 // Nullopt if the payload is malformed.

@@ -132,6 +132,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // `done` is called, perhaps at once, when a snapshot on disk contains all writes that were acknowledged
   // before this call; on a follower without a leader, all that it has.
   void save(raft_io::Driver::Saved done);
+  // For archivers: see raft_io::ArchiveAccess.
+  raft_io::ArchiveAccess& archive_access() { return driver_; }
   raft_io::Consistency consistency() const { return driver_.consistency(); }
   void force_new_group() { driver_.force_new_group(); }
   BackupState snapshot_figures() const { return state_.snapshot_figures(); }

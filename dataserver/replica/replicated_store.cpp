@@ -10,6 +10,7 @@
 #include "common/command/command_table.h"
 #include "common/command/wait_time.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/backup/restorer.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
@@ -32,6 +33,9 @@ constexpr std::uint8_t kStateFormatWithMoves = 3;
 constexpr std::uint8_t kStateFormatWithWatches = 4;
 // Added to the format if there are functions, which stand at the end; of kLevelOfFunctions.
 constexpr std::uint8_t kStateHasFunctions = 128;
+// Likewise, for what follows them: the archive time, a load's job and the claims of archives; of
+// kLevelOfLoads.
+constexpr std::uint8_t kStateHasTransfers = 64;
 
 constexpr const char* kNonsense = "its state of the shard is invalid";
 
@@ -94,20 +98,17 @@ void ReplicatedStore::apply(const raft::Entry& entry) {
   if (is_stopped_ || is_lost_) return;
   // Another leader has taken over, and what this one ran ahead with is not in the log.
   if (ahead_ != nullptr && entry.position.term > ahead_->term()) return lose_state();
-  // What an earlier leader did not get to the end of will not come.
-  if (parts_term_ != entry.position.term) {
-    parts_.clear();
-    parts_term_ = entry.position.term;
-  }
-  if (entry.kind == raft::EntryKind::kCommand && entry.payload) apply_payload(*entry.payload);
+  std::string joined;
+  apply_payload(joiner_.take(entry, joined));
 }
 
 void ReplicatedStore::apply_payload(std::string_view payload) {
   if (payload.empty()) return;
   const auto kind = static_cast<PayloadKind>(payload.front());
-  const bool is_other =
-      kind != PayloadKind::kCommands && kind != PayloadKind::kPart && kind != PayloadKind::kLastPart;
-  if (ahead_ != nullptr && is_other) return lose_state();
+  if (kind != PayloadKind::kCommands) {
+    if (ahead_ != nullptr) return lose_state();
+    brought_time_ = std::max(brought_time_, time_brought_by(payload));
+  }
   switch (kind) {
     case PayloadKind::kCommands:
       apply_batch(payload);
@@ -117,13 +118,11 @@ void ReplicatedStore::apply_payload(std::string_view payload) {
       apply_topology(payload);
       return;
     case PayloadKind::kPart:
-      parts_.append(payload.substr(1));
+    case PayloadKind::kLastPart:
+      break;  // no part consists of parts
+    case PayloadKind::kArchiveAck:
+      if (const std::optional<ArchiveAck> ack = decode_archive_ack(payload)) state_.claims().apply(*ack);
       return;
-    case PayloadKind::kLastPart: {
-      const std::string whole = std::exchange(parts_, {}).append(payload.substr(1));
-      apply_payload(whole);
-      return;
-    }
     case PayloadKind::kLevel:
       apply_level(payload);
       return;
@@ -251,7 +250,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   CommandContext context = state_.begin_command(args_, command.database, !is_read, now, seed, reply);
   const bool is_old_write = state_.level() < kLevelOfBounds && !is_read;
   if (is_old_write) {
-    lagging_watches_.before(*found.row, command, args_, state_.changed_keys().moment(), parts_term_);
+    lagging_watches_.before(*found.row, command, args_, state_.changed_keys().moment(), joiner_.term);
     context.args = args_;
   }
   context.clustered = head.clustered && !command.database.is_whole();
@@ -271,7 +270,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   }
   if (is_old_write && found.row->id == CommandId::kWatch)
     lagging_watches_.after_watch(std::span(args_).subspan(1), command.database,
-                                 state_.changed_keys().moment(), parts_term_);
+                                 state_.changed_keys().moment(), joiner_.term);
   // A client that gets nothing keeps waiting, and will use the same stamp again.
   const bool waits_on =
       found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken(Bug::kTurnForgotten));
@@ -300,15 +299,12 @@ void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, O
   taker.take(ReplyStatus::kDone, reply_.view());
 }
 
-// By compare-and-set: if two leaders that did not know of each other made topologies, the first one counts.
 void ReplicatedStore::apply_topology(std::string_view payload) {
   TopologyVersion expected;
   std::string_view encoded;
   INVARIANT(decode_topology_payload(payload, expected, encoded));
-  TopologyPtr topology = topology_of(encoded);
-  if (topology == nullptr || topology->version <= topology_version_ ||
-      (!expected.is_none() && expected != topology_version_))
-    return;
+  TopologyPtr topology = topology_after(payload, topology_version_);
+  if (topology == nullptr) return;
   topology_ = encoded;
   topology_version_ = topology->version;
   state_.apply_topology(std::move(topology), taker_.own_shard());
@@ -330,25 +326,34 @@ std::string ReplicatedStore::encode_state(std::string_view about) const {
                               : has_moves ? kStateFormatWithMoves
                               : has_level ? kStateFormatWithLevel
                                           : kStateFormat;
-  writer.u8(has_functions ? format | kStateHasFunctions : format);
+  const bool has_transfers = state_.has_transfers() || brought_time_ > log_time_;
+  writer.u8(static_cast<std::uint8_t>(format | (has_functions ? kStateHasFunctions : 0U) |
+                                      (has_transfers ? kStateHasTransfers : 0U)));
   if (has_level) writer.u8(state_.level());
   writer.bytes(about);
   writer.bytes(topology_);
-  writer.varint(parts_term_.value);
-  writer.bytes(parts_);
+  writer.varint(joiner_.term.value);
+  writer.bytes(joiner_.parts);
   (broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords() : state_.records()).write(writer);
   if (has_moves) state_.moves().write(writer, log_time_);
   if (has_watches) state_.changed_keys().write(writer);
   if (has_functions) state_.functions().write(writer);
+  if (has_transfers) {
+    writer.varint(static_cast<std::uint64_t>(archive_time()));
+    state_.write_transfers(writer);
+  }
   return std::string(out.view());
 }
 
 // Returns what the replica has said of its log; with `take`, the rest becomes this state.
 Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool take) {
+  if (ShardState::is_cache_state(state))
+    return Error{"it is the backup of a cache, not a replica's snapshot"};
   WireReader in(state);
   const std::uint8_t first = in.u8();
   const bool has_functions = (first & kStateHasFunctions) != 0;
-  const auto format = static_cast<std::uint8_t>(first & ~kStateHasFunctions);
+  const bool has_transfers = (first & kStateHasTransfers) != 0;
+  const auto format = static_cast<std::uint8_t>(first & ~(kStateHasFunctions | kStateHasTransfers));
   const ReleaseLevel level = format >= kStateFormatWithLevel ? in.u8() : kFirstLevel;
   if (format < kStateFormat || format > kStateFormatWithWatches || level > known_) {
     return Error{fmt::format(
@@ -362,7 +367,8 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   ReplyRecords records;
   const bool has_moves = format >= kStateFormatWithMoves;
   const bool has_watches = format >= kStateFormatWithWatches;
-  if (!records.read(in) || (!has_moves && !has_functions && !in.done())) return Error{kNonsense};
+  if (!records.read(in) || (!has_moves && !has_functions && !has_transfers && !in.done()))
+    return Error{kNonsense};
   if (!take) return about;
   const TopologyPtr decoded = topology_of(topology);
   state_.moves().reset(decoded, taker_.own_shard());
@@ -371,10 +377,12 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   if (has_watches && !state_.changed_keys().read(in)) return Error{kNonsense};
   state_.functions().clear();
   if (has_functions && !state_.functions().read(in)) return Error{kNonsense};
+  brought_time_ = has_transfers ? static_cast<UnixMs>(in.varint()) : 0;
+  state_.clear_transfers();
+  if (has_transfers && !state_.read_transfers(in)) return Error{kNonsense};
   if (!in.done()) return Error{kNonsense};
   state_.records() = std::move(records);
-  parts_ = parts;
-  parts_term_ = parts_term;
+  joiner_ = {std::string(parts), parts_term};
   topology_ = topology;
   topology_version_ = decoded == nullptr ? TopologyVersion{} : decoded->version;
   set_log_level(level);
@@ -468,17 +476,37 @@ Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) 
 Result<void> ReplicatedStore::restore(const std::string& path) {
   const auto header = read_backup_header(world_.disk, path);
   if (!header) return header.error();
+  if (Result<void> restored = restore_state(*header); !restored) return restored;
+  Result<std::unique_ptr<ReadableFile>> file = world_.disk.open_file(path);
+  if (!file) return file.error();
+  const Result<void> restored = restore_keys(std::move(*file));
+  return restored ? restored
+                  : Error{fmt::format("the backup {} cannot be used: {}", path, restored.error().message)};
+}
+
+// Before the keys: it says how they are ordered.
+Result<void> ReplicatedStore::restore_state(const BackupHeader& header) {
   drop_keys();
-  log_time_ = header->log_time;
+  log_time_ = header.log_time;
   store_.keep_due_after(log_time_);
-  // Before the keys: it says how they are ordered.
-  const auto state = decode_state(header->snapshot, /*take=*/true);
-  if (!state) return state.error();
-  const auto summary = restore_backup(world_.disk, path, store_, header->log_time, {});
-  if (!summary) return without_advice(summary.error());
+  const auto about = decode_state(header.snapshot, /*take=*/true);
+  return about ? Result<void>() : about.error();
+}
+
+Result<void> ReplicatedStore::restore_keys(std::unique_ptr<ReadableFile> file) {
+  Restorer restorer(store_, log_time_);
+  const TakeRecord take = [&restorer](const BackupRecord& record, bool first, bool last) {
+    return restorer.take(record, first, last);
+  };
+  if (const auto summary = read_backup(std::move(file), take, {}); !summary) return summary.error();
   state_.changed_keys().go_on();
   if (!topology_.empty()) taker_.on_topology(topology_);
   return {};
+}
+
+std::optional<raft::LogIndex> ReplicatedStore::archived_up_to() const {
+  const std::optional<std::uint64_t> stored = state_.claims().stored_by_all(archive_time());
+  return stored ? std::optional(raft::LogIndex{*stored}) : std::nullopt;
 }
 
 // What was there counts no more.
@@ -505,8 +533,9 @@ void ReplicatedStore::clear() {
   state_.changed_keys().end();
   state_.functions().clear();
   state_.records() = ReplyRecords();
-  parts_.clear();
-  parts_term_ = {};
+  state_.clear_transfers();
+  brought_time_ = 0;
+  joiner_ = {};
   topology_.clear();
   topology_version_ = {};
   state_.moves().reset(nullptr, taker_.own_shard());

@@ -8,6 +8,7 @@
 // back, so no later entry can see them.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -97,7 +98,12 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void hurry_save() override;
   Result<std::string> inspect(const std::string& path, bool all) override;
   Result<void> restore(const std::string& path) override;
+  // The same from a file of any origin, in two steps: the state beside the keys, which its header has, and
+  // all.
+  Result<void> restore_state(const BackupHeader& header);
+  Result<void> restore_keys(std::unique_ptr<ReadableFile> file);
   void clear() override;
+  std::optional<raft::LogIndex> archived_up_to() const override;
   std::uint64_t bytes() const override { return store_.live_bytes(); }
 
   // --- scripts ---
@@ -132,6 +138,9 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
   // The time of the last entry; never goes back.
   UnixMs log_time() const { return log_time_; }
+  // The time by which archives are cut: the highest that any entry so far has brought (time_brought_by).
+  UnixMs archive_time() const { return std::max(log_time_, brought_time_); }
+  const PayloadJoiner& joiner() const { return joiner_; }
   // The version of the topology in the log; none if there is none.
   TopologyVersion topology_version() const { return topology_version_; }
   // The log's level, by the entries applied so far.
@@ -191,9 +200,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   LaggingWatches lagging_watches_;
   std::string topology_;  // encoded
   TopologyVersion topology_version_;
-  // The parts of a split payload so far.
-  std::string parts_;
-  raft::Term parts_term_;
+  UnixMs brought_time_ = 0;  // by entries that are no batches
+  PayloadJoiner joiner_;
   std::uint64_t digest_ = 0;  // of the last entry
   UnixMs time_before_ = 0;    // log time before the last batch
 

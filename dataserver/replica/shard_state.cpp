@@ -3,13 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/slot.h"
 #include "dataserver/replica/shared_stamps.h"
 
 namespace ringhold {
 
-void ShardState::execute_part(const CommandRow& row, CommandContext& context, const Stamp& stamp) {
-  run_part(row, context, stamp, moves_.served(), records_);
+void ShardState::execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared) {
+  if (row.routing == Routing::kShard)
+    return loader_.execute(row, context, {moves_.topology().get(), moves_.served(), moves_.unsettled()});
+  const std::string_view refusal = loader_.restricts() ? loader_.refusal(row, store_.database()) : "";
+  if (!refusal.empty()) return context.reply.error(refusal);
+  shared == nullptr ? run_handler(row, context) : run_part(row, context, *shared, moves_.served(), records_);
 }
 
 bool ShardState::meets_fence(const CommandRow& row, Args args, Database database) {
@@ -28,7 +33,7 @@ void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
 
 bool ShardState::apply_move(std::string_view payload) {
   if (const std::optional<Fence> fence = decode_fence(payload); fence) {
-    moves_.apply_fence(*fence);
+    if ((fence->slots & loader_.pinned()).none()) moves_.apply_fence(*fence);
     return true;
   }
   if (const std::optional<Arrival> step = decode_arrival(payload); step) {
@@ -39,6 +44,40 @@ bool ShardState::apply_move(std::string_view payload) {
       functions_.on_arrival(step->functions, moves_.served().any());
   }
   return false;
+}
+
+void ShardState::write_transfers(WireWriter& out) const {
+  const bool has_job = loader_.job() && !broken(Bug::kJobNotInSnapshot);
+  out.u8(has_job ? 1 : 0);
+  if (has_job) write_job(out, *loader_.job());
+  claims_.write(out);
+}
+
+bool ShardState::read_transfers(WireReader& in) {
+  const bool has_job = in.u8() != 0;
+  loader_.set_job(has_job ? read_job(in) : std::nullopt);
+  return has_job == loader_.job().has_value() && claims_.read(in);
+}
+
+void ShardState::clear_transfers() {
+  loader_.set_job(std::nullopt);
+  claims_ = {};
+}
+
+std::string ShardState::encode_cache_state() const {
+  if (functions_.all().empty() && !has_transfers()) return {};
+  ByteBuffer out;
+  WireWriter writer(out);
+  writer.u8(0);
+  functions_.write(writer);
+  write_transfers(writer);
+  return std::string(out.view());
+}
+
+bool ShardState::decode_cache_state(std::string_view state) {
+  if (state.empty()) return true;
+  WireReader in(state.substr(1));
+  return functions_.read(in) && read_transfers(in) && in.done();
 }
 
 }  // namespace ringhold

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -13,6 +14,8 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/handler.h"
+#include "dataserver/load/shard_loader.h"
+#include "dataserver/replica/archive_claims.h"
 #include "dataserver/replica/reply_records.h"
 #include "dataserver/replica/slot_moves.h"
 #include "dataserver/store/changed_keys.h"
@@ -42,7 +45,8 @@ class ShardState {
   }
   // `shared`: the stamp of a command that has parts for several shards (shared_stamps.h), or null.
   void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
-    shared == nullptr ? run_handler(row, context) : execute_part(row, context, *shared);
+    const bool is_plain = shared == nullptr && !loader_.restricts() && row.routing != Routing::kShard;
+    is_plain ? run_handler(row, context) : execute_other(row, context, shared);
   }
   // Whether the command concerns a slot that is being handed over. Precondition: there is a fence.
   bool meets_fence(const CommandRow& row, Args args, Database database);
@@ -64,9 +68,26 @@ class ShardState {
   const ReplyRecords& records() const { return records_; }
   ChangedKeys& changed_keys() { return changed_keys_; }
   FunctionLibraries& functions() { return functions_; }
+  ShardLoader& loader() { return loader_; }
+  ArchiveClaims& claims() { return claims_; }
+  const ArchiveClaims& claims() const { return claims_; }
+
+  // For snapshots and backups: the job of the loader, and the claims of archives.
+  bool has_transfers() const { return loader_.job() || !claims_.empty(); }
+  void write_transfers(WireWriter& out) const;
+  // In place of what is there. False if the bytes are malformed.
+  bool read_transfers(WireReader& in);
+  void clear_transfers();
+
+  // What a cache's backup holds beside the keys, in place of a replica's state; empty if there is nothing.
+  std::string encode_cache_state() const;
+  static bool is_cache_state(std::string_view state) { return state.empty() || state.front() == 0; }
+  // Call it before the keys are loaded. False if the bytes are malformed. Precondition:
+  // is_cache_state(state).
+  bool decode_cache_state(std::string_view state);
 
  private:
-  void execute_part(const CommandRow& row, CommandContext& context, const Stamp& stamp);
+  void execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared);
 
   Store& store_;
   ReleaseLevel level_;
@@ -74,6 +95,8 @@ class ShardState {
   SlotMoves moves_{store_};
   ChangedKeys changed_keys_{store_};
   FunctionLibraries functions_;
+  ShardLoader loader_{store_};
+  ArchiveClaims claims_;
   std::vector<std::uint32_t> positions_;  // scratch
 };
 

@@ -142,6 +142,12 @@ void SlotMoves::begin_again() {
 
 // --- slots that come ---
 
+SlotSet SlotMoves::unsettled() const {
+  SlotSet slots = fence_ ? fence_->slots : SlotSet();
+  for (const auto& [from, arriving] : arriving_) slots |= arriving.slots;
+  return slots;
+}
+
 bool SlotMoves::has(const Arrival& step) const {
   const auto found = arriving_.find(step.from);
   return found != arriving_.end() && found->second.attempt == step.attempt && found->second.next > step.place;

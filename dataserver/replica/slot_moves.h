@@ -43,6 +43,8 @@ class SlotMoves {
 
   // The slots that the shard serves.
   SlotSet served() const { return fence_ ? owned_ & ~fence_->slots : owned_; }
+  // The slots that are fenced here, or arriving.
+  SlotSet unsettled() const;
   const std::optional<Fence>& fence() const { return fence_; }
   // Null if the log has none.
   const TopologyPtr& topology() const { return topology_; }

@@ -183,7 +183,10 @@ void ScriptEngine::run(CommandContext& context) {
   std::vector<std::uint32_t> positions;
   if (const Result<void> keys = key_positions(row, args, positions); !keys)
     return context.reply.error(keys.error().message);
+  // Compiling may pause, and other clients select their databases meanwhile.
+  const Database database = context.store.database();
   const Known script = find(context);
+  context.store.select(database);
   if (script == nullptr) return;
   if (script->has_flags && script->may_write && row.is_read_only())
     return context.reply.error("ERR Can not execute a script with write flag using *_ro command.");
@@ -194,7 +197,6 @@ void ScriptEngine::run(CommandContext& context) {
   if (is_full && !script->may_run_without_memory)
     return context.reply.error("OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
-  const Database database = context.store.database();
   ScriptCalls calls(context, rights, options_.now);
   running_ = &calls;
   running_function_ = {script->function, args};

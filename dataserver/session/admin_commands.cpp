@@ -115,9 +115,10 @@ void AdminCommands::execute_member(const Request& request) {
 void AdminCommands::execute_cluster(const Request& request) {
   const CommandRow& row = request.row;
   const bool is_clustered = placement_.topology().current() != nullptr;
-  // CLUSTER STATUS is specific to Ringhold, so a client that sends it may not know Redis Cluster. The same
+  // Two of these are specific to Ringhold, so a client that sends them may not know Redis Cluster. The same
   // holds if there is no cluster.
-  if (row.id != CommandId::kClusterStatus && is_clustered) request.client.knows_cluster = true;
+  const bool is_own = row.id == CommandId::kClusterStatus || row.id == CommandId::kArchiveTopology;
+  if (!is_own && is_clustered) request.client.knows_cluster = true;
   // A server that was restarted will be part of its cluster in a moment: a client that was told that there is
   // none would give up.
   if (!is_clustered && needs_topology(row) && request.cluster.awaits_topology())

@@ -91,7 +91,7 @@ std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
 }
 
 void DataSession::execute(const CommandRow& row, Args args) {
-  if (row.has(kPubSub)) {
+  if (row.has(kPubSub) || row.routing == Routing::kShard) {
     if (row.gather == Gather::kMost && placement_.topology().current() != nullptr) {
       ReplyWriter writer = replies().write();
       return channels_.answer_share(row, args, writer);
@@ -115,7 +115,7 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 // because another server leads now, because earlier ones were, or because its keys are on several shards.
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
-         row.group == CommandGroup::kPubsub ||
+         row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
          (row.routing == Routing::kSplit && placement_.ownership().count() < kSlotCount);
 }
 

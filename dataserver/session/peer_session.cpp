@@ -195,10 +195,11 @@ bool PeerSession::handle_command(std::string_view body) {
       break;
     case Action::kRunScript:
       record_in_flight(message, call);
-      dispatcher_.run_script(call, timer_.read_at(),
-                             peer_.guard.wrap([this, request = message.request](std::string_view text) {
-                               if (!peer_.is_gone) on_end(request, CommandEnd::kDone, text, {});
-                             }));
+      dispatcher_.run_script(call, timer_.read_at(), reply_later(message.request));
+      break;
+    case Action::kArchive:
+      record_in_flight(message, call);
+      dispatcher_.ask_archive(call, reply_later(message.request));
       break;
     case Action::kLog:
       record_in_flight(message, call);
@@ -252,12 +253,19 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (has_too_many_words(call, shard_.state().level())) return refuse(kTooManyWords);
   if (row.routing == Routing::kScatter)
     return serves_keyspace(message, row) || send_back(ReplyStatus::kNotOwner);
+  if (row.routing == Routing::kShard) return is_meant(call.args[kShardArgument]) || refuse(kNoSuchShard);
   if (call.keys.empty()) return true;
   // A sender without a topology assumes that this is the only shard.
   if (!call.slot && row.routing == Routing::kKeys && message.version.is_none() &&
       placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
     return refuse(kCrossSlot);
   return serves_keys(message, call) || send_back(ReplyStatus::kNotOwner);
+}
+
+// A shard's name may have passed to another shard, and a lone server may have become part of a cluster.
+bool PeerSession::is_meant(std::string_view shard) const {
+  return placement_.topology().current() == nullptr ? shard == kOnlyShard
+                                                    : shard == shard_.served_shard().hex();
 }
 
 // A command over several keys is refused as a whole, although this shard may still own some of their slots:
@@ -286,6 +294,12 @@ void PeerSession::record_in_flight(const CommandMessage& message, const Call& ca
   in_flight_.push_back(
       {message.request, call.row, world_.clock.turn_time(), call.resp, {}, message.version, call.database});
   if (is_merged_by_keys(*call.row)) in_flight_.back().arguments = message.arguments;
+}
+
+std::function<void(std::string_view)> PeerSession::reply_later(std::uint64_t request) {
+  return peer_.guard.wrap([this, request](std::string_view text) {
+    if (!peer_.is_gone) on_end(request, CommandEnd::kDone, text, {});
+  });
 }
 
 void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view text,

@@ -81,9 +81,11 @@ class PeerSession final : private StreamHandler,
 
   // --- commands ---
   bool accept(const CommandMessage& message, Call& call);
+  bool is_meant(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
   void record_in_flight(const CommandMessage& message, const Call& call);
+  std::function<void(std::string_view)> reply_later(std::uint64_t request);
   void on_end(std::uint64_t request, CommandEnd end, std::string_view text, const Stamp& stamp) override;
   void answer(std::uint64_t request, const Call& call);
   void execute(const Call& call, ReplyWriter& reply);

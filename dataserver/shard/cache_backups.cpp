@@ -31,7 +31,7 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
   }
   BackupJob::Options options;
   options.path = options_.backup_file;
-  options.about = [this] { return header(); };
+  options.about = [this] { return cache_backup_header(shard_); };
   options.log_time = [this] { return shard_.log_time(); };
   options.served = std::move(commands);
   options.is_settled = [this] { return !shard_.work().is_busy(); };
@@ -72,6 +72,13 @@ Result<void> CacheBackups::read_file() {
     log::info("{}: {} of {} MB read ({}%)", path, bytes / 1000000, bytes_total / 1000000,
               bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
   };
+  // Its errors come again below, with advice.
+  if (const Result<BackupHeader> header = read_backup_header(world_.disk, path);
+      header && ShardState::is_cache_state(header->snapshot) &&
+      !shard_.state().decode_cache_state(header->snapshot)) {
+    return Error{fmt::format("the backup {} cannot be used: its state is invalid; {}", path,
+                             advice_on_backup(world_.disk, path, {}))};
+  }
   const auto summary = restore_backup(world_.disk, path, shard_.store(), shard_.log_time(), log_progress);
   if (!summary) return summary.error();
   const Result<TopologyPtr> topology = topology_in(summary->header);
@@ -105,10 +112,11 @@ void CacheBackups::on_topology_changed() {
   if (std::exchange(backed_up_, version) != version) shard_.store().note_change();
 }
 
-BackupHeader CacheBackups::header() const {
+BackupHeader cache_backup_header(LocalShard& shard) {
   BackupHeader header;
-  header.shard = shard_.placement().shard_name();
-  if (const TopologyPtr& topology = shard_.placement().topology().newest(); topology != nullptr) {
+  header.shard = shard.placement().shard_name();
+  header.snapshot = shard.state().encode_cache_state();
+  if (const TopologyPtr& topology = shard.placement().topology().newest(); topology != nullptr) {
     header.cluster = topology->cluster;
     header.topology = encode_topology(*topology);
   }

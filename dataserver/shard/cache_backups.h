@@ -11,6 +11,9 @@
 
 namespace ringhold {
 
+// What a backup of the cache says beside its keys.
+BackupHeader cache_backup_header(LocalShard& shard);
+
 class CacheBackups final : public ShardBackups {
  public:
   CacheBackups(const World& world, const DataServerOptions& options, LocalShard& shard)
@@ -38,7 +41,6 @@ class CacheBackups final : public ShardBackups {
  private:
   Result<void> lock();
   Result<void> read_file();
-  BackupHeader header() const;
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
 
   World world_;

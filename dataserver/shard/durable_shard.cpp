@@ -27,13 +27,15 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   // A new leader counts inherited entries, too; its own proposals have the replica's bound.
   driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
+  driver.archive_log_bytes_max = options.archive_log_bytes_max;
   driver.level = options.level;
   return driver;
 }
 
 // A server's script cache, parameters and channels are not part of its shard.
 bool is_local_to_server(const CommandRow& row) {
-  if (row.routing != Routing::kScatter) return !row.is_for_shards() || row.id == CommandId::kSendMessage;
+  if (row.routing != Routing::kScatter)
+    return !row.is_for_shards() || row.id == CommandId::kSendMessage || is_archive_request(row);
   return (row.group == CommandGroup::kScripting && !row.is_write()) || row.has(kPubSub) ||
          row.id == CommandId::kSetParameters;
 }

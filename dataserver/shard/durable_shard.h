@@ -26,6 +26,7 @@ class DurableShard final : public LocalShard {
   std::uint64_t applied() const { return core() != nullptr ? core()->applied().value : 0; }
 
   ShardBackups* backups() override;
+  UnixMs archive_time() const override { return replica_ != nullptr ? replica_->state().archive_time() : 0; }
 
   bool leads() const override {
     return replica_ != nullptr && replica_->leads() && !placement_.is_misplaced();

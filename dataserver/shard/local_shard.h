@@ -61,6 +61,9 @@ class LocalShard {
   // The log time at the beginning of this turn.
   UnixMs log_time() { return clock_.turn_time(); }
 
+  // That of the last applied entry: see ReplicatedStore.
+  virtual UnixMs archive_time() const { return 0; }
+
   // --- role ---
   // Whether it may answer for its shard: it is the leader, or a cache.
   virtual bool leads() const = 0;

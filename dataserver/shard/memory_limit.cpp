@@ -19,7 +19,7 @@ void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
 }
 
 bool MemoryLimit::can_evict() const {
-  return eviction_ == Eviction::kLru ||
+  return (eviction_ == Eviction::kLru && !store_.is_loading()) ||
          (eviction_ == Eviction::kVolatileLru && store_.evictable(Evictable::kVolatile) > 0);
 }
 

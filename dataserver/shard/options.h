@@ -39,8 +39,9 @@ struct DataServerOptions {
   std::string join;        // HOST:PORT of a replica whose shard it joins, if data_dir is empty
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;  // raft_io::DriverOptions
-  std::uint64_t max_memory = 0;                                  // of the store, in bytes; 0: no bound
+  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;       // raft_io::DriverOptions
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;  // likewise
+  std::uint64_t max_memory = 0;                                       // of the store, in bytes; 0: no bound
   Eviction eviction = Eviction::kLru;
   std::string backup_file;                             // empty: there are no backups
   std::chrono::milliseconds backup_interval{300'000};  // 0: only when asked for, and at the end

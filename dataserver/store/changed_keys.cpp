@@ -44,7 +44,7 @@ void ChangedKeys::watch(std::uint64_t random, UnixMs now) {
 
 bool ChangedKeys::exists(const HashedKey& key, UnixMs now) const {
   const Entry* entry = store_.peek(key);
-  return entry != nullptr && !entry->is_due(now);
+  return entry != nullptr && !store_.is_due(*entry, database_of(key.slot), now);
 }
 
 std::string ChangedKeys::state_of(std::string_view key, UnixMs now) {

@@ -44,7 +44,8 @@ Place Store::miss(std::string_view key, Slot slot, Use use) {
   return {};
 }
 
-Place Store::remove_due(HashedKey key, Place place, Use use) {
+Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
+  if (!is_due(*place.entry, database_of(key.slot), now)) return hit(place, now, use);
   if (place.entry->deadline() <= kept_after_) {
     erase(key, place, KeyEvent::kExpired);
     ++stats_.expired;

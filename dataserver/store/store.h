@@ -156,6 +156,19 @@ class Store {
   // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
   void keep_due_in(const std::bitset<kUnitCount>& units);
 
+  // While these databases are being loaded, FLUSHALL fails and no key of any database is evicted. If they are
+  // `held`, their keys do not expire either: only the source of an import may remove them.
+  void set_loading(DatabaseSet databases, bool held);
+  bool is_loading() const { return loading_.any(); }
+  DatabaseSet held() const { return held_; }
+  // Whether a key of that database with this deadline is absent at `now`. Use it instead of comparing times.
+  bool is_over(UnixMs deadline, Database database, UnixMs now) const {
+    return deadline <= now && (deadline <= 0 || !held_.has(database));
+  }
+  bool is_due(const Entry& entry, Database database, UnixMs now) const {
+    return entry.has_deadline() && is_over(entry.deadline(), database, now);
+  }
+
   // The level of the log whose entries are applied: old ones must do to the keys what they did at first.
   // Without a log it is kOwnLevel.
   ReleaseLevel level() const { return level_; }
@@ -242,7 +255,9 @@ class Store {
   bool active_expiry() const { return active_expiry_; }
 
   // How many keys may go.
-  std::uint64_t evictable(Evictable which) const { return which == Evictable::kAll ? size_ : deadlines(); }
+  std::uint64_t evictable(Evictable which) const {
+    return is_loading() ? 0 : which == Evictable::kAll ? size_ : deadlines();
+  }
   // Removes keys, the least recently used first, until live_bytes() is at most `bytes_max` or `keys_max` are
   // gone, which it returns. An approximation of exact LRU: see eviction.h.
   std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max,
@@ -397,7 +412,9 @@ class Store {
     return {key, slot, HashOrder::of(key, seed(slot))};
   }
   [[gnu::noinline]] void resize_packed(Slot slot, Place& place, const Entry::Splice& splice);
-  bool is_kept(Slot slot) const { return kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]; }
+  bool is_kept(Slot slot) const {
+    return held_.has(database_of(slot)) || (kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]);
+  }
   [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
   void clear_slots(std::uint32_t first, std::uint32_t end);
@@ -406,7 +423,12 @@ class Store {
   std::uint64_t seed_of(std::uint32_t slot) const { return seed(Slot{static_cast<std::uint16_t>(slot)}); }
   Place miss(std::string_view key, Slot slot, Use use);
   // By value, so that find's own may stay in registers.
-  [[gnu::noinline]] Place remove_due(HashedKey key, Place place, Use use);
+  [[gnu::noinline]] Place find_due(HashedKey key, Place place, UnixMs now, Use use);
+  Place hit(Place place, UnixMs now, Use use) {
+    if (use != Use::kWrite) ++stats_.hits;
+    if (use == Use::kRead || use == Use::kWrite) place.entry->touch(now);
+    return place;
+  }
   void insert(const HashedKey& key, Place& place);
   Entry* take_out(const HashedKey& key, Place place, KeyEvent event);
   void change_deadline(Slot slot, UnixMs before, UnixMs after) {
@@ -452,6 +474,8 @@ class Store {
   std::uint64_t changes_ = 0;
   UnixMs kept_after_ = kNever;
   std::unique_ptr<std::bitset<kUnitCount>> kept_units_;  // null: none
+  DatabaseSet loading_;
+  DatabaseSet held_;
   ReleaseLevel level_ = kOwnLevel;
 };
 
@@ -463,10 +487,8 @@ inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
   if (bucket == nullptr) return miss(key.bytes, key.slot, use);
   Entry* entry = EntryTable::entry_of(*bucket);
   if (entry->is_due(now)) [[unlikely]]
-    return remove_due(key, {entry, bucket}, use);
-  if (use != Use::kWrite) ++stats_.hits;
-  if (use == Use::kRead || use == Use::kWrite) entry->touch(now);
-  return {entry, bucket};
+    return find_due(key, {entry, bucket}, now, use);
+  return hit({entry, bucket}, now, use);
 }
 
 template <typename Visit>

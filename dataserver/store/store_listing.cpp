@@ -34,7 +34,7 @@ const Entry* Store::random_entry(std::uint64_t seed, UnixMs now) {
   std::uint64_t keys = figures(database_).keys;
   for (int picks = 0; picks < kPicksMax && keys > 0; ++picks) {
     const auto [key, place] = key_at(random.below(keys));
-    if (!place.entry->is_due(now)) return place.entry;
+    if (!is_due(*place.entry, database_, now)) return place.entry;
     if (place.entry->deadline() > kept_after_ || is_kept(key.slot)) continue;
     erase(key, place, KeyEvent::kExpired);
     --keys;
@@ -46,7 +46,7 @@ const Entry* Store::random_entry(std::uint64_t seed, UnixMs now) {
     position = scan(
         position, 1,
         [&](const Entry& entry) {
-          if (!entry.is_due(now)) found = &entry;
+          if (!is_due(entry, database_, now)) found = &entry;
         },
         end);
   }

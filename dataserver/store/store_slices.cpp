@@ -77,6 +77,12 @@ void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 
+void Store::set_loading(DatabaseSet databases, bool held) {
+  loading_ = databases;
+  held_ = held && !broken(Bug::kExpiredWhileLoading) ? databases : DatabaseSet();
+  if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
+}
+
 std::uint64_t Store::member_seed(std::string_view key) const {
   if (unit_seeds_.empty() || broken(Bug::kPackedByShardsSeed)) return options_.seed;
   return seed(slot(key, database_));

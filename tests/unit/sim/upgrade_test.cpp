@@ -6,6 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/reactor/draw_id.h"
+#include "dataserver/archive/archive_commands.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/shard/durable_shard.h"
 #include "tests/unit/sim/cluster_fixture.h"
@@ -142,7 +143,8 @@ TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
   REQUIRE(sim.run_until([&] { return shard->serving_term() != 0; }, seconds(5)));
   sim.run_on(loop, [&] {
     Backpressure backpressure(*shard, [] {});
-    Dispatcher dispatcher(loop.world().clock, *shard, backpressure);
+    ArchiveCommands archive(loop.world(), *shard, nullptr);
+    Dispatcher dispatcher(loop.world().clock, *shard, backpressure, archive);
     const std::vector<std::string_view> args = {"get", "key"};
     CommandRow row = *find_command(args).row;
     const auto refusal = [&](Database database) {

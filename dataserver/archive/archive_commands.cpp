@@ -1,0 +1,159 @@
+#include "dataserver/archive/archive_commands.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+#include "common/reactor/draw_id.h"
+#include "dataserver/archive/archive_replies.h"
+
+namespace ringhold {
+
+namespace {
+
+constexpr std::string_view kNotLeading = "TRYAGAIN the shard is changing its leader";
+constexpr std::string_view kMalformedArchive = "ERR the arguments of ARCHIVE are malformed";
+// Names of readers and snapshots are 32 hex digits.
+constexpr std::size_t kArchiveNameBytesMax = 64;
+
+// These replies are the same in both versions of RESP.
+template <typename Write>
+void reply_with(const ArchiveCommands::Done& done, Write write) {
+  ByteBuffer out;
+  ReplyWriter reply(out, RespVersion::k2);
+  write(reply);
+  done(out.view());
+}
+
+void reply_error(const ArchiveCommands::Done& done, std::string_view error) {
+  reply_with(done, [error](ReplyWriter& reply) { reply.error(error); });
+}
+
+void reply_bytes(const ArchiveCommands::Done& done, std::string_view bytes) {
+  reply_with(done, [bytes](ReplyWriter& reply) { reply.bulk(bytes); });
+}
+
+void reply_ok(const ArchiveCommands::Done& done) {
+  done("+OK\r\n");
+}
+
+}  // namespace
+
+void ArchiveCommands::answer(const Call& call, const Done& done) {
+  if (shard_.serving_term() == 0) return reply_error(done, kNotLeading);
+  switch (call.row->id) {
+    case CommandId::kArchiveAck:
+      return acknowledge(call.args[3], done);
+    case CommandId::kArchiveLog:
+      return read_log(call, done);
+    case CommandId::kArchiveSnapshot:
+      return begin_snapshot(call, done);
+    case CommandId::kArchiveRead:
+      return read_snapshot(call, done);
+    default:
+      return describe(done);
+  }
+}
+
+void ArchiveCommands::describe(const Done& done) {
+  ShardInfo info{.is_durable = durable_ != nullptr,
+                 .level = shard_.state().level(),
+                 .shard = shard_.served_shard(),
+                 .life = durable_ != nullptr ? 0 : shard_.serving_term(),
+                 .time = std::max(shard_.archive_time(), shard_.clock().fresh()),
+                 .value_bytes_max = shard_.store().options().value_bytes_max,
+                 .memory_bytes_max = shard_.memory().bytes_max(),
+                 .used_bytes = shard_.store().live_bytes()};
+  if (durable_ != nullptr) {
+    info.level = replica()->coming_level();
+    info.first_entry = replica()->core()->log().first_index();
+    info.applied = replica()->core()->applied();
+  }
+  reply_bytes(done, encode_shard_info(info));
+}
+
+void ArchiveCommands::acknowledge(std::string_view encoded, const Done& done) {
+  std::optional<ArchiveAck> ack = decode_archive_ack(encoded);
+  if (!ack) return reply_error(done, kMalformedArchive);
+  if (shard_.state().level() < kLevelOfArchives)
+    return reply_error(done,
+                       "TRYAGAIN not all replicas of this shard know backups yet: upgrade the others first");
+  ack->time = std::max(ack->time, shard_.clock().fresh());
+  const auto report = [&claims = shard_.state().claims(), ack = *ack, done](bool is_applied) {
+    if (!is_applied) return reply_error(done, kNotLeading);
+    if (ack.kind == ArchiveAck::Kind::kRelease || claims.has(ack.archive, ack.token)) return reply_ok(done);
+    reply_error(done, fmt::format("{} another process has taken over this backup", kArchiveDisplaced));
+  };
+  if (durable_ != nullptr) return shard_.propose(encode_payload(*ack), /*is_behind=*/false, report);
+  shard_.state().claims().apply(*ack);
+  report(true);
+}
+
+void ArchiveCommands::read_log(const Call& call, const Done& done) {
+  const std::optional<std::uint64_t> index = parse_uint64(call.args[3]);
+  const std::optional<std::uint64_t> term = parse_uint64(call.args[4]);
+  if (!index || !term) return reply_error(done, kMalformedArchive);
+  if (durable_ == nullptr) return reply_error(done, "ERR a cache has no log");
+  const auto answer = [done,
+                       applied = replica()->core()->applied()](raft_io::ArchiveAccess::Entries entries) {
+    if (!entries)
+      return reply_error(done, fmt::format("{} the log does not go on behind that entry", kArchiveGap));
+    reply_bytes(done, encode_log_range({applied, std::move(*entries)}));
+  };
+  replica()->archive_access().read_applied({{*index}, {*term}}, limits::kArchiveReadBytes, answer);
+}
+
+void ArchiveCommands::begin_snapshot(const Call& call, const Done& done) {
+  const std::string name(call.args[3]);
+  const std::string_view snapshot = call.args[4];
+  const std::string kind = to_lower(call.args[5]);
+  if (name.size() + snapshot.size() > 2 * kArchiveNameBytesMax ||
+      (kind != "new" && kind != "newest" && kind != "release"))
+    return reply_error(done, kMalformedArchive);
+  const auto old = readers_.find(name);
+  const bool is_known = old != readers_.end() && old->second.snapshot == snapshot;
+  if (is_known && kind == "release") readers_.erase(old);
+  if (is_known || kind == "release") return reply_ok(done);
+  readers_.erase(name);
+  if (readers_.size() >= limits::kArchiveClaimsMax) {
+    readers_.erase(std::min_element(readers_.begin(), readers_.end(), [](const auto& a, const auto& b) {
+      return a.second.used_at < b.second.used_at;
+    }));
+  }
+  readers_[name] = {std::string(snapshot),
+                    durable_ != nullptr
+                        ? serve_pinned_snapshot(*replica(), draw_id(world_.rng), kind == "new")
+                        : serve_cache_stream(world_, shard_),
+                    world_.clock.turn_time()};
+  reply_ok(done);
+}
+
+void ArchiveCommands::read_snapshot(const Call& call, const Done& done) {
+  const std::optional<std::uint64_t> offset = parse_uint64(call.args[5]);
+  if (!offset) return reply_error(done, kMalformedArchive);
+  const auto answer = [done](const Result<ServedSnapshot::Range>& range) {
+    if (!range) return reply_error(done, fmt::format("{} {}", kArchiveNoSnapshot, range.error().message));
+    reply_with(done, [&range](ReplyWriter& reply) {
+      reply.array(2);
+      reply.bulk(range->bytes);
+      reply.integer(static_cast<std::int64_t>(range->total));
+    });
+  };
+  const auto reader = readers_.find(call.args[3]);
+  if (reader == readers_.end() || reader->second.snapshot != call.args[4])
+    return answer(Error{"the shard has another leader, or could not wait for this backup"});
+  reader->second.used_at = world_.clock.turn_time();
+  reader->second.served->read(*offset, answer);
+}
+
+void ArchiveCommands::tick() {
+  std::erase_if(readers_, [now = world_.clock.turn_time()](const auto& reader) {
+    return !reader.second.served->may_stay(now - reader.second.used_at);
+  });
+}
+
+}  // namespace ringhold

@@ -1,0 +1,122 @@
+#include "dataserver/load/load_job.h"
+
+#include "cluster/peer/messages.h"
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+namespace {
+
+void write_spec(WireWriter& out, const LoadSpec& spec) {
+  out.u64(spec.name);
+  out.u64(spec.run);
+  out.varint(spec.databases.bits());
+  out.u8(static_cast<std::uint8_t>(spec.mode));
+  out.u8(spec.has_commands ? 1 : 0);
+  out.u8(spec.has_functions ? 1 : 0);
+  out.bytes(spec.title);
+  out.bytes(spec.note);
+}
+
+bool read_spec(WireReader& in, LoadSpec& spec) {
+  spec.name = in.u64();
+  spec.run = in.u64();
+  spec.databases = DatabaseSet(in.varint());
+  spec.mode = static_cast<LoadMode>(in.u8());
+  spec.has_commands = in.u8() != 0;
+  spec.has_functions = in.u8() != 0;
+  spec.title = in.bytes();
+  spec.note = in.bytes();
+  return in.ok() && spec.mode <= LoadMode::kOverwrite &&
+         (spec.mode == LoadMode::kClose || !spec.has_commands) &&
+         spec.title.size() + spec.note.size() <= limits::kLoadNoteBytesMax;
+}
+
+}  // namespace
+
+void write_job(WireWriter& out, const LoadJob& job) {
+  write_spec(out, job.spec);
+  out.u64(job.token);
+  out.u8(static_cast<std::uint8_t>(job.phase));
+  for (const bool flag : {job.is_held, job.is_complete, job.finish.is_forced, job.finish.is_answered})
+    out.u8(flag ? 1 : 0);
+  for (const std::uint64_t number :
+       {job.next_step, static_cast<std::uint64_t>(job.changed_at), job.counts.keys, job.counts.kept,
+        job.counts.expired, job.counts.commands, job.finish.number})
+    out.varint(number);
+  out.bytes(job.position);
+  out.bytes(job.error);
+  out.bytes(job.finish.refusal);
+  out.varint(job.open_values.size());
+  for (const auto& [key, items] : job.open_values) {
+    out.u8(key.database.number);
+    out.bytes(key.name);
+    out.varint(items);
+  }
+}
+
+std::optional<LoadJob> read_job(WireReader& in) {
+  LoadJob job;
+  if (!read_spec(in, job.spec)) return std::nullopt;
+  job.token = in.u64();
+  job.phase = static_cast<LoadPhase>(in.u8());
+  for (bool* flag : {&job.is_held, &job.is_complete, &job.finish.is_forced, &job.finish.is_answered})
+    *flag = in.u8() != 0;
+  job.next_step = in.varint();
+  job.changed_at = static_cast<UnixMs>(in.varint());
+  for (std::uint64_t* number :
+       {&job.counts.keys, &job.counts.kept, &job.counts.expired, &job.counts.commands, &job.finish.number})
+    *number = in.varint();
+  job.position = in.bytes();
+  job.error = in.bytes();
+  job.finish.refusal = in.bytes();
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const Database database{in.u8()};
+    if (database.number > kWholeDatabases) return std::nullopt;
+    NamedKey key{database, std::string(in.bytes())};
+    job.open_values[std::move(key)] = in.varint();
+  }
+  return in.ok() && job.phase <= LoadPhase::kAborted ? std::optional(std::move(job)) : std::nullopt;
+}
+
+std::string encode_load_begin(const LoadBegin& begin) {
+  ByteBuffer bytes;
+  WireWriter out(bytes);
+  write_spec(out, begin.spec);
+  out.u64(begin.expected_token);
+  write_version(out, begin.version);
+  return std::string(bytes.view());
+}
+
+std::optional<LoadBegin> decode_load_begin(std::string_view bytes) {
+  WireReader in(bytes);
+  LoadBegin begin;
+  if (!read_spec(in, begin.spec)) return std::nullopt;
+  begin.expected_token = in.u64();
+  begin.version = read_version(in);
+  return in.done() ? std::optional(std::move(begin)) : std::nullopt;
+}
+
+std::string encode_load_status(const LoadStatus& status) {
+  ByteBuffer bytes;
+  WireWriter out(bytes);
+  out.u8(status.job ? 1 : 0);
+  if (status.job) write_job(out, *status.job);
+  for (const std::uint64_t keys : status.keys) out.varint(keys);
+  for (const std::uint64_t used : status.bytes) out.varint(used);
+  return std::string(bytes.view());
+}
+
+std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
+  WireReader in(bytes);
+  LoadStatus status;
+  if (in.u8() != 0) {
+    status.job = read_job(in);
+    if (!status.job) return std::nullopt;
+  }
+  for (std::uint64_t& keys : status.keys) keys = in.varint();
+  for (std::uint64_t& used : status.bytes) used = in.varint();
+  return in.ok() ? std::optional(std::move(status)) : std::nullopt;
+}
+
+}  // namespace ringhold

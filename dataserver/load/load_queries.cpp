@@ -1,0 +1,70 @@
+#include "dataserver/load/load_queries.h"
+
+#include <fmt/core.h>
+
+#include <string>
+#include <vector>
+
+#include "common/base/text.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/load/value_digest.h"
+
+namespace ringhold {
+
+namespace {
+
+// About 0.1 ms of work.
+constexpr std::size_t kScannedKeys = 1000;
+
+void answer_status(CommandContext& context, const std::optional<LoadJob>& job) {
+  LoadStatus status{.job = job};
+  DatabaseSet::all().for_each([&](Database database) {
+    const DatabaseFigures figures = context.store.figures(database);
+    status.keys[database.number] = figures.keys;
+    status.bytes[database.number] = figures.bytes;
+  });
+  context.reply.bulk(encode_load_status(status));
+}
+
+void answer_scan(CommandContext& context, Database database) {
+  const std::optional<std::uint64_t> cursor = parse_uint64(context.args[4]);
+  if (!cursor) return context.reply.error("ERR invalid cursor");
+  std::vector<std::string_view> keys;
+  const auto visit = [&](const Entry& entry) {
+    if (!context.store.is_due(entry, database, context.now)) keys.push_back(entry.key());
+  };
+  const ScanPosition next = context.store.scan(ScanPosition::from_cursor(*cursor, database), kScannedKeys,
+                                               visit, end_slot(database));
+  context.reply.array(1 + keys.size());
+  context.reply.bulk(std::to_string(next.cursor(database)));
+  for (const std::string_view key : keys) context.reply.bulk(key);
+}
+
+void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet& served) {
+  if (!served[unit_of(key.slot)])
+    return context.reply.error(fmt::format("{} the key is elsewhere", kLoadMoving));
+  const Entry* entry = context.store.peek(key);
+  if (entry == nullptr || context.store.is_due(*entry, database_of(key.slot), context.now))
+    return context.reply.null();
+  ValueDigest digest(entry->type());
+  visit_items(*entry, [&digest](std::string_view item) { digest.add(item); });
+  context.reply.array(2);
+  context.reply.integer(static_cast<std::int64_t>(digest.value()));
+  context.reply.integer(entry->deadline());
+}
+
+}  // namespace
+
+void answer_load_query(const CommandRow& row, CommandContext& context, const std::optional<LoadJob>& job,
+                       const SlotSet& served) {
+  if (row.id == CommandId::kLoadStatus) return answer_status(context, job);
+  const std::optional<std::uint64_t> number = parse_uint64(context.args[3]);
+  if (!number || *number > kWholeDatabases) return context.reply.error("ERR DB index is out of range");
+  const Database database{static_cast<std::uint8_t>(*number)};
+  if (row.id == CommandId::kLoadScan) return answer_scan(context, database);
+  const auto keys = context.args.subspan(4);
+  context.reply.array(keys.size());
+  for (const std::string_view key : keys) answer_digest(context, context.store.hash(key, database), served);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,101 @@
+// The steps of a load, as LOAD STEP and LOAD CLEAR carry them.
+//
+//   step       u64 token | v number | bytes position | operation ... to the end
+//   operation  u8 1 key      | key | items
+//              u8 2 part     | key | bytes temporary name | v items before | u8 1 if it is the last | items
+//              u8 3 command  | u8 database | items: its words
+//              u8 4 clear    | u8 database | u8 1 and slots: only keys of these slots of Redis Cluster; or u8
+//              0 u8 5 phase    | u8 LoadPhase u8 6 complete u8 7 answer   | v number of the request | bytes
+//              refusal
+//   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
+//   items      v count | bytes ...                               as in backups (backup_records.h)
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/topology/slot_set.h"
+#include "common/base/byte_buffer.h"
+#include "common/wire/codec.h"
+#include "dataserver/backup/backup_records.h"
+#include "dataserver/load/load_job.h"
+
+namespace ringhold {
+
+using Items = std::span<const std::string_view>;
+
+struct StepHead {
+  std::uint64_t token = 0;
+  std::uint64_t number = 0;
+  std::string_view position;
+};
+
+// A large value grows under a temporary name in its slot, and its last part renames it.
+struct ValuePart {
+  std::string_view temporary_name;
+  std::uint64_t items_before = 0;
+  bool is_last = false;
+};
+
+// Collects the operations of one step.
+class StepWriter {
+ public:
+  void add_key(const BackupKey& about, std::string_view name, Items items);
+  void add_part(const BackupKey& about, std::string_view name, const ValuePart& part, Items items);
+  void add_command(Database database, Items words);
+  // `slots`: null for all keys of the database.
+  void add_clear(Database database, const SlotSet* slots);
+  void add_phase(LoadPhase phase);
+  void add_complete();
+  void add_answer(std::uint64_t request, std::string_view refusal);
+
+  std::size_t bytes() const { return operations_.size(); }
+  // Whether it has operations that may add to the store.
+  bool needs_memory() const { return needs_memory_; }
+  // Returns the step, and begins the next one.
+  std::string take(const StepHead& head);
+
+ private:
+  void write_key(const BackupKey& about, std::string_view name);
+  void write_items(Items items);
+
+  ByteBuffer operations_;
+  bool needs_memory_ = false;
+};
+
+struct StepOperation {
+  enum class Kind : std::uint8_t { kKey = 1, kPart, kCommand, kClear, kPhase, kComplete, kAnswer };
+  Kind kind = Kind::kKey;
+  BackupKey about;        // its database is also that of a command or a clear
+  std::string_view text;  // the key's name, or the refusal
+  ValuePart part;
+  std::vector<std::string_view> items;
+  std::optional<SlotSet> slots;
+  LoadPhase phase = LoadPhase::kBegun;
+  std::uint64_t request = 0;
+};
+
+// Results are views into the step.
+class StepReader {
+ public:
+  explicit StepReader(std::string_view step);
+  const StepHead& head() const { return head_; }
+  // False at the end and on malformed bytes; in that case ok() is false, too.
+  bool next(StepOperation& operation);
+  bool ok() const { return in_.ok() && is_valid_; }
+
+ private:
+  void read_database(StepOperation& operation);
+  void read_key(StepOperation& operation);
+  void read_items(StepOperation& operation);
+
+  WireReader in_;
+  StepHead head_;
+  bool is_valid_ = true;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,254 @@
+#include "dataserver/load/step_runner.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+#include "common/command/scatter_traits.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/commands/command_events.h"
+
+namespace ringhold {
+
+namespace {
+
+// Looks at the key whatever its deadline says.
+void erase_if_present(Store& store, const HashedKey& key, KeyEvent event) {
+  if (const Place place = store.find(key, 0, Use::kWrite); place) store.erase(key, place, event);
+}
+
+class StepRunner {
+ public:
+  StepRunner(LoadJob& job, const SlotSet& served, CommandContext& context)
+      : job_(job), served_(served), context_(context), store_(context.store) {}
+
+  Result<void> run(const StepOperation& operation) {
+    using Kind = StepOperation::Kind;
+    switch (operation.kind) {
+      case Kind::kKey:
+      case Kind::kPart:
+        return with_key_name(operation.text, load(operation));
+      case Kind::kCommand:
+        return execute(operation);
+      case Kind::kClear:
+        return clear(operation);
+      case Kind::kPhase:
+        job_.phase = operation.phase;
+        break;
+      case Kind::kComplete:
+        job_.is_complete = true;
+        break;
+      case Kind::kAnswer:
+        if (job_.finish.number != operation.request) break;
+        job_.finish.is_answered = true;
+        job_.finish.refusal = operation.text;
+        break;
+    }
+    return {};
+  }
+
+ private:
+  static Result<void> with_key_name(std::string_view key, Result<void> outcome) {
+    if (outcome.ok()) return outcome;
+    return Error{fmt::format("key '{}': {}", printable(key), outcome.error().message)};
+  }
+
+  Result<void> select(Database database) {
+    if (!job_.spec.databases.has(database) || job_.phase == LoadPhase::kBegun)
+      return Error{"its database is not ready for this job"};
+    store_.select(database);
+    return {};
+  }
+
+  Result<void> check_served(Slot slot) const {
+    return served_[unit_of(slot)] ? Result<void>() : Error{"its slot belongs to another shard"};
+  }
+
+  Result<void> load(const StepOperation& operation) {
+    if (Result<void> selected = select(operation.about.database); !selected) return selected;
+    const HashedKey key = store_.hash(operation.text);
+    if (Result<void> served = check_served(key.slot); !served) return served;
+    return operation.kind == StepOperation::Kind::kKey ? load_key(key, operation) : load_part(key, operation);
+  }
+
+  // Counts the key. `present`: what the store has under its name.
+  bool is_wanted(const BackupKey& about, const Place& present) {
+    if (about.deadline != kNoDeadline && store_.is_over(about.deadline, about.database, context_.now)) {
+      ++job_.counts.expired;
+      return false;
+    }
+    const bool is_kept = present && job_.spec.mode == LoadMode::kKeep;
+    ++(is_kept ? job_.counts.kept : job_.counts.keys);
+    return !is_kept;
+  }
+
+  Result<void> load_key(const HashedKey& key, const StepOperation& operation) {
+    const BackupKey& about = operation.about;
+    Place place = store_.find(key, context_.now, Use::kWrite);
+    if (!is_wanted(about, place)) return {};
+    if (about.type == ValueType::kString && operation.items.size() == 1) {
+      store_.set_string(key, place, StringValue::encode(operation.items.front()), about.deadline,
+                        context_.now);
+      place.entry->touch(last_used(about));
+      return {};
+    }
+    if (place) store_.erase(key, place, KeyEvent::kOverwritten);
+    Result<void> added = add(key, operation);
+    return added ? set_attributes(key, about) : added;
+  }
+
+  Result<void> load_part(const HashedKey& key, const StepOperation& operation) {
+    const ValuePart& part = operation.part;
+    const HashedKey temporary = store_.hash(part.temporary_name);
+    if (temporary.slot != key.slot || temporary.bytes == key.bytes)
+      return Error{"its temporary name is wrong"};
+    const NamedKey name{operation.about.database, std::string(part.temporary_name)};
+    if (part.items_before == 0) {
+      if (job_.open_values.size() >= limits::kLoadOpenValuesMax)
+        return Error{"too many large values are open"};
+      erase_if_present(store_, temporary, KeyEvent::kNone);
+      job_.open_values[name] = 0;
+    }
+    const auto open = job_.open_values.find(name);
+    if (open == job_.open_values.end() || open->second != part.items_before)
+      return Error{"a part is missing"};
+    if (part.items_before > 0 && !store_.find(temporary, context_.now, Use::kWrite))
+      return Error{std::string(kLoadValueLost)};
+    if (Result<void> added = add(temporary, operation); !added) return added;
+    open->second += operation.items.size();
+    if (!part.is_last) return {};
+    job_.open_values.erase(open);
+    if (!store_.find(temporary, context_.now, Use::kWrite)) return Error{"it has no content"};
+    if (!is_wanted(operation.about, store_.find(key, context_.now, Use::kWrite))) {
+      erase_if_present(store_, temporary, KeyEvent::kNone);
+      return {};
+    }
+    store_.rename(temporary, key, context_.now);
+    return set_attributes(key, operation.about);
+  }
+
+  // Leaves no half value behind. The loader has compared the sizes with this shard's limit.
+  Result<void> add(const HashedKey& key, const StepOperation& operation) {
+    items_.assign(operation.items.begin(), operation.items.end());
+    const std::uint64_t value_bytes_max = store_.options().value_bytes_max;
+    store_.set_value_bytes_max(limits::kStringBytesMax);
+    Result<void> added = add_items(store_, operation.about.type, key.bytes, items_, context_.now);
+    store_.set_value_bytes_max(value_bytes_max);
+    if (!added) erase_if_present(store_, key, KeyEvent::kNone);
+    return added;
+  }
+
+  Result<void> set_attributes(const HashedKey& key, const BackupKey& about) {
+    Place place = store_.find(key, context_.now, Use::kWrite);
+    if (!place) return Error{"it has no content"};
+    if (about.deadline != place.entry->deadline()) store_.set_deadline(key, place, about.deadline);
+    place.entry->touch(last_used(about));
+    return {};
+  }
+
+  UnixMs last_used(const BackupKey& about) const { return context_.now - std::int64_t{about.idle_s} * 1000; }
+
+  Result<void> check_keys(const CommandRow& row, const StepOperation& operation) {
+    if (changes_functions(row))
+      return job_.spec.has_functions ? Result<void>() : Error{"this job has no functions"};
+    if (Result<void> selected = select(operation.about.database); !selected) return selected;
+    if (Result<void> found = key_positions(row, operation.items, positions_); !found) return found;
+    for (const std::uint32_t at : positions_) {
+      if (Result<void> served = check_served(slot_of(operation.items[at], operation.about.database)); !served)
+        return served;
+    }
+    return {};
+  }
+
+  Result<void> execute(const StepOperation& operation) {
+    const auto& words = operation.items;
+    const auto failed = [&words](std::string_view why) {
+      return Error{fmt::format("the command {} {}: {}", to_upper(printable(words.front())),
+                               words.size() > 1 ? printable(words[1]) : "", why)};
+    };
+    const CommandRow* row = find_command_row(words);
+    if (row == nullptr || !is_loadable(*row) || level_of(*row, words) > store_.level())
+      return failed("it cannot be loaded");
+    if (const Result<void> good = check_keys(*row, operation); !good) return failed(good.error().message);
+    reply_.clear();
+    ReplyWriter reply(reply_, RespVersion::k2);
+    CommandContext one{.args = words,
+                       .reply = reply,
+                       .store = store_,
+                       .now = context_.now,
+                       .seed = context_.seed.split(),
+                       .clustered = context_.clustered && !operation.about.database.is_whole(),
+                       .functions = context_.functions,
+                       .bounds = {.recorded_reply_bytes_max = limits::kRequestBytesMax}};
+    run_handler(*row, one);
+    ++job_.counts.commands;
+    const std::string_view text = reply_.view();
+    return text.starts_with('-') ? failed(text.substr(1, text.find('\r') - 1)) : Result<void>();
+  }
+
+  Result<void> clear(const StepOperation& operation) {
+    const Database database = operation.about.database;
+    if (job_.spec.mode != LoadMode::kClose) return Error{"a merge clears nothing"};
+    if (Result<void> selected = select(database); !selected) return selected;
+    // Not before: replicas remove due keys at different moments, and a hold would bring back the rest.
+    job_.is_held = job_.spec.has_commands;
+    store_.set_loading(job_.spec.databases, job_.is_held);
+    std::erase_if(job_.open_values, [&](const auto& open) {
+      return open.first.database == database &&
+             (!operation.slots || (*operation.slots)[slot_of(open.first.name).value]);
+    });
+    operation.slots ? clear_slots(database, *operation.slots) : store_.flush(database);
+    return {};
+  }
+
+  void clear_slots(Database database, const SlotSet& slots) {
+    for (std::uint32_t number = first_slot(database); number < end_slot(database); ++number) {
+      const Slot slot{static_cast<std::uint16_t>(number)};
+      if (!database.is_whole()) {
+        if (slots[number]) store_.drop_slot(slot);
+        continue;
+      }
+      const std::vector<std::string_view> stored = store_.keys_in_slot(slot, store_.slot_size(slot));
+      for (const std::string& name : std::vector<std::string>(stored.begin(), stored.end())) {
+        if (slots[slot_of(name).value]) erase_if_present(store_, store_.hash(name), KeyEvent::kNone);
+      }
+    }
+  }
+
+  LoadJob& job_;
+  const SlotSet& served_;
+  CommandContext& context_;
+  Store& store_;
+  std::vector<std::string> items_;        // scratch
+  std::vector<std::uint32_t> positions_;  // scratch
+  ByteBuffer reply_;                      // scratch
+};
+
+}  // namespace
+
+bool is_loadable(const CommandRow& row) {
+  if (changes_functions(row)) return true;
+  const bool has_keys = row.routing == Routing::kKeys || row.routing == Routing::kSplit;
+  return has_keys && store_handler(row.id) != nullptr && !row.has(kInternal) && !row.has(kNoScript) &&
+         !row.has(kBlocking) && !row.is_short_form();
+}
+
+Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context) {
+  StepRunner runner(job, served, context);
+  for (StepOperation operation; step.next(operation);) {
+    if (Result<void> done = runner.run(operation); !done) return done;
+  }
+  return step.ok() ? Result<void>() : Error{"a step is malformed"};
+}
+
+void drop_open_values(LoadJob& job, Store& store) {
+  for (const auto& [key, items] : std::exchange(job.open_values, {}))
+    erase_if_present(store, store.hash(key.name, key.database), KeyEvent::kNone);
+}
+
+}  // namespace ringhold

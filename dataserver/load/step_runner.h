@@ -1,0 +1,23 @@
+// Applies the operations of one step of a load to the store and the job. The result depends only on these
+// two, the step and the context's time and seed, so all replicas reach the same.
+#pragma once
+
+#include "cluster/topology/slot_set.h"
+#include "common/base/result.h"
+#include "common/command/command_table.h"
+#include "dataserver/commands/handler.h"
+#include "dataserver/load/load_job.h"
+#include "dataserver/load/load_step.h"
+
+namespace ringhold {
+
+// `served`: the units of this shard. After an error, the operations before it have taken effect.
+Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context);
+
+// Deletes the large values whose last part has not come.
+void drop_open_values(LoadJob& job, Store& store);
+
+// Whether a step may have this command: a plain write on keys, or a change of functions.
+bool is_loadable(const CommandRow& row);
+
+}  // namespace ringhold

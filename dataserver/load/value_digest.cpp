@@ -1,0 +1,76 @@
+#include "dataserver/load/value_digest.h"
+
+#include <fmt/core.h>
+
+#include "common/base/checksum.h"
+#include "dataserver/backup/stream_items.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/store/hyperloglog.h"
+
+namespace ringhold {
+
+namespace {
+
+std::uint64_t digest_of_string(std::string_view text) {
+  if (!hyperloglog::is_one(text)) return checksum(text);
+  hyperloglog::Registers registers{};
+  if (!hyperloglog::merge(text, registers)) return checksum(text);
+  return checksum({reinterpret_cast<const char*>(registers.data()), registers.size()}, 1);
+}
+
+}  // namespace
+
+void ValueDigest::add(std::string_view item) {
+  const std::uint64_t place = items_++;
+  switch (type_) {
+    case ValueType::kString:
+      sum_ = digest_of_string(item);
+      return;
+    case ValueType::kList:
+      sum_ += checksum(item, place);
+      return;
+    case ValueType::kSet:
+      sum_ += checksum(item);
+      return;
+    case ValueType::kStream:
+      return add_stream_item(item);
+    case ValueType::kZset:
+    case ValueType::kHash:
+      break;
+  }
+  if (place % 2 == 0) {
+    before_ = checksum(item);
+    return;
+  }
+  const bool is_minus_zero = type_ == ValueType::kZset && item == score_item(-0.0).view();
+  sum_ += checksum(is_minus_zero ? score_item(0).view() : item, before_);
+}
+
+void ValueDigest::add_stream_item(std::string_view bytes) {
+  const std::optional<StreamItem> item = decode_stream_item(bytes);
+  if (!item) return;
+  const std::uint64_t id =
+      checksum(fmt::format("{}{}-{}", static_cast<char>(item->kind), item->id.ms, item->id.number));
+  switch (item->kind) {
+    case StreamItem::Kind::kGroup:
+      before_ = checksum(item->rest);
+      consumers_.clear();
+      [[fallthrough]];
+    case StreamItem::Kind::kHead:
+    case StreamItem::Kind::kEntry:
+      sum_ += checksum(item->rest, id);
+      return;
+    case StreamItem::Kind::kConsumer:
+      consumers_[item->consumer] = checksum(item->rest, before_);
+      return;
+    case StreamItem::Kind::kPending:
+      sum_ += checksum("pending", id ^ consumers_[item->consumer]);
+      return;
+  }
+}
+
+std::uint64_t ValueDigest::value() const {
+  return checksum(type_row(type_).name, sum_);
+}
+
+}  // namespace ringhold

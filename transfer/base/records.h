@@ -1,0 +1,73 @@
+// Records: the form in which every source yields its keys, and every target takes them.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "common/base/database.h"
+#include "common/base/result.h"
+#include "dataserver/store/entry.h"
+#include "dataserver/store/value_type.h"
+
+namespace ringhold::transfer {
+
+// A database as its source numbers it. A Redis may have more than 16.
+using SourceDatabase = std::uint32_t;
+inline constexpr SourceDatabase kOneRedisSource = std::numeric_limits<SourceDatabase>::max();
+inline SourceDatabase source_database(Database database) {
+  return database == kOneRedis ? kOneRedisSource : database.number;
+}
+std::string source_database_name(SourceDatabase database);
+
+// A whole key, or a part of a large one. Each part has all fields. Parts of one key are in order, but other
+// records may come between them. The views are valid during the call that gets the record.
+struct Record {
+  SourceDatabase database = 0;
+  std::string_view key;
+  ValueType type = ValueType::kString;
+  UnixMs deadline = kNoDeadline;  // otherwise at least 1; it may be over
+  std::uint32_t idle_s = 0;
+  // As in backups (dataserver/backup/backup_records.h). A field and its value are in the same part.
+  std::span<const std::string_view> items;
+  bool is_first = true;
+  bool is_last = true;
+};
+
+// Why something of a source does not fit into Ringhold.
+enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction };
+// As --skip names it.
+std::string_view misfit_name(Misfit reason);
+std::optional<Misfit> parse_misfit(std::string_view name);
+std::string all_misfit_names();
+
+// An error from a sink ends the reading, and comes back unchanged. A sink may wait (tasks.h).
+class RecordSink {
+ public:
+  virtual ~RecordSink() = default;
+  virtual Result<void> take(const Record& record) = 0;
+  // The code of a library of functions.
+  virtual Result<void> take_library(std::string_view code) = 0;
+  // In place of all records of a key. `detail` completes the sentence "it does not fit: ...".
+  virtual Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                                   std::string_view detail) = 0;
+  // Something that is no key was left out or changed. Each text comes once, not once for each key.
+  virtual void warn(std::string_view /*text*/) {}
+  // Called at least once for each megabyte, in any unit; it lets other tasks run.
+  virtual void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
+};
+
+// Something that can be read several times, with the same records in the same order, also by another process.
+class Source {
+ public:
+  virtual ~Source() = default;
+  // Errors name the file or object, the offset and the cause.
+  virtual Result<void> read(RecordSink& sink) = 0;
+  // Another number if the records may be others. Precondition: read() has succeeded once.
+  virtual std::uint64_t fingerprint() const = 0;
+};
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,23 @@
+// RdbExport: writes records as an RDB file that Redis 7.0 and later, and every Valkey, load.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "transfer/base/records.h"
+
+namespace ringhold::transfer {
+
+class RdbExport : public RecordSink {
+ public:
+  // Gets the file in pieces of about a megabyte. It may wait.
+  using Write = std::function<Result<void>(std::string bytes)>;
+  // A value in parts is kept in memory until its last part, since the format has its size in front.
+  // Precondition of take(): the database is not kOneRedisSource.
+  static std::unique_ptr<RdbExport> make(Write write, UnixMs created_at);
+  // Writes the end.
+  virtual Result<void> finish() = 0;
+};
+
+}  // namespace ringhold::transfer
