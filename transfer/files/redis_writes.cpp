@@ -1,0 +1,304 @@
+#include "transfer/files/redis_writes.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <optional>
+
+#include "common/base/text.h"
+#include "common/command/command_table.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+using Words = std::span<const std::string_view>;
+
+struct Rewriting {
+  Words words;
+  UnixMs now;
+  std::vector<std::string>& out;
+
+  void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
+  // Makes it `name`, the key, and `rest`.
+  WriteKind become(std::string_view name, Words rest) const {
+    out.emplace_back(name);
+    out.emplace_back(words[1]);
+    add(rest);
+    return WriteKind::kWrite;
+  }
+};
+
+bool is_any_of(std::string_view word, std::initializer_list<std::string_view> names) {
+  return std::any_of(names.begin(), names.end(),
+                     [word](std::string_view name) { return equals_ignore_case(word, name); });
+}
+
+// Nullopt if it is no number, or out of range.
+std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, UnixMs now) {
+  const auto number = parse_int64(time);
+  UnixMs deadline = 0;
+  if (!number || __builtin_mul_overflow(*number, is_seconds ? 1000 : 1, &deadline) ||
+      __builtin_add_overflow(deadline, now, &deadline))
+    return std::nullopt;
+  return std::to_string(deadline);
+}
+
+// --- strings and keys ---
+
+// The options of SET, GETEX and MSETEX, from words[first] on.
+WriteKind rewrite_string_options(const Rewriting& command, std::size_t first, bool drops_nx_and_xx) {
+  const Words words = command.words;
+  std::vector<std::string> options;
+  bool has_changed = false;
+  for (std::size_t i = first; i < words.size(); ++i) {
+    const bool has_value = i + 1 < words.size();
+    if (has_value && is_any_of(words[i], {"ex", "px"})) {
+      const auto deadline = absolute_ms(words[i + 1], equals_ignore_case(words[i], "ex"), command.now);
+      if (!deadline) return WriteKind::kUnknown;
+      options.insert(options.end(), {"PXAT", *deadline});
+      has_changed = true;
+      ++i;
+    } else if (has_value && is_any_of(words[i], {"ifeq", "ifne", "ifdeq", "ifdne"})) {
+      has_changed = true;
+      ++i;
+    } else if (has_value && is_any_of(words[i], {"exat", "pxat"})) {
+      options.emplace_back(words[i]);
+      options.emplace_back(words[++i]);
+    } else if (drops_nx_and_xx && is_any_of(words[i], {"nx", "xx"})) {
+      has_changed = true;
+    } else if (is_any_of(words[i], {"nx", "xx", "get", "keepttl", "persist"})) {
+      options.emplace_back(words[i]);
+    } else {
+      return WriteKind::kUnknown;
+    }
+  }
+  if (!has_changed) return WriteKind::kWrite;
+  command.add(words.first(first));
+  command.out.insert(command.out.end(), options.begin(), options.end());
+  return WriteKind::kWrite;
+}
+
+WriteKind rewrite_set(const Rewriting& command) {
+  return rewrite_string_options(command, 3, /*drops_nx_and_xx=*/false);
+}
+
+WriteKind rewrite_getex(const Rewriting& command) {
+  return rewrite_string_options(command, 2, /*drops_nx_and_xx=*/false);
+}
+
+WriteKind rewrite_msetex(const Rewriting& command) {
+  const auto keys = parse_uint64(command.words[1]);
+  if (!keys || *keys == 0 || *keys > (command.words.size() - 2) / 2) return WriteKind::kUnknown;
+  return rewrite_string_options(command, 2 + 2 * *keys, /*drops_nx_and_xx=*/true);
+}
+
+WriteKind rewrite_msetnx(const Rewriting& command) {
+  return command.words.size() % 2 == 1 ? command.become("MSET", command.words.subspan(2))
+                                       : WriteKind::kUnknown;
+}
+
+template <bool IsSeconds>
+WriteKind rewrite_setex(const Rewriting& command) {
+  const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
+  if (!deadline || command.words.size() != 4) return WriteKind::kUnknown;
+  const std::string_view rest[] = {command.words[3], "PXAT", *deadline};
+  return command.become("SET", rest);
+}
+
+template <bool IsSeconds>
+WriteKind rewrite_expire(const Rewriting& command) {
+  const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
+  if (!deadline) return WriteKind::kUnknown;
+  command.become("PEXPIREAT", {});
+  command.out.push_back(*deadline);
+  command.add(command.words.subspan(3));
+  return WriteKind::kWrite;
+}
+
+WriteKind rewrite_delex(const Rewriting& command) {
+  return command.become("DEL", {});
+}
+
+WriteKind rewrite_restore_asking(const Rewriting& command) {
+  return command.become("RESTORE", command.words.subspan(2));
+}
+
+WriteKind check_bitop(const Rewriting& command) {
+  return is_any_of(command.words[1], {"and", "or", "xor", "not"}) ? WriteKind::kWrite : WriteKind::kUnknown;
+}
+
+// ZUNIONSTORE and ZINTERSTORE.
+WriteKind check_aggregate(const Rewriting& command) {
+  const Words words = command.words;
+  const auto keys = parse_uint64(words[2]);
+  if (!keys || *keys > words.size() - 3) return WriteKind::kUnknown;
+  for (std::size_t i = 3 + *keys; i + 1 < words.size(); ++i) {
+    if (equals_ignore_case(words[i], "aggregate") && !is_any_of(words[i + 1], {"sum", "min", "max"}))
+      return WriteKind::kUnknown;
+  }
+  return WriteKind::kWrite;
+}
+
+// --- hashes ---
+
+// What follows `word` and a count at words[at]; empty unless that is `count` groups of `width` words.
+Words counted_words(Words words, std::size_t at, std::string_view word, std::size_t width) {
+  if (at + 2 >= words.size() || !equals_ignore_case(words[at], word)) return {};
+  const Words rest = words.subspan(at + 2);
+  return rest.size() % width == 0 && parse_uint64(words[at + 1]) == rest.size() / width ? rest : Words();
+}
+
+WriteKind rewrite_hgetdel(const Rewriting& command) {
+  const Words fields = counted_words(command.words, 2, "fields", 1);
+  return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
+}
+
+// Redis 8 takes the options before or behind the fields.
+WriteKind rewrite_hsetex(const Rewriting& command) {
+  const Words words = command.words;
+  Words pairs;
+  for (std::size_t i = 2; i < words.size(); ++i) {
+    if (is_any_of(words[i], {"ex", "px", "exat", "pxat"})) return WriteKind::kFieldDeadlines;
+    if (is_any_of(words[i], {"keepttl", "fnx", "fxx", "nx", "xx"})) continue;
+    const auto count = i + 1 < words.size() ? parse_uint64(words[i + 1]) : std::nullopt;
+    if (!equals_ignore_case(words[i], "fields") || !count || *count > (words.size() - i - 2) / 2)
+      return WriteKind::kUnknown;
+    pairs = words.subspan(i + 2, 2 * *count);
+    i += 1 + pairs.size();
+  }
+  return pairs.empty() ? WriteKind::kUnknown : command.become("HSET", pairs);
+}
+
+// --- streams ---
+
+// XADD and XTRIM. A `~` is passed on as `=` with the threshold that was reached; its LIMIT stays in the
+// command, and no longer counts.
+WriteKind rewrite_stream_options(const Rewriting& command) {
+  const Words words = command.words;
+  std::vector<std::string_view> kept;
+  bool trims = false;
+  bool is_about = false;
+  bool looks_at_groups = false;
+  std::size_t at = 2;
+  while (at < words.size()) {
+    const std::string_view word = words[at];
+    std::size_t count = 1;
+    bool keeps = false;
+    if (is_any_of(word, {"maxlen", "minid"}) && at + 1 < words.size()) {
+      is_about = words[at + 1] == "~";
+      count = is_about || words[at + 1] == "=" ? 3 : 2;
+      trims = keeps = true;
+    } else if (equals_ignore_case(word, "limit")) {
+      count = 2;
+      keeps = is_about;
+    } else if (is_any_of(word, {"idmp", "idmpauto"})) {
+      count = equals_ignore_case(word, "idmp") ? 3 : 2;
+    } else if (is_any_of(word, {"keepref", "delref", "acked"})) {
+      looks_at_groups = !equals_ignore_case(word, "keepref");
+    } else if (equals_ignore_case(word, "nomkstream")) {
+      keeps = true;
+    } else {
+      break;
+    }
+    if (at + count > words.size()) return WriteKind::kUnknown;
+    for (; count > 0; --count, ++at) {
+      if (keeps) kept.push_back(words[at]);
+    }
+  }
+  // Only an ID may follow, not an option of a later release.
+  const bool has_other_option = at < words.size() && words[at].find_first_of("*0123456789") != 0;
+  if (has_other_option || (trims && looks_at_groups)) return WriteKind::kUnknown;
+  if (kept.size() == at - 2) return WriteKind::kWrite;
+  command.become(words[0], kept);
+  command.add(words.subspan(at));
+  return WriteKind::kWrite;
+}
+
+// With ACKED, only a single entry is known to have been deleted.
+WriteKind rewrite_xdelex(const Rewriting& command) {
+  const bool is_acked = equals_ignore_case(command.words[2], "acked");
+  const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
+  const Words ids = counted_words(command.words, has_mode ? 3 : 2, "ids", 1);
+  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kUnknown : command.become("XDEL", ids);
+}
+
+// --- by name ---
+
+template <WriteKind Kind>
+WriteKind always(const Rewriting& /*command*/) {
+  return Kind;
+}
+
+WriteKind check_script(const Rewriting& command) {
+  return is_any_of(command.words[1], {"load", "flush"}) ? WriteKind::kIgnored : WriteKind::kUnknown;
+}
+
+struct RewriteRule {
+  std::string_view name;
+  std::size_t words_min;
+  WriteKind (*apply)(const Rewriting&);
+};
+
+constexpr RewriteRule kRewriteRules[] = {
+    {"set", 3, rewrite_set},
+    {"ping", 1, always<WriteKind::kIgnored>},
+    {"select", 2, always<WriteKind::kWrite>},
+    {"multi", 1, always<WriteKind::kWrite>},
+    {"exec", 1, always<WriteKind::kWrite>},
+    {"move", 3, always<WriteKind::kWrite>},
+    {"swapdb", 3, always<WriteKind::kWrite>},
+    {"setex", 4, rewrite_setex<true>},
+    {"psetex", 4, rewrite_setex<false>},
+    {"expire", 3, rewrite_expire<true>},
+    {"pexpire", 3, rewrite_expire<false>},
+    {"getex", 2, rewrite_getex},
+    {"msetex", 4, rewrite_msetex},
+    {"msetnx", 3, rewrite_msetnx},
+    {"delex", 2, rewrite_delex},
+    {"delifeq", 3, rewrite_delex},
+    {"restore-asking", 4, rewrite_restore_asking},
+    {"bitop", 4, check_bitop},
+    {"zunionstore", 4, check_aggregate},
+    {"zinterstore", 4, check_aggregate},
+    {"hgetdel", 5, rewrite_hgetdel},
+    {"hsetex", 6, rewrite_hsetex},
+    {"hexpire", 6, always<WriteKind::kFieldDeadlines>},
+    {"hexpireat", 6, always<WriteKind::kFieldDeadlines>},
+    {"hpexpire", 6, always<WriteKind::kFieldDeadlines>},
+    {"hpexpireat", 6, always<WriteKind::kFieldDeadlines>},
+    {"hpersist", 5, always<WriteKind::kIgnored>},
+    {"xadd", 5, rewrite_stream_options},
+    {"xtrim", 4, rewrite_stream_options},
+    {"xdelex", 5, rewrite_xdelex},
+    // What a stream remembers of its producers.
+    {"xcfgset", 2, always<WriteKind::kIgnored>},
+    {"xidmprecord", 2, always<WriteKind::kIgnored>},
+    // The first stores its result in the value; the second changes only the value's form.
+    {"pfcount", 2, always<WriteKind::kWrite>},
+    {"pfdebug", 3, always<WriteKind::kIgnored>},
+    {"publish", 3, always<WriteKind::kIgnored>},
+    {"spublish", 3, always<WriteKind::kIgnored>},
+    {"replconf", 1, always<WriteKind::kIgnored>},
+    {"script", 2, check_script},
+};
+
+WriteKind kind_by_row(Words words) {
+  const CommandRow* row = find_command_row(words);
+  if (row == nullptr || row->is_short_form() || row->has(kInternal)) return WriteKind::kUnknown;
+  if (!row->is_for_shards() || row->routing == Routing::kShard) return WriteKind::kUnknown;
+  return row->is_read_only() ? WriteKind::kIgnored : WriteKind::kWrite;
+}
+
+}  // namespace
+
+WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
+                              std::vector<std::string>& rewritten) {
+  rewritten.clear();
+  for (const RewriteRule& rule : kRewriteRules) {
+    if (rule.name.size() != words[0].size() || !equals_ignore_case(rule.name, words[0])) continue;
+    return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten});
+  }
+  return kind_by_row(words);
+}
+
+}  // namespace ringhold::transfer

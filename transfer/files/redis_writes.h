@@ -1,0 +1,34 @@
+// Translates what Redis 2.8 to 8 and Valkey 7 to 9 write to an append-only file, or send to a replica, into
+// commands that Ringhold executes with the same effect. Pure.
+//
+// These servers pass a command on only if it has changed something. So its conditions were met, and those
+// that Ringhold lacks (IFNE, FNX), or that would tie keys together (MSETNX), are dropped.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/ids.h"
+
+namespace ringhold::transfer {
+
+enum class WriteKind : std::uint8_t {
+  // It is to be executed. The caller deals with SELECT, MULTI, EXEC, FLUSHALL, FLUSHDB, SWAPDB, MOVE, COPY,
+  // RESTORE and scripts; for all others, find_command has a row that is no short form.
+  kWrite,
+  kIgnored,         // it changes nothing that Ringhold keeps
+  kFieldDeadlines,  // it gives deadlines to fields of the hash words[1]
+  // No single command of Ringhold has its effect: commands of modules, XACKDEL, XNACK, the options DELREF and
+  // ACKED of streams, BITOP DIFF, DIFF1, ANDOR and ONE, AGGREGATE COUNT, and whatever is malformed.
+  kUnknown,
+};
+
+// `rewritten` is cleared, and stays empty if the words can be used as they are. Relative deadlines count from
+// `now`, except that of RESTORE. Precondition: `words` is not empty.
+WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
+                              std::vector<std::string>& rewritten);
+
+}  // namespace ringhold::transfer
