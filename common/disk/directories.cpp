@@ -37,6 +37,20 @@ Result<void> sync_parent(const std::filesystem::path& path) {
   return file_error(directory, "synced to the disk", errno);
 }
 
+Result<std::vector<std::string>> list_entries(const std::string& path, bool directories) {
+  std::vector<std::string> names;
+  std::error_code code;
+  std::filesystem::directory_iterator at(path, code);
+  while (!code && at != std::filesystem::directory_iterator()) {
+    std::error_code not_to_be_told;
+    if (at->is_directory(not_to_be_told) == directories) names.push_back(at->path().filename().string());
+    at.increment(code);
+  }
+  if (code) return file_error(path, "listed", code.value());
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
 }  // namespace
 
 Result<void> make_directory(const std::string& path) {
@@ -64,17 +78,30 @@ Result<void> make_directory(const std::string& path) {
 }
 
 Result<std::vector<std::string>> list_directory(const std::string& path) {
-  std::vector<std::string> names;
-  std::error_code code;
-  std::filesystem::directory_iterator at(path, code);
-  while (!code && at != std::filesystem::directory_iterator()) {
-    std::error_code not_to_be_told;
-    if (!at->is_directory(not_to_be_told)) names.push_back(at->path().filename().string());
-    at.increment(code);
+  return list_entries(path, false);
+}
+
+Result<std::vector<std::string>> list_subdirectories(const std::string& path) {
+  return list_entries(path, true);
+}
+
+Result<void> remove_directory(const std::string& path) {
+  if (::rmdir(path.c_str()) != 0) return file_error(path, "removed", errno);
+  return {};
+}
+
+Result<PathInfo> inspect_path(const std::string& path) {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) == 0) {
+    return PathInfo{S_ISDIR(info.st_mode) ? PathInfo::Kind::kDirectory : PathInfo::Kind::kFile, info.st_dev};
   }
-  if (code) return file_error(path, "listed", code.value());
-  std::sort(names.begin(), names.end());
-  return names;
+  if (errno != ENOENT) return file_error(path, "used", errno);
+  std::filesystem::path nearest(path);
+  while (nearest.has_relative_path() && ::lstat(nearest.c_str(), &info) != 0) nearest = nearest.parent_path();
+  if (S_ISLNK(info.st_mode) && ::stat(nearest.c_str(), &info) != 0) {
+    return Error{fmt::format("{} is a symbolic link whose target does not exist", nearest.string())};
+  }
+  return PathInfo{};
 }
 
 }  // namespace ringhold

@@ -164,6 +164,18 @@ Result<std::vector<std::string>> UvDisk::list_directory(const std::string& path)
   return ringhold::list_directory(path);
 }
 
+Result<std::vector<std::string>> UvDisk::list_subdirectories(const std::string& path) {
+  return ringhold::list_subdirectories(path);
+}
+
+Result<void> UvDisk::remove_directory(const std::string& path) {
+  return ringhold::remove_directory(path);
+}
+
+Result<PathInfo> UvDisk::inspect_path(const std::string& path) {
+  return ringhold::inspect_path(path);
+}
+
 void UvDisk::rename_file(const std::string& from, const std::string& to, DiskDone done) {
   ringhold::rename_file(loop_, from, to, waiters_.add(std::move(done)));
 }

@@ -54,6 +54,9 @@ class UvDisk final : public Disk {
   void sync_directory(const std::string& path, DiskDone done) override;
   Result<void> make_directory(const std::string& path) override;
   Result<std::vector<std::string>> list_directory(const std::string& path) override;
+  Result<std::vector<std::string>> list_subdirectories(const std::string& path) override;
+  Result<void> remove_directory(const std::string& path) override;
+  Result<PathInfo> inspect_path(const std::string& path) override;
   void rename_file(const std::string& from, const std::string& to, DiskDone done) override;
   void link_file(const std::string& from, const std::string& to, DiskDone done) override;
   void remove_file(const std::string& path, DiskDone done) override;

@@ -93,6 +93,12 @@ struct LockAttempt {
   std::string holder;              // that process, if known: "pid 4711"
 };
 
+struct PathInfo {
+  enum class Kind : std::uint8_t { kMissing, kFile, kDirectory };
+  Kind kind = Kind::kMissing;
+  std::uint64_t device = 0;  // tells file systems apart
+};
+
 class Disk {
  public:
   virtual ~Disk() = default;
@@ -118,6 +124,13 @@ class Disk {
   virtual Result<void> make_directory(const std::string& path) = 0;
   // The names (without the directory's) of the files in it, sorted.
   virtual Result<std::vector<std::string>> list_directory(const std::string& path) = 0;
+  // The same for the directories in it.
+  virtual Result<std::vector<std::string>> list_subdirectories(const std::string& path) = 0;
+  // Removes an empty directory. That is durable only after sync_directory of its parent.
+  virtual Result<void> remove_directory(const std::string& path) = 0;
+  // What is at `path`. An error if that is unknown, if a file is in the place of one of its parents, or if it
+  // leads through a symbolic link whose target is missing.
+  virtual Result<PathInfo> inspect_path(const std::string& path) = 0;
   // Renames `from` to `to` atomically, replacing an existing file, and syncs the directory. Both must be in
   // the same directory. After a crash, the rename has either happened or not.
   virtual void rename_file(const std::string& from, const std::string& to, DiskDone done) = 0;

@@ -30,6 +30,11 @@ class SimDisk final : public Disk {
   Result<std::vector<std::string>> list_directory(const std::string& path) override {
     return files_.list_directory(path);
   }
+  Result<std::vector<std::string>> list_subdirectories(const std::string& path) override {
+    return files_.list_subdirectories(path);
+  }
+  Result<void> remove_directory(const std::string& path) override { return files_.remove_directory(path); }
+  Result<PathInfo> inspect_path(const std::string& path) override { return files_.inspect_path(path); }
   void rename_file(const std::string& from, const std::string& to, DiskDone done) override;
   void link_file(const std::string& from, const std::string& to, DiskDone done) override;
   void remove_file(const std::string& path, DiskDone done) override;

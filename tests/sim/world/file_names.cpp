@@ -72,6 +72,37 @@ Result<std::vector<std::string>> SimFiles::list_directory(const std::string& pat
   return names;
 }
 
+Result<std::vector<std::string>> SimFiles::list_subdirectories(const std::string& path) const {
+  if (auto files = list_directory(path); !files) return files;
+  std::vector<std::string> names;
+  for (const std::string& directory : directories_) {
+    if (parent_of(directory) == plain(path)) names.push_back(name_of(directory));
+  }
+  return names;
+}
+
+// No crash brings the directory back, or what was in it.
+Result<void> SimFiles::remove_directory(const std::string& path) {
+  const auto files = list_directory(path);
+  if (!files) return Error{path + " cannot be removed: " + kMissing};
+  if (!files->empty() || !list_subdirectories(path)->empty()) {
+    return Error{path + " cannot be removed: Directory not empty"};
+  }
+  settle(path);
+  directories_.erase(plain(path));
+  return {};
+}
+
+Result<PathInfo> SimFiles::inspect_path(const std::string& path) const {
+  const std::string name = plain(path);
+  if (exists(name)) return PathInfo{PathInfo::Kind::kFile};
+  if (name.empty() || name == "/" || directories_.contains(name)) return PathInfo{PathInfo::Kind::kDirectory};
+  for (std::string at = parent_of(name); !at.empty() && at != "/"; at = parent_of(at)) {
+    if (exists(at)) return Error{path + " cannot be used: Not a directory"};
+  }
+  return PathInfo{};
+}
+
 // As with O_TRUNC, other names of the file see it emptied.
 Result<std::shared_ptr<SimFile>> SimFiles::create_file(const std::string& path) {
   const std::string parent = parent_of(path);

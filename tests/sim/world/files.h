@@ -109,6 +109,9 @@ class SimFiles {
   Result<std::string> read_range(const std::string& path, std::uint64_t offset, std::size_t bytes_max) const;
   Result<void> make_directory(const std::string& path);
   Result<std::vector<std::string>> list_directory(const std::string& path) const;
+  Result<std::vector<std::string>> list_subdirectories(const std::string& path) const;
+  Result<void> remove_directory(const std::string& path);
+  Result<PathInfo> inspect_path(const std::string& path) const;
 
   // False: it never happens, because the process crashes before.
   bool begin(const std::shared_ptr<DiskOperation>& operation);

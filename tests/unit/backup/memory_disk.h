@@ -39,6 +39,11 @@ class MemoryDisk final : public Disk {
                   std::function<void(Result<std::string>)> /*done*/) override {}
   void sync_directory(const std::string& /*path*/, DiskDone /*done*/) override {}
   Result<void> make_directory(const std::string& /*path*/) override { return Error{"no directories here"}; }
+  Result<std::vector<std::string>> list_subdirectories(const std::string&) override {
+    return Error{"unused"};
+  }
+  Result<void> remove_directory(const std::string&) override { return Error{"unused"}; }
+  Result<PathInfo> inspect_path(const std::string&) override { return Error{"unused"}; }
   void rename_file(const std::string& /*from*/, const std::string& /*to*/, DiskDone /*done*/) override {}
   void link_file(const std::string& /*from*/, const std::string& /*to*/, DiskDone /*done*/) override {}
   void remove_file(const std::string& /*path*/, DiskDone /*done*/) override {}

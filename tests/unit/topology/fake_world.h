@@ -117,6 +117,11 @@ class FakeDisk final : public Disk {
   Result<std::vector<std::string>> list_directory(const std::string& path) override {
     return Error{path + " cannot be listed here"};
   }
+  Result<std::vector<std::string>> list_subdirectories(const std::string&) override {
+    return Error{"unused"};
+  }
+  Result<void> remove_directory(const std::string&) override { return Error{"unused"}; }
+  Result<PathInfo> inspect_path(const std::string&) override { return Error{"unused"}; }
   void rename_file(const std::string& from, const std::string& /*to*/, DiskDone done) override {
     done(Error{from + " cannot be renamed here"});
   }
