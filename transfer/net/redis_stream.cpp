@@ -1,0 +1,247 @@
+#include "transfer/net/redis_stream.h"
+
+#include <fmt/core.h>
+#include <sys/socket.h>
+
+#include <utility>
+
+namespace ringhold::transfer {
+
+namespace {
+
+// The first probe of an idle connection; libuv sends ten, a second apart, before it gives up.
+constexpr unsigned kRedisKeepaliveSeconds = 60;
+constexpr const char* kClosedHere = "closed by this side";
+constexpr const char* kClosedThere = "closed by the peer";
+
+// libuv owns it until its callback, which may come after the stream's end.
+struct PendingWrite {
+  uv_write_t request{};
+  std::string bytes;
+};
+
+Error connection_failure(int code) {
+  return Error{fmt::format("the connection failed: {}", uv_strerror(code))};
+}
+
+}  // namespace
+
+RedisStream::RedisStream(Resolver& resolver, const Address& address, SSL_CTX* tls, StreamHandler& handler,
+                         std::chrono::milliseconds connect_timeout)
+    : loop_(resolver.loop()),
+      handler_(&handler),
+      connect_timeout_(connect_timeout),
+      timer_(loop_.make_timer([this] { on_timer(); })) {
+  peer_.address = address;
+  if (tls != nullptr) tls_ = std::make_unique<TlsClient>(*tls, address.host);
+  timer_->start(connect_timeout_);
+  dialer_ = std::make_unique<Dialer>(
+      resolver, address, [this](Result<uv_tcp_t*> connected) { on_dialed(std::move(connected)); });
+}
+
+RedisStream::~RedisStream() {
+  dispose();
+}
+
+void RedisStream::on_dialed(Result<uv_tcp_t*> connected) {
+  if (!connected) return finish(connected.error());
+  socket_ = *connected;
+  socket_->data = this;
+  uv_tcp_nodelay(socket_, 1);
+  uv_tcp_keepalive(socket_, 1, kRedisKeepaliveSeconds);
+  state_ = State::kHandshaking;
+  receive({});
+}
+
+void RedisStream::on_timer() {
+  if (state_ == State::kConnecting || state_ == State::kHandshaking) {
+    return finish(Error{fmt::format(
+        "cannot connect to {}: no answer within {} ms{}", peer_.address.text(), connect_timeout_.count(),
+        state_ == State::kHandshaking ? " to the TLS handshake; check that this port uses TLS" : "")});
+  }
+  if (state_ == State::kClosing) return finish(Error{kClosedHere});
+  finish(input_end_.value_or(write_error_.value_or(Error{kClosedThere})));
+}
+
+// --- Input ---
+
+void RedisStream::pause_reading() {
+  is_paused_ = true;
+  update_reading();
+}
+
+void RedisStream::resume_reading() {
+  if (!std::exchange(is_paused_, false)) return;
+  update_reading();
+  if (input_end_) loop_.at_turn_end(guard_.wrap([this] { end_after_input(); }));
+}
+
+void RedisStream::update_reading() {
+  if (socket_ == nullptr) return;
+  const bool is_full = state_ == State::kOpen && is_paused_ && input_.size() >= input_room();
+  const bool wanted = !input_end_ && !is_full;
+  if (std::exchange(is_reading_, wanted) == wanted) return;
+  if (!wanted) return static_cast<void>(uv_read_stop(handle()));
+  const auto allocate = [](uv_handle_t* socket, std::size_t /*suggested*/, uv_buf_t* buffer) {
+    *buffer = Loop::of(socket->loop).read_buffer();
+  };
+  const auto read = [](uv_stream_t* socket, ssize_t size, const uv_buf_t* buffer) {
+    const CallbackScope scope(Loop::of(socket->loop));
+    static_cast<RedisStream*>(socket->data)->on_read(size, buffer->base);
+  };
+  if (const int code = uv_read_start(handle(), allocate, read); code != 0) finish(connection_failure(code));
+}
+
+void RedisStream::on_read(ssize_t size, const char* bytes) {
+  if (size == UV_EOF) return on_input_ended(Error{kClosedThere});
+  if (size < 0) return on_input_ended(connection_failure(static_cast<int>(size)));
+  if (size > 0 && state_ != State::kClosing) receive({bytes, static_cast<std::size_t>(size)});
+}
+
+void RedisStream::receive(std::string_view wire) {
+  const std::size_t before = input_.size();
+  Result<void> outcome;
+  if (tls_) {
+    outcome = tls_->receive(wire, input_);
+  } else {
+    input_.append(wire);
+  }
+  const bool has_grown = input_.size() > before;
+  if (state_ == State::kHandshaking && (!tls_ || tls_->is_established())) {
+    state_ = State::kOpen;
+    peer_.has_certificate = tls_ != nullptr;
+    if (!write_error_) timer_->stop();
+    if (handler_ != nullptr) handler_->on_connected();
+    flush();
+  }
+  if (state_ == State::kHandshaking) send();
+  if (state_ == State::kOpen && has_grown && !is_paused_ && handler_ != nullptr) handler_->on_input();
+  if (!outcome) return on_input_ended(outcome.error());
+  if (tls_ && tls_->has_peer_ended()) return on_input_ended(Error{kClosedThere});
+  update_reading();
+}
+
+void RedisStream::on_input_ended(Error why) {
+  if (state_ == State::kHandshaking) {
+    return finish(Error{fmt::format("cannot connect to {} by TLS: {}", peer_.address.text(), why.message)});
+  }
+  if (state_ == State::kClosed) return;
+  input_end_ = std::move(why);
+  update_reading();
+  state_ == State::kClosing ? send() : end_after_input();
+}
+
+// An owner that has paused must first get the chance to read what has arrived.
+void RedisStream::end_after_input() {
+  if (state_ != State::kOpen || !input_end_) return;
+  timer_->start(limits::kCloseTimeout);
+  if (is_paused_ || std::exchange(has_heard_goodbye_, true)) return;
+  if (handler_ == nullptr || !handler_->on_goodbye()) finish(*input_end_);
+}
+
+// --- Output ---
+
+void RedisStream::flush() {
+  if (unsent() > limits::kOutputHighBytes) is_drain_due_ = true;
+  if (std::exchange(is_flush_due_, true)) return;
+  loop_.at_turn_end(guard_.wrap([this] {
+    is_flush_due_ = false;
+    if (unsent() > limits::kOutputHighBytes) is_drain_due_ = true;
+    send();
+  }));
+}
+
+std::size_t RedisStream::unsent() const {
+  return output_.size() + (socket_ == nullptr ? 0 : uv_stream_get_write_queue_size(handle()));
+}
+
+// Empty if there is nothing to send.
+std::string RedisStream::next_piece() {
+  const bool is_ready = state_ != State::kHandshaking;
+  const std::string_view plain = output_.view().substr(0, is_ready ? limits::kRedisWriteBytes : 0);
+  if (tls_ && !plain.empty()) {
+    if (Result<void> encrypted = tls_->encrypt(plain); !encrypted) write_error_ = encrypted.error();
+  }
+  if (tls_ && plain.empty() && state_ == State::kClosing && !std::exchange(has_said_goodbye_, true)) {
+    tls_->say_goodbye();
+  }
+  std::string piece = tls_ ? tls_->take_wire() : std::string(plain);
+  output_.consume(plain.size());
+  return piece;
+}
+
+void RedisStream::send() {
+  if (socket_ == nullptr || is_writing_) return;
+  auto write = std::make_unique<PendingWrite>();
+  if (!write_error_) write->bytes = next_piece();
+  if (!write->bytes.empty()) {
+    const auto written = [](uv_write_t* request, int status) {
+      const std::unique_ptr<PendingWrite> ended(static_cast<PendingWrite*>(request->data));
+      const CallbackScope scope(Loop::of(request->handle->loop));
+      if (auto* self = static_cast<RedisStream*>(request->handle->data)) self->on_written(status);
+    };
+    const uv_buf_t buffer = uv_buf_init(write->bytes.data(), static_cast<unsigned>(write->bytes.size()));
+    const int code = uv_write(&write->request, handle(), &buffer, 1, written);
+    if (code == 0) {
+      is_writing_ = true;
+      PendingWrite* const pending = write.release();
+      pending->request.data = pending;
+      return;
+    }
+    write_error_ = connection_failure(code);
+  }
+  if (state_ == State::kClosing) {
+    if (input_end_ || write_error_) return finish(Error{kClosedHere});
+    // Closing the socket with unread input would reset the connection, and might lose what was sent.
+    uv_os_fd_t descriptor = -1;
+    uv_fileno(reinterpret_cast<uv_handle_t*>(socket_), &descriptor);
+    ::shutdown(descriptor, SHUT_WR);
+  } else if (write_error_ && !timer_->active()) {
+    timer_->start(limits::kCloseTimeout);
+  }
+}
+
+void RedisStream::on_written(int status) {
+  is_writing_ = false;
+  if (status != 0) write_error_ = connection_failure(status);
+  if (state_ == State::kClosing) timer_->start(limits::kCloseTimeout);
+  send();
+  if (state_ != State::kOpen || write_error_ || unsent() > limits::kOutputLowBytes) return;
+  if (std::exchange(is_drain_due_, false) && handler_ != nullptr) handler_->on_drained();
+}
+
+// --- The end ---
+
+void RedisStream::close() {
+  if (state_ == State::kClosing) return;
+  if (state_ != State::kOpen) return abort();
+  state_ = State::kClosing;
+  timer_->start(limits::kCloseTimeout);
+  update_reading();
+  flush();
+}
+
+void RedisStream::abort() {
+  finish(Error{kClosedHere});
+}
+
+// The owner hears of it later, because it may be on the stack.
+void RedisStream::finish(Error why) {
+  if (state_ == State::kClosed) return;
+  dispose();
+  loop_.defer(guard_.wrap([this, reason = std::move(why)] {
+    output_.clear();
+    if (StreamHandler* handler = std::exchange(handler_, nullptr)) handler->on_closed(reason);
+  }));
+}
+
+void RedisStream::dispose() {
+  state_ = State::kClosed;
+  timer_->stop();
+  dialer_.reset();
+  if (socket_ == nullptr) return;
+  socket_->data = nullptr;
+  close_and_free(std::exchange(socket_, nullptr));
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,90 @@
+// RedisStream: an outgoing Stream on a libuv socket, in plaintext or by TLS. It lives on the resolver's loop.
+//
+// Life: connecting → (handshake) → open → (closing) → closed. Each state but open has a time-out. After a
+// failed write it goes on reading, because the peer's last bytes often say why it has left. input() keeps its
+// content after on_closed.
+#pragma once
+
+#include <uv.h>
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "common/base/guard.h"
+#include "common/reactor/stream.h"
+#include "transfer/net/dialer.h"
+#include "transfer/net/tls_client.h"
+
+namespace ringhold::limits {
+
+// For the name, the connection and the handshake together. Longer than kConnectTimeout, because the server
+// may be on another continent, and no client waits.
+inline constexpr auto kRedisConnectTimeout = std::chrono::seconds(10);
+// One write copies at most this much of output().
+inline constexpr std::size_t kRedisWriteBytes = 256 * kKiB;
+
+}  // namespace ringhold::limits
+
+namespace ringhold::transfer {
+
+class RedisStream final : public Stream {
+ public:
+  // `tls`: null for plaintext.
+  RedisStream(Resolver& resolver, const Address& address, SSL_CTX* tls, StreamHandler& handler,
+              std::chrono::milliseconds connect_timeout = limits::kRedisConnectTimeout);
+  ~RedisStream() override;
+
+  void set_handler(StreamHandler* handler) override { handler_ = handler; }
+  const PeerInfo& peer() const override { return peer_; }
+  void flush() override;
+  std::size_t unsent() const override;
+  void pause_reading() override;
+  void resume_reading() override;
+  void close() override;
+  void abort() override;
+
+ private:
+  enum class State : std::uint8_t { kConnecting, kHandshaking, kOpen, kClosing, kClosed };
+
+  uv_stream_t* handle() const { return reinterpret_cast<uv_stream_t*>(socket_); }
+  void on_dialed(Result<uv_tcp_t*> connected);
+  void on_timer();
+
+  void update_reading();
+  void on_read(ssize_t size, const char* bytes);
+  void receive(std::string_view wire);
+  void on_input_ended(Error why);
+  void end_after_input();
+
+  void send();
+  std::string next_piece();
+  void on_written(int status);
+
+  void finish(Error why);
+  void dispose();
+
+  Loop& loop_;
+  PeerInfo peer_;
+  StreamHandler* handler_;
+  std::chrono::milliseconds connect_timeout_;
+  State state_ = State::kConnecting;
+  std::unique_ptr<Dialer> dialer_;
+  std::unique_ptr<TlsClient> tls_;
+  std::unique_ptr<Timer> timer_;
+  uv_tcp_t* socket_ = nullptr;
+  std::optional<Error> input_end_;    // why nothing more will arrive
+  std::optional<Error> write_error_;  // why nothing more can be sent
+  bool is_paused_ = false;
+  bool is_reading_ = false;
+  bool is_writing_ = false;
+  bool is_flush_due_ = false;
+  bool is_drain_due_ = false;
+  bool has_said_goodbye_ = false;
+  bool has_heard_goodbye_ = false;
+  Guard guard_;
+};
+
+}  // namespace ringhold::transfer
