@@ -14,7 +14,11 @@ function(ringhold_unit_test name)
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
   # Test code runs once for each time that it is compiled; -O0 could not use the precompiled headers.
   # A failed assertion names its line without debug information.
-  target_compile_options(unit-${name} PRIVATE -Og $<$<CONFIG:RelWithDebInfo>:-g0>)
+  target_compile_options(unit-${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-g0>)
+  # Nor could -Og use those of a build without optimization.
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CXX_FLAGS_DEBUG MATCHES "-O[^0]")
+    target_compile_options(unit-${name} PRIVATE -Og)
+  endif()
   ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
   add_dependencies(unit_tests unit-${name})
   add_test(NAME unit-${name} COMMAND unit-${name})
