@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer_net LINKS rh_transfer_net net_test_support)
