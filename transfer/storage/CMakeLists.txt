@@ -1,3 +1,10 @@
 ringhold_library(rh_transfer_storage
   SOURCES directory_store.cpp
   LINKS rh_transfer_base)
+
+# Apart, so that the simulator does not link libcurl.
+pkg_check_modules(curl REQUIRED IMPORTED_TARGET GLOBAL libcurl>=7.87)
+pkg_check_modules(pugixml REQUIRED IMPORTED_TARGET GLOBAL pugixml)
+ringhold_library(rh_transfer_s3
+  SOURCES open_store.cpp s3_credentials.cpp s3_place.cpp s3_replies.cpp s3_store.cpp s3_thread.cpp s3_transfer.cpp
+  LINKS rh_transfer_storage PkgConfig::curl PkgConfig::pugixml OpenSSL::Crypto Threads::Threads)

@@ -1,0 +1,106 @@
+#include <map>
+
+#include "common/base/text_file.h"
+#include "tests/unit/transfer_storage/store_fixture.h"
+#include "transfer/storage/s3_place.h"
+
+namespace ringhold::test {
+namespace {
+
+using doctest::Contains;
+
+struct S3Settings : OnDisk {
+  Result<transfer::S3Place> place(const std::string& name) {
+    return transfer::find_place(name, options, variables);
+  }
+  // KEY/SECRET/TOKEN, or the error.
+  doctest::String credentials() {
+    const auto found = transfer::find_credentials(options.credentials_file, variables, disk);
+    return found ? (found->key_id + '/' + found->secret + '/' + found->token).c_str() : error_of(found);
+  }
+
+  std::map<std::string, std::string> set;
+  transfer::Variables variables = [this](const char* name) { return set[name]; };
+  transfer::S3Options options;
+};
+
+TEST_CASE_FIXTURE(S3Settings, "S3 place: the URL of a bucket") {
+  CHECK(place("b")->bucket_url == "https://b.s3.us-east-1.amazonaws.com");
+  set["AWS_DEFAULT_REGION"] = "cn-north-1";
+  CHECK(place("b")->bucket_url == "https://b.s3.cn-north-1.amazonaws.com.cn");
+  set["AWS_REGION"] = "eu-west-1";
+  CHECK(place("b.c/p")->bucket_url == "https://s3.eu-west-1.amazonaws.com/b.c");
+  set["AWS_ENDPOINT_URL"] = "https://all.example/";
+  CHECK(place("b")->bucket_url == "https://all.example/b");
+  set["AWS_ENDPOINT_URL_S3"] = "http://[::1]:9000";
+  CHECK(place("b")->bucket_url == "http://[::1]:9000/b");
+  options.endpoint = "https://option.example";
+  CHECK(place("b")->bucket_url == "https://option.example/b");
+  CHECK(place("b/")->location() == "s3://b");
+  CHECK(place("b/p/q r/")->location() == "s3://b/p/q r");
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 place: bad names are refused, without quoting a password") {
+  for (const char* name :
+       {"", "/p", "..", "key:hunter2@b/p", "b/p//q", "b//p", "b/../c", "b/p\n", "b/\xff"}) {
+    CAPTURE(name);
+    CHECK_FALSE(place(name).ok());
+    CHECK(error_of(place(name)) != Contains("hunter2"));
+  }
+  for (const char* endpoint :
+       {"host:9000", "ftp://host", "https://", "https://key:hunter2@host", "https://host?x"}) {
+    options.endpoint = endpoint;
+    CHECK(error_of(place("b")) == Contains("endpoint must be"));
+    CHECK(error_of(place("b")) != Contains("hunter2"));
+  }
+  options.region = "eu.example/";
+  CHECK(error_of(place("b")) == Contains("is not a region"));
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 credentials: the order of the sources") {
+  const auto write = [&](const std::string& name, const std::string& key) {
+    dir.write(name, "[default]\naws_access_key_id=" + key + "\naws_secret_access_key=s\n");
+    return path(name);
+  };
+  set["HOME"] = path("");
+  CHECK(credentials() == Contains("there are no credentials"));
+  std::filesystem::create_directory(path(".aws"));
+  write(".aws/credentials", "home");
+  CHECK(credentials() == "home/s/");
+  set["AWS_SHARED_CREDENTIALS_FILE"] = "~/shared";
+  CHECK(credentials() == Contains("shared does not exist"));
+  write("shared", "shared");
+  CHECK(credentials() == "shared/s/");
+  set["AWS_ACCESS_KEY_ID"] = "variable";
+  CHECK(credentials() == Contains("only one of"));
+  set["AWS_SECRET_ACCESS_KEY"] = "v\r\n";
+  set["AWS_SESSION_TOKEN"] = "t";
+  CHECK(credentials() == "variable/v/t");
+  set["AWS_SESSION_TOKEN"] = "two\nlines";
+  CHECK(credentials() == Contains("not printable"));
+  options.credentials_file = write("option", "option");
+  CHECK(credentials() == "option/s/");
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 credentials: files as people save them") {
+  const std::string text =
+      "; mine\n[default]\nrole_arn = x\n\n[ work ]  # here\n  AWS_ACCESS_KEY_ID = \"k\"\n"
+      "aws_secret_access_key:a#b+c= # new\naws_session_token = t==\n[broken]\nhunter2";
+  options.credentials_file = path("file");
+  set["AWS_PROFILE"] = "work";
+  for (const TextForm& form : {TextForm{}, TextForm{TextEncoding::kUtf8, true, "\r\n"},
+                               TextForm{TextEncoding::kUtf16Le, true, "\r\n"}}) {
+    dir.write("file", write_text(text, form));
+    CHECK(credentials() == "k/a#b+c=/t==");
+  }
+  set["AWS_PROFILE"] = "";
+  CHECK(credentials() == Contains("[default] needs both"));
+  set["AWS_PROFILE"] = "other";
+  CHECK(credentials() == Contains("no section [other]"));
+  set["AWS_PROFILE"] = "broken";
+  CHECK(credentials() == Contains("file: line 10: expected"));
+  CHECK(credentials() != Contains("hunter2"));
+}
+
+}  // namespace
+}  // namespace ringhold::test

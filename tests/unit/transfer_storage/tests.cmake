@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer_storage LINKS rh_transfer_s3 rh_sim_world net_test_support)

@@ -1,0 +1,136 @@
+#include "transfer/storage/s3_place.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "common/base/text.h"
+#include "common/base/text_file.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// A key has at most 1024 bytes, and an archive's own names need room.
+constexpr std::size_t kS3PrefixBytesMax = 768;
+
+bool is_alphanumeric_or(char c, std::string_view others) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+         others.find(c) != std::string_view::npos;
+}
+
+bool is_word_with(std::string_view text, std::string_view others) {
+  return !text.empty() &&
+         std::all_of(text.begin(), text.end(), [&](char c) { return is_alphanumeric_or(c, others); });
+}
+
+std::string percent_encoded(std::string_view text, std::string_view kept) {
+  std::string encoded;
+  for (const char c : text) {
+    encoded += is_alphanumeric_or(c, kept) ? std::string(1, c)
+                                           : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  }
+  return encoded;
+}
+
+std::string option_or_variable(std::string value, const Variables& variables,
+                               std::initializer_list<const char*> names) {
+  for (const char* name : names) {
+    if (value.empty()) value = variables(name);
+  }
+  return value;
+}
+
+// Servers and proxies disagree on what "a//b" and "a/../b" mean.
+Result<std::string> parse_prefix(std::string_view text) {
+  while (text.ends_with('/')) text.remove_suffix(1);
+  if (text.empty()) return std::string();
+  const std::string framed = fmt::format("/{}/", text);
+  const auto has = [&](const char* part) { return framed.find(part) != std::string::npos; };
+  const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' '; };
+  if (has("//") || has("/./") || has("/../")) {
+    return Error{fmt::format("the prefix '{}' has a part that is empty, '.' or '..'; remove it",
+                             escape_controls(text))};
+  }
+  if (!check_utf8(text) || std::any_of(text.begin(), text.end(), is_control) ||
+      text.size() > kS3PrefixBytesMax) {
+    return Error{fmt::format("the prefix '{}' must be UTF-8 without control characters, of at most {} bytes",
+                             printable(text), kS3PrefixBytesMax)};
+  }
+  return framed.substr(1);
+}
+
+// The error does not quote it, because it may contain a password.
+Result<std::string> parse_endpoint(std::string_view text) {
+  while (text.ends_with('/')) text.remove_suffix(1);
+  for (const std::string_view scheme : {"https://", "http://"}) {
+    if (!equals_ignore_case(text.substr(0, scheme.size()), scheme)) continue;
+    const std::string_view rest = text.substr(scheme.size());
+    if (is_word_with(rest, "-._:[]/") && rest[0] != '/' && rest[0] != ':')
+      return fmt::format("{}{}", scheme, rest);
+  }
+  return Error{
+      "the S3 endpoint must be https://HOST[:PORT] or http://HOST[:PORT], without a user or a query; "
+      "correct the option, AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL"};
+}
+
+// AWS's certificate covers only one label before "s3", so a bucket with dots must be in the path.
+void use_aws(S3Place& place) {
+  const std::string host =
+      fmt::format("s3.{}.amazonaws.com{}", place.region, place.region.starts_with("cn-") ? ".cn" : "");
+  const bool is_label = is_word_with(place.bucket, "-") && place.bucket == to_lower(place.bucket);
+  place.server = is_label ? fmt::format("https://{}.{}", place.bucket, host) : "https://" + host;
+  place.bucket_url = is_label ? place.server : place.server + '/' + place.bucket;
+}
+
+}  // namespace
+
+std::string S3Place::location(const std::string& name) const {
+  std::string text = fmt::format("s3://{}/{}{}", bucket, prefix, name);
+  if (text.ends_with('/')) text.pop_back();
+  return text;
+}
+
+Result<S3Place> find_place(std::string_view path, const S3Options& options, const Variables& variables) {
+  S3Place place;
+  place.bucket = path.substr(0, path.find('/'));
+  // The error does not quote it, because it may be KEY:SECRET@BUCKET.
+  if (!is_word_with(place.bucket, "-._") || !is_alphanumeric_or(place.bucket[0], "")) {
+    return Error{
+        "expected s3://BUCKET[/PREFIX], with letters, digits, '-' and '.' in BUCKET; credentials and the "
+        "endpoint are not part of it"};
+  }
+  const Result<std::string> prefix =
+      parse_prefix(path.substr(std::min(place.bucket.size() + 1, path.size())));
+  if (!prefix) return prefix.error();
+  place.prefix = *prefix;
+  place.ca_file = option_or_variable(options.ca_file, variables, {"AWS_CA_BUNDLE"});
+  place.region = option_or_variable(options.region, variables, {"AWS_REGION", "AWS_DEFAULT_REGION"});
+  if (place.region.empty()) place.region = "us-east-1";
+  if (!is_word_with(place.region, "-_")) {
+    return Error{
+        fmt::format("'{}' is not a region; expected a name like eu-west-1", printable(place.region))};
+  }
+  const std::string endpoint =
+      option_or_variable(options.endpoint, variables, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  if (endpoint.empty()) {
+    use_aws(place);
+    return place;
+  }
+  const Result<std::string> server = parse_endpoint(endpoint);
+  if (!server) return server.error();
+  place.server = *server;
+  place.bucket_url = place.server + '/' + place.bucket;
+  return place;
+}
+
+std::string encode_url_value(std::string_view text) {
+  return percent_encoded(text, "-._~");
+}
+
+std::string encode_url_path(std::string_view text) {
+  return percent_encoded(text, "-._~/");
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,202 @@
+#include "transfer/storage/s3_store.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/log.h"
+#include "transfer/storage/s3_replies.h"
+#include "transfer/storage/s3_thread.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+class S3Store final : public ObjectStore {
+ public:
+  using FindCredentials = std::function<Result<S3Credentials>()>;
+
+  S3Store(Tasks& tasks, S3Place place, S3Credentials credentials, FindCredentials find,
+          const S3Timing& timing)
+      : tasks_(tasks),
+        place_(std::move(place)),
+        credentials_(std::move(credentials)),
+        find_credentials_(std::move(find)),
+        timing_(timing),
+        thread_(tasks) {}
+
+  std::string location() const override { return place_.location(); }
+  Result<void> put(const std::string& name, std::string bytes) override;
+  Result<std::optional<std::string>> get(const std::string& name) override;
+  Result<std::vector<std::string>> list(const std::string& folder) override;
+  Result<void> remove(const std::string& name) override;
+  Result<void> remove_folder(const std::string& folder) override;
+
+ private:
+  S3Request request_for(S3Method method, const std::string& name) const;
+  S3Reply attempt(S3Request& request);
+  S3Reply send(S3Request request);
+  Result<S3Page> list_all(const std::string& folder);
+  Error failure(std::string_view verb, const std::string& name, std::string_view why) const;
+  Error failure(std::string_view verb, const std::string& name, const S3Reply& reply) const;
+
+  Tasks& tasks_;
+  S3Place place_;
+  S3Credentials credentials_;
+  FindCredentials find_credentials_;
+  S3Timing timing_;
+  std::optional<MonoTime> warned_at_;
+  S3Thread thread_;
+};
+
+S3Request S3Store::request_for(S3Method method, const std::string& name) const {
+  S3Request request;
+  request.method = method;
+  request.url = place_.bucket_url + '/' + encode_url_path(place_.prefix + name);
+  request.region = place_.region;
+  request.ca_file = place_.ca_file;
+  request.stall_timeout = timing_.stall_timeout;
+  return request;
+}
+
+// Temporary credentials expire while a backup runs, and another program renews their file.
+S3Reply S3Store::attempt(S3Request& request) {
+  request.credentials = credentials_;
+  S3Reply reply = thread_.perform(request);
+  if (reply.status != 400 && reply.status != 403) return reply;
+  Result<S3Credentials> renewed = find_credentials_();
+  if (!renewed || *renewed == request.credentials) return reply;
+  request.credentials = credentials_ = std::move(*renewed);
+  return thread_.perform(request);
+}
+
+// The last reply. All requests can be repeated without harm.
+S3Reply S3Store::send(S3Request request) {
+  std::optional<MonoTime> deadline;
+  for (auto pause = timing_.pause_min;; pause = std::min(2 * pause, timing_.pause_max)) {
+    S3Reply reply = attempt(request);
+    if (!is_worth_retrying(reply)) return reply;
+    const MonoTime now = tasks_.now();
+    if (!deadline) deadline = now + timing_.retry_time;
+    if (now >= *deadline) return reply;
+    // A single failure is normal for S3.
+    if (pause == timing_.pause_max && (!warned_at_ || now - *warned_at_ >= timing_.retry_time)) {
+      warned_at_ = now;
+      log::warn("{}: trying again: {}", location(), describe_failure(reply, place_, request.credentials));
+    }
+    const auto spared = tasks_.world().rng.next() % static_cast<std::uint64_t>(pause.count() / 2 + 1);
+    tasks_.sleep(pause - std::chrono::milliseconds(spared));
+  }
+}
+
+Error S3Store::failure(std::string_view verb, const std::string& name, std::string_view why) const {
+  return Error{fmt::format("cannot {} {}: {}", verb, place_.location(name), why)};
+}
+
+Error S3Store::failure(std::string_view verb, const std::string& name, const S3Reply& reply) const {
+  std::string why = describe_failure(reply, place_, credentials_);
+  if (is_worth_retrying(reply)) why += fmt::format("; gave up after {} s", timing_.retry_time.count() / 1000);
+  return failure(verb, name, why);
+}
+
+Result<void> S3Store::put(const std::string& name, std::string bytes) {
+  if (bytes.size() > limits::kObjectBytesMax) {
+    return failure("write", name,
+                   fmt::format("it is larger than {} bytes, the limit", limits::kObjectBytesMax));
+  }
+  S3Request request = request_for(S3Method::kPut, name);
+  request.body = std::make_shared<const std::string>(std::move(bytes));
+  const S3Reply reply = send(std::move(request));
+  // A web console or a login page answers everything with 200, but only S3 confirms an object with an ETag.
+  if (reply.status != 200 || !reply.has_etag || !reply.body.empty()) return failure("write", name, reply);
+  return {};
+}
+
+Result<std::optional<std::string>> S3Store::get(const std::string& name) {
+  S3Reply reply = send(request_for(S3Method::kGet, name));
+  if (reply.status == 200) return std::optional(std::move(reply.body));
+  if (says_no_such_key(reply)) return std::optional<std::string>();
+  return failure("read", name, reply);
+}
+
+Result<S3Page> S3Store::list_all(const std::string& folder) {
+  const std::string prefix = place_.prefix + (folder.empty() ? "" : folder + '/');
+  S3Request request = request_for(S3Method::kGet, {});
+  S3Page all;
+  for (std::size_t pages = 0;
+       pages < limits::kS3ListPagesMax && all.objects.size() + all.folders.size() <= limits::kS3ListNamesMax;
+       ++pages) {
+    const std::string token =
+        pages == 0 ? "" : "continuation-token=" + encode_url_value(all.next_token) + '&';
+    request.url = fmt::format("{}/?{}delimiter=%2F&list-type=2&prefix={}", place_.bucket_url, token,
+                              encode_url_value(prefix));
+    const S3Reply reply = send(request);
+    if (reply.status != 200) return failure("list", folder, reply);
+    Result<S3Page> page = parse_page(reply.body, prefix);
+    if (!page)
+      return failure("list", folder,
+                     fmt::format("{}; check the endpoint {}", page.error().message, place_.server));
+    all.objects.insert(all.objects.end(), page->objects.begin(), page->objects.end());
+    all.folders.insert(all.folders.end(), page->folders.begin(), page->folders.end());
+    if (page->next_token.empty()) return all;
+    if (page->next_token == all.next_token) return failure("list", folder, "the server repeats a page");
+    all.next_token = std::move(page->next_token);
+  }
+  return failure("list", folder,
+                 fmt::format("it has more than {} names or {} pages; use a prefix that holds nothing else",
+                             limits::kS3ListNamesMax, limits::kS3ListPagesMax));
+}
+
+Result<std::vector<std::string>> S3Store::list(const std::string& folder) {
+  Result<S3Page> all = list_all(folder);
+  if (!all) return all.error();
+  std::vector<std::string> names = std::move(all->objects);
+  names.insert(names.end(), all->folders.begin(), all->folders.end());
+  std::sort(names.begin(), names.end());
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
+}
+
+Result<void> S3Store::remove(const std::string& name) {
+  const S3Reply reply = send(request_for(S3Method::kDelete, name));
+  if (reply.status == 204 || reply.status == 200 || says_no_such_key(reply)) return {};
+  return failure("remove", name, reply);
+}
+
+Result<void> S3Store::remove_folder(const std::string& folder) {
+  INVARIANT(!folder.empty());
+  const Result<S3Page> all = list_all(folder);
+  if (!all) return all.error();
+  if (!all->folders.empty()) return failure("remove", folder, "it has folders in it; move them away");
+  Result<void> emptied = tasks_.run_all(all->objects.size(), limits::kS3RequestsAtOnce, [&](std::size_t i) {
+    return remove(folder + '/' + all->objects[i]);
+  });
+  if (!emptied) return emptied;
+  // A service that keeps real directories would go on listing the empty one.
+  return remove(folder + '/');
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_view path,
+                                                   const S3Options& options, const Variables& variables,
+                                                   const S3Timing& timing) {
+  Result<S3Place> place = find_place(path, options, variables);
+  if (!place) return place.error();
+  Disk& disk = tasks.world().disk;
+  if (!place->ca_file.empty()) {
+    if (const auto file = disk.open_file(place->ca_file); !file) {
+      return Error{fmt::format("cannot read the CAs for S3: {}", file.error().message)};
+    }
+  }
+  auto find = [file = options.credentials_file, variables, &disk] {
+    return find_credentials(file, variables, disk);
+  };
+  Result<S3Credentials> credentials = find();
+  if (!credentials) return credentials.error();
+  return std::unique_ptr<ObjectStore>(
+      std::make_unique<S3Store>(tasks, std::move(*place), std::move(*credentials), std::move(find), timing));
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,65 @@
+// S3Thread: runs requests on a thread of its own, several at a time, over connections that it keeps open.
+//
+// The life of a request: a task queues it and waits; the thread starts it when there is room, and posts the
+// reply to the loop. If the task is cancelled, the thread drops the request within limits::kS3CancelTime. The
+// queue has at most one live request for each task. Destroying the S3Thread drops all requests at once; that
+// must happen before the loop is destroyed.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <functional>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "transfer/base/tasks.h"
+#include "transfer/storage/s3_transfer.h"
+
+namespace ringhold::limits {
+
+// One connection to S3 carries 50 to 100 MB/s, and each request holds an object in memory.
+inline constexpr std::size_t kS3RequestsAtOnce = 8;
+// The thread looks for cancelled requests this often.
+inline constexpr auto kS3CancelTime = std::chrono::milliseconds(100);
+
+}  // namespace ringhold::limits
+
+namespace ringhold::transfer {
+
+class S3Thread {
+ public:
+  explicit S3Thread(Tasks& tasks);
+  ~S3Thread();
+  S3Thread(const S3Thread&) = delete;
+  S3Thread& operator=(const S3Thread&) = delete;
+
+  // Within a task. One attempt.
+  S3Reply perform(S3Request request);
+
+ private:
+  struct Job {
+    S3Request request;
+    Guard::Watch wanted;  // expires when the task stops waiting
+    std::function<void(S3Reply)> done;
+    std::unique_ptr<S3Transfer> transfer;
+  };
+
+  void run();
+  bool start_next();
+  void collect_replies();
+  void report(Job& job, CURLcode code);
+  void drop_running(bool all);
+
+  Tasks& tasks_;
+  Scheduler& scheduler_;
+  CURLM* multi_ = nullptr;
+  std::mutex mutex_;
+  std::deque<Job> queued_;  // under mutex_
+  std::list<Job> running_;  // only the thread uses it
+  std::atomic<bool> is_stopping_ = false;
+  std::thread thread_;
+};
+
+}  // namespace ringhold::transfer
