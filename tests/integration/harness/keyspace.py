@@ -2,6 +2,8 @@
 
 A `server` is anything with connect(): a proxy, its second door, a data server, a RealRedis."""
 
+import random
+
 from harness.resp import ReplyError, encode
 from harness.wait import eventually
 
@@ -102,6 +104,12 @@ def plain_keys(count, prefix="key:", size=20):
     return [("SET", f"{prefix}{i}", f"{i:0{size}}", *(["PXAT", FAR_DEADLINE + i] if i % 3 == 0 else [])) for i in range(count)]
 
 
+def ballast(megabytes, prefix="ballast:"):
+    """Commands that make strings of 50 KB which no compression makes smaller."""
+    chosen = random.Random(prefix)
+    return [("SET", f"{prefix}{i}", chosen.randbytes(50_000)) for i in range(megabytes * 20)]
+
+
 def fill(server, databases=(0, 3), keys=300, large=3000, library=LIBRARY):
     """Every type in each database, large in the first, and a library of functions."""
     for database in databases:
@@ -183,3 +191,11 @@ def compare(target, source, **options):
     assert expected, "the source is empty"
     expect_same(contents(target, **options), expected)
     return key_count(expected)
+
+
+def expect_untouched(server, action):
+    """Returns what `action` does, which must leave the server as it is."""
+    before = contents(server)
+    result = action()
+    expect_same(contents(server), before)
+    return result

@@ -57,6 +57,12 @@ class Transfer(Server):
         self.signal(signal.SIGTERM)
         return self.report()
 
+    def peak_rss_at_end(self, timeout=60):
+        """Waits for its end, and leaves the status to report()."""
+        peaks = [0]
+        eventually(lambda: not self.alive() or peaks.append(self.peak_rss()), f"{self.name} ends", timeout * SLOWER, 0.002)
+        return max(peaks)
+
     def wait_until(self, condition, what, timeout=30, interval=0.02):
         """Like `eventually`, but it fails at once if the command ends."""
         found = eventually(lambda: not self.alive() or condition(), what, timeout * SLOWER, interval)
