@@ -12,6 +12,7 @@
 #include "common/command/lookup_error.h"
 #include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/dump_streams.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
@@ -65,67 +66,96 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
       writer.begin(dumps::Type::kString, 1);
       return writer.text(entry.text(scratch));
     case ValueType::kStream:
-      return;  // cannot be dumped
+      return dump_stream(static_cast<const StreamValue&>(*entry.collection()), writer);
   }
 }
 
-ValueType value_type_of(dumps::Type type) {
-  switch (type) {
-    case dumps::Type::kString:
-      return ValueType::kString;
-    case dumps::Type::kList:
-      return ValueType::kList;
-    case dumps::Type::kSet:
-      return ValueType::kSet;
-    case dumps::Type::kZset:
-      return ValueType::kZset;
-    case dumps::Type::kHash:
-      return ValueType::kHash;
-    case dumps::Type::kStream:
-      break;
-  }
-  return ValueType::kStream;
-}
+// The first pass over a payload, which changes nothing: a small one may unpack to much, or be wrong in the
+// middle.
+struct PayloadSize final : rdb::ValueVisitor {
+  PayloadSize(dumps::Type type, std::uint64_t field_max)
+      : is_list(type == dumps::Type::kList), field_bytes_max(field_max) {}
 
-// Puts items into a key that is absent at first.
-class Builder {
+  bool string_piece(std::string_view piece, bool /*is_last*/) override { return item({piece}); }
+  bool item(const dumps::Item& item) override {
+    constexpr std::size_t kMemberBytes = 32;
+    bytes += item.name.size() + item.value.size() + (is_list ? 1 : kMemberBytes);
+    has_value = true;
+    return true;
+  }
+  bool stream(const rdb::Stream& stream) override {
+    const auto size = restored_stream_bytes(stream, field_bytes_max);
+    bytes = size.value_or(0);
+    has_value = size.has_value();
+    // DUMP has the same limit. It also holds without --max-memory, where repeated names could fill any
+    // memory.
+    return bytes <= limits::kBulkBytesMax || unfit(rdb::Unfit::kTooLarge, "the stream is too large");
+  }
+  bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
+    refusal = fmt::format("ERR the value cannot be restored: {}", detail);
+    return false;
+  }
+
+  bool is_list;
+  std::uint64_t field_bytes_max;
+  std::uint64_t bytes = 0;
+  bool has_value = false;
+  std::string refusal = std::string(kBadData);  // if there is no value
+};
+
+// The second pass: it puts the value into a key that is absent at first.
+class Builder final : public rdb::ValueVisitor {
  public:
-  Builder(CommandContext& context, ValueType type)
+  Builder(CommandContext& context, dumps::Type type)
       : store_(context.store), key_(context.args[1]), now_(context.now), type_(type) {
-    if (type == ValueType::kList) list_.emplace(store_, key_, now_, Use::kWrite);
-    if (type == ValueType::kZset) zset_.emplace(store_, key_, now_);
+    if (type == dumps::Type::kList) list_.emplace(store_, key_, now_, Use::kWrite);
+    if (type == dumps::Type::kZset) zset_.emplace(store_, key_, now_);
   }
 
-  void add(const dumps::Item& item) {
-    const std::span<const std::string_view> name(&item.name, 1);
-    switch (type_) {
-      case ValueType::kList:
-        return list_->push(ListEnd::kBack, name);
-      case ValueType::kHash:
-        hashes::set(store_, key_, std::array{item.name, item.value}, now_);
-        return;
-      case ValueType::kSet:
-        sets::add(store_, key_, name, now_);
-        return;
-      case ValueType::kZset:
-        zset_->add(item.name, item.score);
-        return;
-      case ValueType::kString:
-        strings::append(store_, key_, item.name, now_);
-        return;
-      case ValueType::kStream:
-        return;  // cannot be restored
-    }
+  bool string_piece(std::string_view piece, bool /*is_last*/) override {
+    strings::append(store_, key_, piece, now_);
+    return true;
   }
+  bool item(const dumps::Item& item) override {
+    const std::span<const std::string_view> name(&item.name, 1);
+    if (list_) list_->push(ListEnd::kBack, name);
+    if (zset_) zset_->add(item.name, item.score);
+    if (type_ == dumps::Type::kHash) hashes::set(store_, key_, std::array{item.name, item.value}, now_);
+    if (type_ == dumps::Type::kSet) sets::add(store_, key_, name, now_);
+    return true;
+  }
+  bool stream(const rdb::Stream& stream) override {
+    restore_stream(stream, store_, key_, now_);
+    return true;
+  }
+  bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
 
  private:
   Store& store_;
   std::string_view key_;
   UnixMs now_;
-  ValueType type_;
+  dumps::Type type_;
   std::optional<lists::List> list_;
   std::optional<zsets::Zset> zset_;
 };
+
+// Whether all replicas know streams in payloads, and the forms that Redis 7.0 does not write.
+bool has_all_dumps(const CommandContext& context) {
+  return context.store.level() >= kLevelOfAllDumps;
+}
+
+// The type of a payload that can be restored as a whole; nullopt after replying with an error.
+std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Reader& payload) {
+  if (!payload.is_intact()) return refuse(context, "ERR DUMP payload version or checksum are wrong");
+  const std::optional<dumps::Type> type = payload.type();
+  if (!type) return refuse(context, kBadData);
+  if (*type == dumps::Type::kStream && !has_all_dumps(context))
+    return refuse(context, "ERR streams cannot be restored");
+  PayloadSize size(*type, context.store.options().value_bytes_max);
+  if (!payload.read(size) || !size.has_value) return refuse(context, size.refusal);
+  if (!context.bounds.allows_value(size.bytes)) return refuse(context, kOutOfMemory);
+  return type;
+}
 
 struct RestoreOptions {
   bool replaces = false;
@@ -191,8 +221,8 @@ void dump(CommandContext& context) {
   const Place place = find(context, key, Use::kRead);
   if (!place) return context.reply.null();
   const Entry& entry = *place.entry;
-  if (const ValueTypeRow& row = type_row(entry.type()); !row.can_be_dumped)
-    return context.reply.error(fmt::format("ERR {} cannot be dumped", row.plural));
+  if (entry.type() == ValueType::kStream && !has_all_dumps(context))
+    return context.reply.error("ERR streams cannot be dumped");
   if (context.store.entry_bytes(entry) > limits::kBulkBytesMax)
     return context.reply.error("ERR the value is too large to be dumped");
   dumps::Writer writer;
@@ -208,28 +238,20 @@ void restore(CommandContext& context) {
   if (before && !options->replaces) return context.reply.error("BUSYKEY Target key name already exists.");
   const auto deadline = restored_deadline(context, options->is_absolute);
   if (!deadline) return;
-  const dumps::Reader payload(context.args[3], context.store.options().value_bytes_max);
-  if (!payload.is_intact()) return context.reply.error("ERR DUMP payload version or checksum are wrong");
-  const std::optional<dumps::Type> dumped_type = payload.type();
-  if (!dumped_type) return context.reply.error(kBadData);
-  const ValueType type = value_type_of(*dumped_type);
-  if (!type_row(type).can_be_dumped)
-    return context.reply.error(fmt::format("ERR {} cannot be restored", type_row(type).plural));
-  // Nothing is changed for a payload that turns out to be wrong in the middle.
-  std::uint64_t bytes = 0;  // a small payload may unpack to much
-  const auto count = [&bytes, type](const dumps::Item& item) {
-    constexpr std::size_t kMemberBytes = 32;
-    bytes += item.name.size() + item.value.size() + (type == ValueType::kList ? 1 : kMemberBytes);
-  };
-  if (!payload.read(count)) return context.reply.error(kBadData);
-  if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
+  const dumps::Reader payload(
+      context.args[3], {.text_bytes_max = context.store.options().value_bytes_max,
+                        .unpacked_bytes_max = limits::kBulkBytesMax,
+                        .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70});
+  const std::optional<dumps::Type> type = checked_type(context, payload);
+  if (!type) return;
 
   const bool is_over =
       *deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now);
   if (before) context.store.erase(key, before, is_over ? KeyEvent::kDel : KeyEvent::kNone);
   if (!is_over) {
-    Builder builder(context, type);
-    payload.read([&builder](const dumps::Item& item) { builder.add(item); });
+    Builder builder(context, *type);
+    const Result<void> built = payload.read(builder);
+    INVARIANT(built.ok());  // the first pass has read the same bytes
     Place place = context.store.find(key, context.now, Use::kWrite);
     if (*deadline != kNoDeadline) context.store.set_deadline(key, place, *deadline);
     mark_unused(*place.entry, options->idle_seconds, context.now);

@@ -40,7 +40,8 @@ Result<NewLibraries> read_loaded(std::span<const std::string_view> args, const F
   return added;
 }
 
-Result<NewLibraries> read_restored(std::span<const std::string_view> args, const FunctionLibraries& old) {
+Result<NewLibraries> read_restored(std::span<const std::string_view> args, const FunctionLibraries& old,
+                                   ReleaseLevel level) {
   constexpr std::size_t kArgumentsMax = 4;
   if (args.size() > kArgumentsMax)
     return Error{"ERR unknown subcommand or wrong number of arguments for 'RESTORE'. Try FUNCTION HELP."};
@@ -49,7 +50,8 @@ Result<NewLibraries> read_restored(std::span<const std::string_view> args, const
   const bool replaces = added.replaces_all || equals_ignore_case(policy, "replace");
   if (!replaces && !equals_ignore_case(policy, "append"))
     return Error{"ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE."};
-  const auto codes = dumps::read_libraries(args[2]);
+  const auto codes =
+      dumps::read_libraries(args[2], level >= kLevelOfAllDumps ? dumps::Scope::kAll : dumps::Scope::kRedis70);
   if (!codes) return codes.error();
   for (const std::string& code : *codes) {
     const Result<std::string> name = FunctionLibraries::name_of(code);
@@ -79,9 +81,9 @@ std::string add_functions(const std::string& library, std::string_view code, Scr
 }  // namespace
 
 Result<NewLibraries> read_new_libraries(const CommandRow& row, std::span<const std::string_view> args,
-                                        const FunctionLibraries& old) {
+                                        const FunctionLibraries& old, ReleaseLevel level) {
   Result<NewLibraries> added =
-      row.id == CommandId::kFunctionLoad ? read_loaded(args, old) : read_restored(args, old);
+      row.id == CommandId::kFunctionLoad ? read_loaded(args, old) : read_restored(args, old, level);
   if (!added) return added;
   std::size_t bytes = added->replaces_all ? 0 : old.bytes();
   for (const auto& [name, code] : added->codes) bytes += name.size() + code.size();
@@ -120,7 +122,8 @@ FunctionLibraries* libraries_or_error(CommandContext& context) {
 std::optional<std::vector<std::string>> add_libraries(CommandContext& context) {
   FunctionLibraries* const functions = libraries_or_error(context);
   if (functions == nullptr) return std::nullopt;
-  Result<NewLibraries> added = read_new_libraries(*find_command(context.args).row, context.args, *functions);
+  Result<NewLibraries> added =
+      read_new_libraries(*find_command(context.args).row, context.args, *functions, context.store.level());
   std::string why = added ? std::string() : added.error().message;
   if (added && context.scripts != nullptr) why = check_new_libraries(*added, *functions, *context.scripts);
   if (!why.empty()) return refuse(context, why);

@@ -14,6 +14,7 @@ namespace {
 using namespace ringhold;
 
 constexpr std::uint64_t kItemBytesMax = 1 << 20;
+constexpr rdb::ReadOptions kOptions{.text_bytes_max = kItemBytesMax};
 
 struct OwnItem {
   std::string name;
@@ -22,17 +23,40 @@ struct OwnItem {
   bool operator==(const OwnItem&) const = default;
 };
 
-std::optional<std::vector<OwnItem>> read_items(std::string_view payload) {
-  std::vector<OwnItem> items;
-  const bool is_right = dumps::Reader(payload, kItemBytesMax).read([&](const dumps::Item& item) {
+// A stream is written again at once, and that payload is its only item.
+struct OwnItems final : rdb::ValueVisitor {
+  bool string_piece(std::string_view piece, bool /*is_last*/) override { return item({piece}); }
+  bool item(const dumps::Item& item) override {
     INVARIANT(item.name.size() <= kItemBytesMax && item.value.size() <= kItemBytesMax);
     items.push_back({std::string(item.name), std::string(item.value), item.score});
-  });
-  if (!is_right) return std::nullopt;
-  return items;
+    return true;
+  }
+  bool stream(const rdb::Stream& stream) override {
+    rdb::StreamWriter nodes;
+    INVARIANT(
+        stream.visit_entries([&nodes](const rdb::EntryId& id, std::span<const std::string_view> fields) {
+          nodes.add(id, fields);
+          return true;
+        }));
+    dumps::Writer writer;
+    writer.begin(dumps::Type::kStream, 0);
+    nodes.finish(stream, writer);
+    items.push_back({std::move(writer).finish(), {}, 0});
+    return true;
+  }
+  bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
+
+  std::vector<OwnItem> items;
+};
+
+std::optional<std::vector<OwnItem>> read_items(std::string_view payload) {
+  OwnItems own;
+  if (!dumps::Reader(payload, kOptions).read(own)) return std::nullopt;
+  return own.items;
 }
 
 std::string write_items(dumps::Type type, const std::vector<OwnItem>& items) {
+  if (type == dumps::Type::kStream) return items.front().name;
   dumps::Writer writer;
   writer.begin(type, items.size());
   for (const OwnItem& item : items) {
@@ -48,14 +72,14 @@ std::string write_items(dumps::Type type, const std::vector<OwnItem>& items) {
 // The checksum is left to the seeds: hardly any input would have the right one.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view payload(reinterpret_cast<const char*>(data), size);
-  const dumps::Reader reader(payload, kItemBytesMax);
+  const dumps::Reader reader(payload, kOptions);
   (void)reader.is_intact();
   const auto type = reader.type();
-  if (!type || type == dumps::Type::kStream) return 0;
+  if (!type) return 0;
   const auto items = read_items(payload);
   if (!items || items->empty()) return 0;
   const std::string again = write_items(*type, *items);
-  const dumps::Reader copy(again, kItemBytesMax);
+  const dumps::Reader copy(again, kOptions);
   INVARIANT(copy.is_intact() && copy.type() == type);
   INVARIANT(read_items(again) == items);
   return 0;

@@ -2,3 +2,16 @@
 ringhold_library(rh_transfer_writes
   SOURCES redis_writes.cpp store_records.cpp
   LINKS rh_transfer_base rh_backup rh_command rh_topology)
+
+# RDB files and DUMP payloads as records, and records as an RDB file.
+ringhold_library(rh_transfer_rdb
+  SOURCES rdb_export.cpp rdb_records.cpp
+  LINKS rh_transfer_base rh_backup rh_formats
+  OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
+
+# What a Redis leaves on its disk, as a source.
+find_package(ZLIB REQUIRED GLOBAL)
+ringhold_library(rh_transfer_files
+  SOURCES aof_commands.cpp aof_files.cpp aof_replay.cpp aof_source.cpp aof_split.cpp file_kinds.cpp find_files.cpp
+          input_file.cpp newer_writes.cpp partition_file.cpp redis_files.cpp scratch_keys.cpp
+  LINKS rh_transfer_writes rh_transfer_rdb rh_formats rh_commands rh_scripts ZLIB::ZLIB)

@@ -1,0 +1,182 @@
+#include "common/formats/rdb_stream.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "common/formats/rdb_stream_nodes.h"
+
+namespace ringhold::rdb {
+
+namespace {
+
+constexpr std::size_t kNoConsumer = std::numeric_limits<std::size_t>::max();
+
+// Sorts by a member; false if two have the same.
+template <typename Element, typename Member>
+bool sort_uniquely(std::vector<Element>& elements, Member Element::*member) {
+  std::sort(elements.begin(), elements.end(),
+            [member](const Element& a, const Element& b) { return a.*member < b.*member; });
+  return std::adjacent_find(elements.begin(), elements.end(), [member](const Element& a, const Element& b) {
+           return a.*member == b.*member;
+         }) == elements.end();
+}
+
+class StreamParser {
+ public:
+  StreamParser(Input& in, Form form) : in_(in), form_(form) {}
+
+  Stream read() && {
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_node();
+    read_marks();
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_group();
+    if (!sort_uniquely(stream_.groups, &Group::name)) in_.fail("a stream has the same group twice");
+    if (form_ >= Form::kStream4) skip_producers();
+    return std::move(stream_);
+  }
+
+ private:
+  EntryId id() { return {in_.length(), in_.length()}; }
+  EntryId raw_id() { return {in_.big(8), in_.big(8)}; }
+  std::int64_t time() { return std::max<std::int64_t>(static_cast<std::int64_t>(in_.little(8)), 0); }
+
+  void hold(std::size_t bytes) {
+    held_ += bytes;
+    if (held_ > kStreamBytesMax) in_.fail("the groups of a stream are too large to be read");
+  }
+
+  std::string name(std::size_t owner_bytes) {
+    in_.text(text_);
+    hold(owner_bytes + text_.view().size());
+    return std::string(text_.view());
+  }
+
+  void read_node() {
+    in_.text(text_);
+    const std::string_view base = text_.view();
+    if (base.size() != sizeof(EntryId)) return in_.fail("a node of a stream has a malformed ID");
+    StreamNode node{.base = {big_endian(base.substr(0, 8)), big_endian(base.substr(8))},
+                    .listpack = in_.stored_text(limits::kBulkBytesMax)};
+    if (!in_.ok()) return;
+    const bool is_right = nodes_.read(node, [this](const EntryId& entry, std::span<const std::string_view>) {
+      if (length_++ == 0) first_ = entry;
+      return std::exchange(top_, entry) < entry;
+    });
+    if (!is_right) return in_.fail("a node of a stream is damaged");
+    if (stream_.is_too_large) return;
+    held_ += sizeof node + node.listpack.bytes.size();
+    stream_.nodes.push_back(std::move(node));
+    if (held_ <= kStreamBytesMax) return;
+    stream_.is_too_large = true;
+    stream_.nodes = {};
+    held_ = 0;
+  }
+
+  void read_marks() {
+    if (in_.length() != length_) in_.fail("a stream has another number of entries than it says");
+    stream_.last = id();
+    if (stream_.last < top_) in_.fail("a stream has an entry behind its last ID");
+    stream_.added = length_;
+    if (form_ == Form::kStream1) return;
+    id();  // of the first entry
+    stream_.max_deleted = id();
+    stream_.added = std::max(in_.length(), length_);
+  }
+
+  // The first form has no counts. Redis derives them where it can, as if no entry had been deleted.
+  std::int64_t derived_read(const EntryId& last) const {
+    if (length_ == 0 || last < first_) return 0;
+    if (last == stream_.last) return static_cast<std::int64_t>(length_);
+    return last == first_ ? 1 : -1;
+  }
+
+  void read_group() {
+    Group group{.name = name(sizeof(Group)), .last = id()};
+    group.read = form_ == Form::kStream1 ? derived_read(group.last) : static_cast<std::int64_t>(in_.length());
+    if (group.read < 0 || group.read == std::numeric_limits<std::int64_t>::max()) group.read = -1;
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
+      hold(sizeof(Pending));
+      group.pending.push_back(
+          {.id = raw_id(), .consumer = kNoConsumer, .delivered_at = time(), .deliveries = in_.length()});
+    }
+    if (!sort_uniquely(group.pending, &Pending::id)) in_.fail("a group has the same pending entry twice");
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_consumer(group);
+    if (form_ >= Form::kStream5) read_released(group);
+    check(group);
+    stream_.groups.push_back(std::move(group));
+  }
+
+  void read_consumer(Group& group) {
+    group.consumers.push_back({.name = name(sizeof(Consumer)), .seen_at = time()});
+    if (form_ >= Form::kStream3) {
+      in_.skip(sizeof(std::int64_t));
+      stream_.losses.active_times = true;
+    }
+    assign_pending(group, group.consumers.size() - 1, in_.length());
+  }
+
+  // XNACK leaves entries pending without a consumer. If they were dropped, nobody would ever get them again.
+  void read_released(Group& group) {
+    const std::uint64_t count = in_.length();
+    if (count == 0) return;
+    stream_.losses.released_entries = true;
+    std::vector<Consumer>& all = group.consumers;
+    const auto nameless =
+        std::find_if(all.begin(), all.end(), [](const Consumer& one) { return one.name.empty(); });
+    const auto index = static_cast<std::size_t>(nameless - all.begin());
+    if (index == all.size()) all.emplace_back();
+    assign_pending(group, index, count);
+  }
+
+  void assign_pending(Group& group, std::size_t consumer, std::uint64_t count) {
+    for (; count > 0 && in_.ok(); --count) {
+      const EntryId wanted = raw_id();
+      const auto found = std::partition_point(group.pending.begin(), group.pending.end(),
+                                              [&wanted](const Pending& one) { return one.id < wanted; });
+      if (found == group.pending.end() || found->id != wanted || found->consumer != kNoConsumer)
+        return in_.fail("a consumer has an entry that is not pending for it");
+      found->consumer = consumer;
+    }
+  }
+
+  void check(const Group& group) {
+    for (const Pending& pending : group.pending) {
+      if (pending.consumer == kNoConsumer) return in_.fail("a pending entry has no consumer");
+    }
+    std::vector<Consumer> by_name = group.consumers;
+    if (!sort_uniquely(by_name, &Consumer::name)) in_.fail("a group has the same consumer twice");
+  }
+
+  void skip_producers() {
+    in_.length();  // for how long the IDs of a producer are kept
+    in_.length();  // and how many
+    for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
+      stream_.losses.producers = true;
+      in_.skip_text();
+      for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
+        in_.skip_text();
+        id();
+      }
+    }
+    in_.length();  // IDs ever added
+    in_.length();  // duplicates
+  }
+
+  Input& in_;
+  Form form_;
+  Stream stream_;
+  NodeReader nodes_;
+  Text text_;
+  std::uint64_t length_ = 0;
+  EntryId first_;
+  EntryId top_;
+  std::size_t held_ = 0;
+};
+
+}  // namespace
+
+Stream read_stream(Input& in, Form form) {
+  return StreamParser(in, form).read();
+}
+
+}  // namespace ringhold::rdb

@@ -1,0 +1,142 @@
+// StreamWriter. rdb_stream_nodes.h has the layout of a node.
+#include <algorithm>
+
+#include "common/formats/compact_forms.h"
+#include "common/formats/rdb_writer.h"
+
+namespace ringhold::rdb {
+
+namespace {
+
+// Redis's defaults: stream-node-max-entries and stream-node-max-bytes.
+constexpr std::size_t kNodeEntriesMax = 100;
+constexpr std::size_t kNodeBytesMax = 4096;
+
+void end_listpack_item(Writer& out, std::size_t start) {
+  const std::size_t size = out.bytes().size() - start;
+  const unsigned bytes = Listpack::back_length_bytes(size);
+  for (unsigned left = bytes; left > 0; --left)
+    out.little((size >> 7 * (left - 1) & 0x7FU) | (left == bytes ? 0U : 0x80U), 1);
+}
+
+// `number` counts as signed.
+void put_listpack_number(Writer& out, std::uint64_t number) {
+  const std::size_t start = out.bytes().size();
+  if (number < 0x80) {
+    out.little(number, 1);
+  } else {
+    const bool is_short = with_sign(number, 2) == static_cast<std::int64_t>(number);
+    out.little(is_short ? 0xF1 : 0xF4, 1);
+    out.little(number, is_short ? 2 : 8);
+  }
+  end_listpack_item(out, start);
+}
+
+void put_listpack_text(Writer& out, std::string_view text) {
+  const std::size_t start = out.bytes().size();
+  if (text.size() < 1U << 6U) {
+    out.little(0x80U | text.size(), 1);
+  } else if (text.size() < 1U << 12U) {
+    out.big(0xE000U | text.size(), 2);
+  } else {
+    out.little(0xF0, 1);
+    out.little(text.size(), 4);
+  }
+  out.raw(text);
+  end_listpack_item(out, start);
+}
+
+void put_entry_id(Writer& out, const EntryId& id) {
+  out.length(id.ms);
+  out.length(id.number);
+}
+
+void put_raw_entry_id(Writer& out, const EntryId& id) {
+  out.big(id.ms, 8);
+  out.big(id.number, 8);
+}
+
+void put_group(Writer& out, const Group& group) {
+  out.text(group.name);
+  put_entry_id(out, group.last);
+  out.length(static_cast<std::uint64_t>(group.read));
+  std::vector<std::vector<EntryId>> owned(group.consumers.size());
+  out.length(group.pending.size());
+  for (const Pending& pending : group.pending) {
+    put_raw_entry_id(out, pending.id);
+    out.little(static_cast<std::uint64_t>(pending.delivered_at), 8);
+    out.length(pending.deliveries);
+    owned[pending.consumer].push_back(pending.id);
+  }
+  out.length(group.consumers.size());
+  for (std::size_t i = 0; i < owned.size(); ++i) {
+    out.text(group.consumers[i].name);
+    out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
+    out.length(owned[i].size());
+    for (const EntryId& id : owned[i]) put_raw_entry_id(out, id);
+  }
+}
+
+}  // namespace
+
+void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fields) {
+  const std::size_t pairs = fields.size() / 2;
+  if (length_++ == 0) first_ = id;
+  if (entry_count_++ == 0) {
+    base_ = id;
+    for (std::size_t i = 0; i < pairs; ++i) names_.emplace_back(fields[2 * i]);
+  }
+  bool has_node_names = pairs == names_.size();
+  for (std::size_t i = 0; i < pairs && has_node_names; ++i) has_node_names = fields[2 * i] == names_[i];
+
+  put_listpack_number(entries_, static_cast<std::uint64_t>(has_node_names ? kEntryHasNodeNames : 0));
+  put_listpack_number(entries_, id.ms - base_.ms);
+  put_listpack_number(entries_, id.number - base_.number);
+  if (!has_node_names) put_listpack_number(entries_, pairs);
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    if (!has_node_names || i % 2 == 1) put_listpack_text(entries_, fields[i]);
+  }
+  const std::size_t items = 3 + (has_node_names ? pairs : 1 + fields.size());
+  put_listpack_number(entries_, items);
+  item_count_ += items + 1;
+  if (entry_count_ == kNodeEntriesMax || entries_.bytes().size() >= kNodeBytesMax) close_node();
+}
+
+void StreamWriter::close_node() {
+  constexpr std::size_t kFrameBytes = 7;  // size, count and end of a listpack
+  constexpr std::size_t kCountUnknown = 65535;
+  Writer head;
+  put_listpack_number(head, entry_count_);
+  put_listpack_number(head, 0);
+  put_listpack_number(head, names_.size());
+  for (const std::string& name : names_) put_listpack_text(head, name);
+  put_listpack_number(head, 0);
+
+  const std::size_t size = kFrameBytes + head.bytes().size() + entries_.bytes().size();
+  nodes_.length(sizeof(EntryId));
+  put_raw_entry_id(nodes_, base_);
+  nodes_.length(size);
+  nodes_.little(size, 4);
+  nodes_.little(std::min(4 + names_.size() + item_count_, kCountUnknown), 2);
+  nodes_.raw(head.bytes());
+  nodes_.raw(entries_.take());
+  nodes_.little(0xFF, 1);
+  ++node_count_;
+  names_.clear();
+  entry_count_ = item_count_ = 0;
+}
+
+void StreamWriter::finish(const StreamState& state, Writer& out) {
+  if (entry_count_ > 0) close_node();
+  out.length(node_count_);
+  out.raw(nodes_.take());
+  out.length(length_);
+  put_entry_id(out, state.last);
+  put_entry_id(out, first_);
+  put_entry_id(out, state.max_deleted);
+  out.length(state.added);
+  out.length(state.groups.size());
+  for (const Group& group : state.groups) put_group(out, group);
+}
+
+}  // namespace ringhold::rdb

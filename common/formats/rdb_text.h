@@ -1,0 +1,68 @@
+// Text: a string of an RDB, which may be stored as it is, as an integer, or compressed.
+#pragma once
+
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace ringhold::rdb {
+
+// A view of the input if possible, or else bytes of its own, whose memory the next string reuses.
+class Text {
+ public:
+  std::string_view view() const {
+    if (place_ == Place::kInput) return view_;
+    return place_ == Place::kOwn ? std::string_view(own_) : std::string_view(digits_.data(), digit_count_);
+  }
+  void set(std::string_view view) {
+    view_ = view;
+    place_ = Place::kInput;
+  }
+  void set(std::int64_t number) {
+    const char* const end = std::to_chars(digits_.data(), digits_.data() + digits_.size(), number).ptr;
+    digit_count_ = static_cast<std::uint8_t>(end - digits_.data());
+    place_ = Place::kDigits;
+  }
+  // Empties it, to be filled by the caller.
+  std::string& own() {
+    place_ = Place::kOwn;
+    own_.clear();
+    return own_;
+  }
+  // Makes it independent of the input.
+  void keep() {
+    if (place_ == Place::kInput) own().append(view_);
+  }
+
+ private:
+  enum class Place : std::uint8_t { kInput, kOwn, kDigits };
+
+  std::string own_;
+  std::string_view view_;
+  std::array<char, 20> digits_{};
+  std::uint8_t digit_count_ = 0;
+  Place place_ = Place::kInput;
+};
+
+inline std::uint64_t little_endian(std::string_view bytes) {
+  std::uint64_t value = 0;
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    value |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << 8 * i;
+  return value;
+}
+
+inline std::uint64_t big_endian(std::string_view bytes) {
+  std::uint64_t value = 0;
+  for (const char byte : bytes) value = value << 8U | static_cast<unsigned char>(byte);
+  return value;
+}
+
+// Precondition: `bytes` is 1 to 8.
+inline std::int64_t with_sign(std::uint64_t value, unsigned bytes) {
+  const unsigned unused = 64 - 8 * bytes;
+  return static_cast<std::int64_t>(value << unused) >> unused;
+}
+
+}  // namespace ringhold::rdb

@@ -1,0 +1,235 @@
+#include "common/formats/rdb_value.h"
+
+#include <fmt/core.h>
+
+#include <bit>
+#include <charconv>
+#include <cmath>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "common/formats/compact_forms.h"
+#include "common/formats/rdb_extensions.h"
+
+namespace ringhold::rdb {
+
+namespace {
+
+constexpr std::string_view kBadScore = "a score is not a number";
+
+// The fields of a hash that may turn out to have a deadline.
+class HeldFields {
+ public:
+  void add(const Item& item, bool has_deadline) {
+    bytes_ += sizeof(Field) + item.name.size() + item.value.size();
+    has_deadline_ = has_deadline_ || has_deadline || bytes_ > kTimedHashBytesMax;
+    if (!has_deadline_) fields_.emplace_back(item.name, item.value);
+  }
+
+  bool give_to(ValueVisitor& visitor) const {
+    if (has_deadline_) return visitor.unfit(Unfit::kFieldDeadlines, "fields of the hash have deadlines");
+    for (const auto& [name, value] : fields_) {
+      if (!visitor.item({name, value})) return false;
+    }
+    return true;
+  }
+
+ private:
+  using Field = std::pair<std::string, std::string>;
+  std::vector<Field> fields_;
+  std::size_t bytes_ = 0;
+  bool has_deadline_ = false;
+};
+
+class ValueParser {
+ public:
+  ValueParser(Input& in, Form form, ValueVisitor& visitor) : in_(in), form_(form), visitor_(visitor) {}
+
+  void read() {
+    switch (form_) {
+      case Form::kList:
+      case Form::kSet:
+      case Form::kHash:
+      case Form::kZset:
+      case Form::kZsetOfTexts:
+        return read_one_by_one();
+      case Form::kZiplists:
+      case Form::kListpacks:
+        return read_quicklist();
+      case Form::kIntset:
+        return read_compact(Intset(whole()));
+      case Form::kHashInZipmap:
+        return read_compact(Zipmap(whole()));
+      case Form::kListInZiplist:
+      case Form::kHashInZiplist:
+      case Form::kZsetInZiplist:
+        return read_compact(Ziplist(whole()));
+      case Form::kHashInListpack:
+      case Form::kZsetInListpack:
+      case Form::kSetInListpack:
+        return read_compact(Listpack(whole(), in_.options().scope));
+      case Form::kEarlyTimedHash:
+      case Form::kTimedHash:
+      case Form::kValkeyTimedHash:
+        return read_timed_hash();
+      case Form::kEarlyTimedHashInListpack:
+      case Form::kTimedHashInListpack:
+        return read_timed_listpack();
+      default:
+        return type_of(form_) == Type::kStream ? give_stream() : skip_other();
+    }
+  }
+
+ private:
+  std::string_view whole() {
+    in_.text(whole_);
+    return in_.ok() ? whole_.view() : std::string_view();
+  }
+
+  void give(const Item& item) {
+    if (in_.ok()) stop_unless(visitor_.item(item), in_);
+  }
+
+  void give_unfit(Unfit reason, std::string_view detail) {
+    if (in_.ok()) stop_unless(visitor_.unfit(reason, detail), in_);
+  }
+
+  double parse_score(std::string_view text) {
+    double score = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), score);
+    if (error != std::errc() || end != text.data() + text.size() || std::isnan(score)) in_.fail(kBadScore);
+    return score;
+  }
+
+  double read_score() {
+    constexpr std::uint8_t kNan = 253;
+    constexpr std::uint8_t kInfinity = 254;
+    constexpr std::uint8_t kMinusInfinity = 255;
+    if (form_ == Form::kZset) {
+      const auto score = std::bit_cast<double>(in_.little(sizeof(double)));
+      if (std::isnan(score)) in_.fail(kBadScore);
+      return score;
+    }
+    const std::uint8_t length = in_.byte();
+    if (length == kInfinity) return std::numeric_limits<double>::infinity();
+    if (length == kMinusInfinity) return -std::numeric_limits<double>::infinity();
+    in_.raw(length == kNan ? 0 : length, value_);
+    return parse_score(value_.view());
+  }
+
+  Item read_item(Type type) {
+    in_.text(name_);
+    if (type != Type::kHash && type != Type::kZset) return {name_.view()};
+    name_.keep();
+    if (type == Type::kZset) return {.name = name_.view(), .score = read_score()};
+    in_.text(value_);
+    return {name_.view(), value_.view()};
+  }
+
+  void read_one_by_one() {
+    const Type type = type_of(form_);
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) give(read_item(type));
+  }
+
+  template <typename Items>
+  void read_compact(Items items) {
+    const Type type = type_of(form_);
+    while (in_.ok() && items.next(name_)) {
+      Item item{name_.view()};
+      if ((type == Type::kHash || type == Type::kZset) && !items.next(value_))
+        return in_.fail(Items::kMistake);
+      if (type == Type::kHash) item.value = value_.view();
+      if (type == Type::kZset) item.score = parse_score(value_.view());
+      give(item);
+    }
+    if (!items.ok()) in_.fail(Items::kMistake);
+  }
+
+  // A list in nodes, each of which is one item or many.
+  void read_quicklist() {
+    constexpr std::uint64_t kOneItem = 1;
+    constexpr std::uint64_t kManyItems = 2;
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
+      if (form_ == Form::kZiplists) {
+        read_compact(Ziplist(whole()));
+      } else if (const std::uint64_t kind = in_.length(); kind == kManyItems) {
+        read_compact(Listpack(whole(), in_.options().scope));
+      } else if (kind == kOneItem) {
+        give({whole()});
+      } else {
+        in_.fail("a node of a list is of an unknown kind");
+      }
+    }
+  }
+
+  void read_timed_hash() {
+    constexpr std::uint64_t kValkeyNever = std::numeric_limits<std::uint64_t>::max();
+    if (form_ == Form::kTimedHash) in_.skip(sizeof(std::int64_t));  // the earliest deadline
+    HeldFields fields;
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
+      bool has_deadline = form_ != Form::kValkeyTimedHash && in_.length() != 0;
+      read_item(Type::kHash);
+      value_.keep();
+      if (form_ == Form::kValkeyTimedHash) has_deadline = in_.little(sizeof(std::int64_t)) != kValkeyNever;
+      fields.add({name_.view(), value_.view()}, has_deadline);
+    }
+    if (in_.ok()) stop_unless(fields.give_to(visitor_), in_);
+  }
+
+  void read_timed_listpack() {
+    // The earliest deadline decides nothing: it stays after HPERSIST.
+    if (form_ == Form::kTimedHashInListpack) in_.skip(sizeof(std::int64_t));
+    Listpack items(whole());
+    HeldFields fields;
+    Text deadline;
+    while (items.next(name_)) {
+      if (!items.next(value_) || !items.next(deadline)) return in_.fail(Listpack::kMistake);
+      fields.add({name_.view(), value_.view()}, deadline.view() != "0");
+    }
+    if (!items.ok()) in_.fail(Listpack::kMistake);
+    if (in_.ok()) stop_unless(fields.give_to(visitor_), in_);
+  }
+
+  void give_stream() {
+    const Stream stream = read_stream(in_, form_);
+    if (stream.is_too_large)
+      return give_unfit(Unfit::kTooLarge, fmt::format("the stream has more than {} bytes", kStreamBytesMax));
+    if (in_.ok()) stop_unless(visitor_.stream(stream), in_);
+  }
+
+  void skip_other() {
+    if (form_ == Form::kArray) {
+      skip_array(in_);
+      return give_unfit(Unfit::kOtherType, "it is an array, a type that Ringhold does not have");
+    }
+    const std::string name = read_module_name(in_);
+    if (form_ == Form::kOldModule) {
+      return in_.fail(
+          fmt::format("a value of the module type {} is in a form that only the module can skip; delete the "
+                      "key at the source, "
+                      "or save the file with Redis 4.0 or later",
+                      name));
+    }
+    skip_module_parts(in_);
+    give_unfit(Unfit::kOtherType, fmt::format("it is a value of the module type {}", name));
+  }
+
+  Input& in_;
+  Form form_;
+  ValueVisitor& visitor_;
+  Text whole_;
+  Text name_;
+  Text value_;
+};
+
+}  // namespace
+
+void read_value(Input& in, Form form, ValueVisitor& visitor) {
+  if (form != Form::kString) return ValueParser(in, form, visitor).read();
+  in.pieces([&in, &visitor](std::string_view piece, bool is_last) {
+    stop_unless(visitor.string_piece(piece, is_last), in);
+  });
+}
+
+}  // namespace ringhold::rdb

@@ -1,0 +1,60 @@
+// Writes the parts of RDB files and DUMP payloads, in plain forms that Redis 7.0 and every Valkey read.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/formats/rdb_forms.h"
+#include "common/formats/rdb_stream.h"
+
+namespace ringhold::rdb {
+
+class Writer {
+ public:
+  void opcode(Opcode opcode) { out_ += static_cast<char>(opcode); }
+  void type(Type type) { out_ += static_cast<char>(type); }
+  void length(std::uint64_t length);
+  void text(std::string_view text);
+  void score(double score);
+  void little(std::uint64_t value, unsigned bytes);
+  void big(std::uint64_t value, unsigned bytes);
+  void raw(std::string_view bytes) { out_ += bytes; }
+  void library(std::string_view code);
+
+  std::string_view bytes() const { return out_; }
+  // Leaves the writer empty.
+  std::string take();
+
+ private:
+  std::string out_;
+};
+
+// Packs the entries of a stream into nodes.
+class StreamWriter {
+ public:
+  // `fields` has names and values in turn. Precondition: the IDs ascend, and there is a field.
+  void add(const EntryId& id, std::span<const std::string_view> fields);
+  // Writes the value, without its type byte. Precondition: each pending entry has one of its group's
+  // consumers.
+  void finish(const StreamState& state, Writer& out);
+
+ private:
+  void close_node();
+
+  Writer nodes_;  // that are closed
+  std::uint64_t node_count_ = 0;
+  std::uint64_t length_ = 0;
+  EntryId first_;
+  // The open node.
+  EntryId base_;
+  std::vector<std::string> names_;
+  Writer entries_;
+  std::size_t entry_count_ = 0;
+  std::size_t item_count_ = 0;
+};
+
+}  // namespace ringhold::rdb

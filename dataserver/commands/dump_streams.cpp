@@ -1,0 +1,111 @@
+#include "dataserver/commands/dump_streams.h"
+
+#include <map>
+#include <vector>
+
+#include "dataserver/store/streams.h"
+
+namespace ringhold {
+
+namespace {
+
+rdb::EntryId dumped_id(const StreamId& id) {
+  return {id.ms, id.number};
+}
+
+StreamId restored_id(const rdb::EntryId& id) {
+  return {id.ms, id.number};
+}
+
+rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
+  rdb::Group dumped{.name = name, .last = dumped_id(group.last), .read = group.read};
+  std::map<std::uint32_t, std::size_t> indexes;
+  for (const auto& [consumer_name, consumer] : group.consumers()) {
+    indexes[consumer.number] = dumped.consumers.size();
+    dumped.consumers.push_back({consumer_name, consumer.seen_at});
+  }
+  group.pending().walk(0, ListEnd::kBack, [&](const ItemById& item) {
+    const PendingEntry entry = StreamGroup::read_pending(item);
+    dumped.pending.push_back(
+        {dumped_id(entry.id), indexes[entry.consumer], entry.delivered_at, entry.deliveries});
+    return true;
+  });
+  return dumped;
+}
+
+void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& stream) {
+  StreamGroup& group = *stream.add_group(heap, dumped.name);
+  group.last = restored_id(dumped.last);
+  group.read = dumped.read;
+  std::vector<std::uint32_t> numbers;
+  numbers.reserve(dumped.consumers.size());
+  for (const rdb::Consumer& consumer : dumped.consumers)
+    numbers.push_back(group.add_consumer(heap, consumer.name, consumer.seen_at).number);
+  for (const rdb::Pending& entry : dumped.pending)
+    group.put_pending(heap,
+                      {restored_id(entry.id), numbers[entry.consumer], entry.delivered_at, entry.deliveries});
+}
+
+}  // namespace
+
+void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
+  rdb::StreamWriter nodes;
+  std::vector<std::string_view> fields;
+  stream.entries().walk(0, ListEnd::kBack, [&](const ItemById& entry) {
+    StreamFields::visit(
+        entry.rest, [&fields](std::uint64_t /*count*/) { fields.clear(); },
+        [&fields](std::string_view field) { fields.push_back(field); });
+    nodes.add(dumped_id(entry.id), fields);
+    return true;
+  });
+  rdb::StreamState state{.last = dumped_id(stream.marks.last),
+                         .max_deleted = dumped_id(stream.marks.max_deleted),
+                         .added = stream.marks.added,
+                         .groups = {}};
+  for (const auto& [name, group] : stream.groups()) state.groups.push_back(dumped_group(name, *group));
+  writer.begin(dumps::Type::kStream, 0);
+  nodes.finish(state, writer);
+}
+
+std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max) {
+  // Constants, not sizeof: every replica must come to the same sum.
+  constexpr std::uint64_t kIdBytes = 4;
+  constexpr std::uint64_t kPendingBytes = 16;
+  constexpr std::uint64_t kNamedBytes = 192;  // of a group or a consumer
+  std::uint64_t bytes = 0;
+  const bool fits =
+      stream.visit_entries([&](const rdb::EntryId& /*id*/, std::span<const std::string_view> fields) {
+        bytes += kIdBytes;
+        for (const std::string_view field : fields) {
+          if (field.size() > field_bytes_max) return false;
+          bytes += 1 + field.size();
+        }
+        return true;
+      });
+  for (const rdb::Group& group : stream.groups) {
+    bytes += kNamedBytes + group.name.size() + kPendingBytes * group.pending.size();
+    for (const rdb::Consumer& consumer : group.consumers) bytes += kNamedBytes + consumer.name.size();
+  }
+  return fits ? std::optional(bytes) : std::nullopt;
+}
+
+void restore_stream(const rdb::Stream& stream, Store& store, std::string_view key, UnixMs now) {
+  streams::Stream restored(store, key, now, Use::kWrite);
+  restored.create();
+  restored.edit([&stream](CountedHeap& heap, StreamValue& value) {
+    value.marks = {.last = restored_id(stream.last),
+                   .max_deleted = restored_id(stream.max_deleted),
+                   .added = stream.added};
+    ByteBuffer encoded;
+    stream.visit_entries([&](const rdb::EntryId& id, std::span<const std::string_view> fields) {
+      encoded.clear();
+      StreamFields::encode(encoded, fields);
+      value.add(heap, {restored_id(id), encoded.view()});
+      return true;
+    });
+    for (const rdb::Group& group : stream.groups) restore_group(group, heap, value);
+  });
+  restored.tell_waiting();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,23 @@
+// Streams in the payloads of DUMP and RESTORE.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "common/formats/dump_payload.h"
+#include "dataserver/store/store.h"
+#include "dataserver/store/stream_value.h"
+
+namespace ringhold {
+
+void dump_stream(const StreamValue& stream, dumps::Writer& writer);
+
+// About what the stream would take in the store, where each entry repeats the names of its fields. Nullopt if
+// a field is longer than `field_bytes_max`.
+std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max);
+
+// Precondition: the key does not exist.
+void restore_stream(const rdb::Stream& stream, Store& store, std::string_view key, UnixMs now);
+
+}  // namespace ringhold

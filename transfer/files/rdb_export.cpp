@@ -1,0 +1,230 @@
+#include "transfer/files/rdb_export.h"
+
+#include <fmt/core.h>
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "common/base/text.h"
+#include "common/formats/crc64.h"
+#include "common/formats/rdb_writer.h"
+#include "dataserver/backup/stream_items.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr std::size_t kExportPieceBytes = limits::kMiB;
+
+rdb::Type exported_type(ValueType type) {
+  switch (type) {
+    case ValueType::kList:
+      return rdb::Type::kList;
+    case ValueType::kSet:
+      return rdb::Type::kSet;
+    case ValueType::kZset:
+      return rdb::Type::kZset;
+    case ValueType::kHash:
+      return rdb::Type::kHash;
+    case ValueType::kStream:
+      return rdb::Type::kStream;
+    case ValueType::kString:
+      break;
+  }
+  return rdb::Type::kString;
+}
+
+// What stands in front of a value: the bytes of a string, or the elements of a collection.
+std::uint64_t exported_count(const Record& record) {
+  if (record.type != ValueType::kString)
+    return record.items.size() / (type_row(record.type).has_pairs ? 2 : 1);
+  std::uint64_t bytes = 0;
+  for (const std::string_view item : record.items) bytes += item.size();
+  return bytes;
+}
+
+// False if they are malformed. Precondition: it is no stream.
+bool export_items(const Record& record, rdb::Writer& out) {
+  for (std::size_t i = 0; i < record.items.size(); ++i) {
+    const std::string_view item = record.items[i];
+    const bool is_score = record.type == ValueType::kZset && i % 2 == 1;  // the same 8 bytes in both formats
+    if (is_score && item.size() != sizeof(double)) return false;
+    if (is_score || record.type == ValueType::kString) {
+      out.raw(item);
+    } else {
+      out.text(item);
+    }
+  }
+  return true;
+}
+
+class ExportedStream {
+ public:
+  // False if the item is malformed, or out of place.
+  bool add(std::string_view bytes) {
+    const std::optional<StreamItem> item = decode_stream_item(bytes);
+    if (!item) return false;
+    const rdb::EntryId id{item->id.ms, item->id.number};
+    switch (item->kind) {
+      case StreamItem::Kind::kHead:
+        state_.last = id;
+        state_.max_deleted = {item->max_deleted.ms, item->max_deleted.number};
+        state_.added = item->count;
+        return true;
+      case StreamItem::Kind::kEntry:
+        return add_entry(id, item->rest);
+      case StreamItem::Kind::kGroup:
+        state_.groups.push_back({.name = std::string(item->rest),
+                                 .last = id,
+                                 .read = static_cast<std::int64_t>(item->count - 1)});
+        consumers_.clear();
+        return true;
+      case StreamItem::Kind::kConsumer:
+        if (state_.groups.empty()) return false;
+        state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
+        return consumers_.emplace(item->consumer, consumers_.size()).second;
+      case StreamItem::Kind::kPending:
+        break;
+    }
+    const auto consumer = consumers_.find(item->consumer);
+    if (consumer == consumers_.end()) return false;
+    state_.groups.back().pending.push_back({id, consumer->second, item->time, item->count});
+    return true;
+  }
+
+  void finish(rdb::Writer& out) { writer_.finish(state_, out); }
+
+ private:
+  bool add_entry(const rdb::EntryId& id, std::string_view encoded) {
+    if (id <= std::exchange(top_, id) || id > state_.last || !StreamFields::check(encoded)) return false;
+    fields_.clear();
+    StreamFields::visit(
+        encoded, [this](std::uint64_t count) { fields_.reserve(count); },
+        [this](std::string_view field) { fields_.push_back(field); });
+    writer_.add(id, fields_);
+    return true;
+  }
+
+  rdb::StreamWriter writer_;
+  rdb::StreamState state_;
+  rdb::EntryId top_;
+  std::map<std::uint32_t, std::size_t> consumers_;  // of the last group: their indexes, by number
+  std::vector<std::string_view> fields_;
+};
+
+// A value whose last part has not come yet.
+struct ExportedValue {
+  std::uint64_t count = 0;
+  rdb::Writer body;
+  ExportedStream stream;
+
+  bool add(const Record& record) {
+    count += exported_count(record);
+    if (record.type != ValueType::kStream) return export_items(record, body);
+    for (const std::string_view item : record.items) {
+      if (!stream.add(item)) return false;
+    }
+    if (record.is_last) stream.finish(body);
+    return true;
+  }
+};
+
+Error cannot_export(std::string_view key, std::string_view why) {
+  return {fmt::format("the key \"{}\" cannot be exported: {}", printable(key), why)};
+}
+
+class RdbFileExport final : public RdbExport {
+ public:
+  RdbFileExport(Write write, UnixMs created_at) : write_(std::move(write)) {
+    out_.raw(fmt::format("REDIS{:04}", rdb::kVersion));
+    out_.opcode(rdb::Opcode::kField);
+    out_.text("ctime");
+    out_.text(std::to_string(created_at / 1000));
+  }
+
+  Result<void> take(const Record& record) override {
+    INVARIANT(record.database != kOneRedisSource);
+    if (type_row(record.type).has_pairs && record.items.size() % 2 != 0)
+      return cannot_export(record.key, "its items are not in pairs");
+    if (!record.is_first || !record.is_last || record.type == ValueType::kStream) return take_part(record);
+    if (begin_key(record, exported_count(record)) && !export_items(record, out_))
+      return cannot_export(record.key, "its items are malformed");
+    return flush_if_full();
+  }
+
+  Result<void> take_library(std::string_view code) override {
+    out_.library(code);
+    return flush_if_full();
+  }
+
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit /*reason*/,
+                           std::string_view detail) override {
+    return cannot_export(key, detail);
+  }
+
+  Result<void> finish() override {
+    if (!open_.empty()) return cannot_export(open_.begin()->first.second, "its last part is missing");
+    out_.opcode(rdb::Opcode::kEnd);
+    out_.little(rdb::crc64(out_.bytes(), checksum_), sizeof checksum_);
+    return write_(out_.take());
+  }
+
+ private:
+  Result<void> take_part(const Record& record) {
+    const auto [place, is_new] = open_.try_emplace({record.database, std::string(record.key)});
+    if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
+    if (!place->second.add(record)) return cannot_export(record.key, "its items are malformed");
+    if (!record.is_last) return {};
+    const ExportedValue value = std::move(place->second);
+    open_.erase(place);
+    if (!begin_key(record, value.count)) return {};
+    for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
+      out_.raw(value.body.bytes().substr(at, kExportPieceBytes));
+      if (Result<void> flushed = flush_if_full(); !flushed) return flushed;
+    }
+    return {};
+  }
+
+  // Writes all that precedes the items. False for an empty collection, which is no key.
+  bool begin_key(const Record& record, std::uint64_t count) {
+    if (count == 0 && record.type != ValueType::kString) return false;
+    if (std::exchange(database_, record.database) != record.database) {
+      out_.opcode(rdb::Opcode::kDatabase);
+      out_.length(record.database);
+    }
+    if (record.deadline != kNoDeadline) {
+      out_.opcode(rdb::Opcode::kDeadlineMs);
+      out_.little(static_cast<std::uint64_t>(record.deadline), sizeof(UnixMs));
+    }
+    if (record.idle_s > 0) {
+      out_.opcode(rdb::Opcode::kIdle);
+      out_.length(record.idle_s);
+    }
+    out_.type(exported_type(record.type));
+    out_.text(record.key);
+    if (record.type != ValueType::kStream) out_.length(count);
+    return true;
+  }
+
+  Result<void> flush_if_full() {
+    if (out_.bytes().size() < kExportPieceBytes) return {};
+    checksum_ = rdb::crc64(out_.bytes(), checksum_);
+    return write_(out_.take());
+  }
+
+  Write write_;
+  rdb::Writer out_;
+  std::uint64_t checksum_ = 0;                 // of what was flushed
+  SourceDatabase database_ = kOneRedisSource;  // none is selected at first
+  std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
+};
+
+}  // namespace
+
+std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at) {
+  return std::make_unique<RdbFileExport>(std::move(write), created_at);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,242 @@
+#include "transfer/files/rdb_records.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "common/base/text.h"
+#include "common/formats/dump_payload.h"
+#include "common/formats/rdb_file.h"
+#include "dataserver/backup/stream_items.h"
+#include "dataserver/backup/value_items.h"
+#include "transfer/base/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// The different warnings of one file, which may name any number of modules.
+constexpr std::size_t kRdbWarningsMax = 64;
+
+ValueType record_type_of(rdb::Type type) {
+  switch (type) {
+    case rdb::Type::kList:
+      return ValueType::kList;
+    case rdb::Type::kSet:
+      return ValueType::kSet;
+    case rdb::Type::kHash:
+      return ValueType::kHash;
+    case rdb::Type::kZset:
+      return ValueType::kZset;
+    case rdb::Type::kStream:
+      return ValueType::kStream;
+    case rdb::Type::kString:
+    case rdb::Type::kOther:  // which yields no record
+      break;
+  }
+  return ValueType::kString;
+}
+
+StreamId stream_id_of(const rdb::EntryId& id) {
+  return {id.ms, id.number};
+}
+
+// Collects the items of each value, and gives them to the sink in parts.
+class RdbRecordMaker final : public rdb::FileVisitor {
+ public:
+  explicit RdbRecordMaker(RecordSink& sink) : sink_(sink) {}
+
+  const std::optional<Error>& sink_error() const { return sink_error_; }
+  SourceDatabase stream_database() const { return stream_database_; }
+
+  void begin_record(const Record& key, rdb::Type type) {
+    record_ = key;
+    record_.type = record_type_of(type);
+    record_.is_first = true;
+  }
+
+  void begin_key(const rdb::Key& key) override {
+    constexpr std::uint64_t kIdleMax = std::numeric_limits<std::uint32_t>::max();
+    begin_record({.database = key.database,
+                  .key = key.name,
+                  .deadline = key.deadline ? std::max<UnixMs>(*key.deadline, 1) : kNoDeadline,
+                  .idle_s = static_cast<std::uint32_t>(std::min(key.idle_s, kIdleMax)),
+                  .items = {}},
+                 key.type);
+  }
+
+  bool end_key() override { return ends_.empty() || give_collected(true); }
+
+  bool string_piece(std::string_view piece, bool is_last) override { return give({&piece, 1}, is_last); }
+
+  bool item(const rdb::Item& item) override {
+    if (!make_room()) return false;
+    collect(item.name);
+    if (record_.type == ValueType::kHash) collect(item.value);
+    if (record_.type == ValueType::kZset) collect(score_item(item.score).view());
+    return true;
+  }
+
+  bool stream(const rdb::Stream& stream) override {
+    warn_of(stream.losses);
+    const StreamItem head{.id = stream_id_of(stream.last),
+                          .max_deleted = stream_id_of(stream.max_deleted),
+                          .count = stream.added,
+                          .rest = {}};
+    ByteBuffer encoded;
+    const auto add_entry = [&](const rdb::EntryId& id, std::span<const std::string_view> fields) {
+      encoded.clear();
+      StreamFields::encode(encoded, fields);
+      StreamItem entry = item_of(StreamItem::Kind::kEntry, id);
+      entry.rest = encoded.view();
+      return add(entry);
+    };
+    return add(head) && stream.visit_entries(add_entry) &&
+           std::all_of(stream.groups.begin(), stream.groups.end(),
+                       [this](const rdb::Group& group) { return add(group); });
+  }
+
+  bool unfit(rdb::Unfit reason, std::string_view detail) override {
+    const Misfit misfit = reason == rdb::Unfit::kFieldDeadlines ? Misfit::kFieldDeadlines
+                          : reason == rdb::Unfit::kTooLarge     ? Misfit::kTooLarge
+                                                                : Misfit::kModule;
+    return passed(sink_.take_misfit(record_.database, record_.key, misfit, detail));
+  }
+
+  bool library(std::string_view code) override { return passed(sink_.take_library(code)); }
+
+  void field(std::string_view name, std::string_view value) override {
+    if (name == "lua") skipped("the cache of Lua scripts");
+    if (name != "repl-stream-db") return;
+    const std::int64_t number = parse_int64(value).value_or(0);
+    if (number >= 0 && number < kOneRedisSource) stream_database_ = static_cast<SourceDatabase>(number);
+  }
+
+  void skipped(std::string_view what) override { warn(fmt::format("{} is left out", what)); }
+
+ private:
+  static StreamItem item_of(StreamItem::Kind kind, const rdb::EntryId& id) {
+    StreamItem item;
+    item.kind = kind;
+    item.id = stream_id_of(id);
+    return item;
+  }
+
+  bool passed(const Result<void>& result) {
+    if (!result) sink_error_ = result.error();
+    return result.ok();
+  }
+
+  void warn(std::string_view text) {
+    if (warnings_.size() < kRdbWarningsMax && !warnings_.contains(text))
+      sink_.warn(*warnings_.emplace(text).first);
+  }
+
+  void warn_of(const rdb::StreamLosses& losses) {
+    if (losses.active_times)
+      warn("streams lose the times when their consumers were last active (inactive in XINFO)");
+    if (losses.producers) warn("streams lose the IDs of their idempotent producers (XADD with IDMP)");
+    if (losses.released_entries)
+      warn("stream entries that XNACK has released stay pending, for a consumer with an empty name");
+  }
+
+  bool give(std::span<const std::string_view> items, bool is_last) {
+    record_.items = items;
+    record_.is_last = is_last;
+    const bool is_taken = passed(sink_.take(record_));
+    record_.is_first = false;
+    return is_taken;
+  }
+
+  bool give_collected(bool is_last) {
+    views_.clear();
+    std::size_t start = 0;
+    for (const std::size_t end : ends_) {
+      views_.emplace_back(bytes_.data() + start, end - start);
+      start = end;
+    }
+    const bool is_taken = give(views_, is_last);
+    bytes_.clear();
+    ends_.clear();
+    return is_taken;
+  }
+
+  // A part is given only when another item follows, so the last one is never empty. Empty items count, too.
+  bool make_room() {
+    return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::kRecordBytes ||
+           give_collected(false);
+  }
+
+  void collect(std::string_view item) {
+    bytes_ += item;
+    ends_.push_back(bytes_.size());
+  }
+
+  bool add(const StreamItem& item) {
+    if (!make_room()) return false;
+    collect(encode_stream_item(item));
+    return true;
+  }
+
+  bool add(const rdb::Group& group) {
+    StreamItem about = item_of(StreamItem::Kind::kGroup, group.last);
+    about.count = static_cast<std::uint64_t>(group.read + 1);
+    about.rest = group.name;
+    if (!add(about)) return false;
+    StreamItem item = item_of(StreamItem::Kind::kConsumer, {});
+    for (const rdb::Consumer& consumer : group.consumers) {
+      ++item.consumer;
+      item.time = consumer.seen_at;
+      item.rest = consumer.name;
+      if (!add(item)) return false;
+    }
+    for (const rdb::Pending& pending : group.pending) {
+      item = item_of(StreamItem::Kind::kPending, pending.id);
+      item.consumer = static_cast<std::uint32_t>(pending.consumer + 1);
+      item.time = pending.delivered_at;
+      item.count = pending.deliveries;
+      if (!add(item)) return false;
+    }
+    return true;
+  }
+
+  RecordSink& sink_;
+  Record record_;
+  std::string bytes_;              // of the collected items
+  std::vector<std::size_t> ends_;  // of each of them
+  std::vector<std::string_view> views_;
+  std::set<std::string, std::less<>> warnings_;
+  std::optional<Error> sink_error_;
+  SourceDatabase stream_database_ = 0;
+};
+
+}  // namespace
+
+Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink) {
+  // The function may have a state that the caller goes on with, so it is not copied.
+  rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
+  RdbRecordMaker maker(sink);
+  const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
+  if (!checksum) return maker.sink_error().value_or(checksum.error());
+  return RdbSummary{.bytes = in.offset(),
+                    .checksum = *checksum,
+                    .rest = std::string(in.rest()),
+                    .stream_database = maker.stream_database()};
+}
+
+Result<void> read_dump(std::string_view payload, const Record& key, RecordSink& sink) {
+  const dumps::Reader reader(payload, {.piece_bytes = limits::kRecordBytes});
+  if (!reader.is_intact()) return Error{"the DUMP payload has a wrong checksum"};
+  RdbRecordMaker maker(sink);
+  maker.begin_record(key, reader.type().value_or(rdb::Type::kOther));
+  Result<void> read = reader.read(maker);
+  if (read) maker.end_key();
+  if (const std::optional<Error>& error = maker.sink_error()) return *error;
+  return read;
+}
+
+}  // namespace ringhold::transfer
