@@ -115,6 +115,25 @@ groups:
           description: Its log says whether backups fail or take that long. With --backup-interval above an hour, raise the limit of this alert.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/operations#backups-of-caches
 
+      # --- Backups of the cluster (ringhold backup) ---
+      - alert: RingholdArchiveStale
+        expr: max by (job) (ringhold_archive_age_seconds and ringhold_archive_follows == 1) > 60
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The archive that should get every write is {{ $value | humanizeDuration }} behind. Newer writes are in no backup.
+          description: See whether `ringhold backup --follow` still runs, and what it reports. Started again, it catches up from the shards' logs.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#the-age-of-backups
+
+      - alert: RingholdNewestBackupOld
+        expr: max by (job) (ringhold_archive_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The newest backup of the cluster is {{ $value | humanizeDuration }} old.
+          description: Run `ringhold backup`, and find out why its schedule did not. If you back up less than daily, raise the limit of this alert.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#the-age-of-backups
+
       # --- Edits of the cluster ---
       - alert: RingholdServersFileRefused
         expr: ringhold_servers_file_error == 1

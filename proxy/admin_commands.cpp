@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
@@ -226,12 +227,17 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
     cluster.shards = topology->shards.size();
   }
   const RouterFigures& router = workers.upstream.totals;
-  const std::vector<std::pair<std::string, std::string>> extra = {
+  std::vector<std::pair<std::string, std::string>> extra = {
       {"upstream_requests", std::to_string(router.requests)},
       {"upstream_retries", std::to_string(router.retries)},
       {"upstream_deadlines_passed", std::to_string(router.expired)},
       {"upstream_uncertain_writes", std::to_string(router.uncertain)},
       {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
+  if (asked.status != nullptr) {
+    const std::vector<ShardStatus>& shards = asked.status->shards;
+    const auto has_job = [](const ShardStatus& shard) { return shard.job.has_value(); };
+    add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
+  }
   StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
   const ScriptTexts::Figures scripts = worker_.host().scripts().figures();
   store.scripts = scripts.count;

@@ -74,6 +74,10 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   status.databases = leader.databases;
   status.ops = found->second.ops;
   status.release_level = leader.log_level;
+  const TransferFigures& transfers = leader.transfers;
+  status.archive = archive_status(transfers.backup_at, transfers.is_followed, world_.clock.wall_ms());
+  if (!transfers.job_phase.empty())
+    status.job = JobStatus{transfers.job_title, transfers.job_phase, transfers.job_error};
   const KeyFigures use = use_.of(shard.name);
   status.use = {use.hits, use.misses, use.expired, use.evicted};
   const UnixMs ahead = link.log_time() - world_.clock.wall_ms();

@@ -76,6 +76,24 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
   out.family("ringhold_servers_file_pending", Kind::kGauge,
              "Whether servers.json has a change that is not applied yet.")
       .sample(status.pending && !refused ? 1 : 0);
+  write_archive_metrics(out, archive_of(status.shards));
+}
+
+void write_archive_metrics(MetricsWriter& out, const ArchiveStatus& archive) {
+  out.family("ringhold_archive_follows", Kind::kGauge,
+             "Whether an archive is meant to get every write (ringhold backup --follow).")
+      .sample(archive.follows ? 1 : 0);
+  if (!archive.age_ms) return;
+  out.family("ringhold_archive_age_seconds", Kind::kGauge,
+             "Age of the newest moment that a backup can restore; absent if there has been no backup.")
+      .sample(static_cast<double>(*archive.age_ms) / 1000);
+}
+
+void add_archive_info(std::vector<std::pair<std::string, std::string>>& fields, const ArchiveStatus& archive,
+                      bool has_open_job) {
+  fields.emplace_back("archive_age_seconds", std::to_string(archive.age_ms ? *archive.age_ms / 1000 : -1));
+  fields.emplace_back("archive_follows", archive.follows ? "1" : "0");
+  fields.emplace_back("load_job_open", has_open_job ? "1" : "0");
 }
 
 Result<void> check_ready(const ClusterStatus& status) {

@@ -1,6 +1,10 @@
 // The cluster as one process sees it: metrics for Prometheus, and the check behind READY.
 #pragma once
 
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "cluster/admin/cluster_status.h"
 #include "common/base/metrics_writer.h"
 #include "common/base/result.h"
@@ -9,6 +13,12 @@ namespace ringhold {
 
 // ringhold_shard_… and ringhold_servers_file_…; names and labels: docs/metrics.md.
 void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status);
+
+// ringhold_archive_…: of a shard at its leader, of the cluster at a proxy.
+void write_archive_metrics(MetricsWriter& out, const ArchiveStatus& archive);
+// The same as fields of INFO.
+void add_archive_info(std::vector<std::pair<std::string, std::string>>& fields, const ArchiveStatus& archive,
+                      bool has_open_job);
 
 // An error if some shard does not answer; it names them.
 Result<void> check_ready(const ClusterStatus& status);

@@ -57,7 +57,8 @@ Json shard_json(const ShardStatus& shard) {
           {"time_ahead_ms", shard.time_ahead_ms},
           {"release_level", shard.release_level},
           {"max_bytes", number_or_null(shard.max_bytes)},
-          {"databases", databases_json(shard.databases)}};
+          {"databases", databases_json(shard.databases)},
+          {"backup_age_ms", number_or_null(shard.archive.age_ms)}};
 }
 
 // The totals of the shards whose figures are known, and the names of the others.
@@ -116,7 +117,36 @@ Json pending_json(const std::optional<PendingEdit>& pending) {
   return {{"file", pending->file}, {"error", pending->error}, {"note", pending->note}};
 }
 
+Json archive_json(const ArchiveStatus& archive) {
+  return {{"age_ms", number_or_null(archive.age_ms)}, {"follows", archive.follows}};
+}
+
+// All shards have the same job; one at which it has failed says most about it.
+Json job_json(const std::vector<ShardStatus>& shards) {
+  const JobStatus* job = nullptr;
+  for (const ShardStatus& shard : shards) {
+    if (shard.job && (job == nullptr || (job->error.empty() && !shard.job->error.empty()))) job = &*shard.job;
+  }
+  if (job == nullptr) return nullptr;
+  return {{"title", job->title}, {"phase", job->phase}, {"error", job->error}};
+}
+
 }  // namespace
+
+ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now) {
+  if (backup_at == 0) return {std::nullopt, follows};
+  // The archiver's clock may be ahead.
+  return {std::max<std::int64_t>(0, now - backup_at), follows};
+}
+
+ArchiveStatus archive_of(const std::vector<ShardStatus>& shards) {
+  ArchiveStatus all;
+  for (const ShardStatus& shard : shards) {
+    all.age_ms = std::max(all.age_ms, shard.archive.age_ms);
+    all.follows = all.follows || shard.archive.follows;
+  }
+  return all;
+}
 
 ClusterStatus status_of_topology(const Topology* topology) {
   ClusterStatus status;
@@ -189,7 +219,9 @@ std::string cluster_status_json(const ClusterStatus& status) {
                          {"migration", migration_json(status)},
                          {"left", left_json(status.left)},
                          {"given_up", given_up_json(status.given_up)},
-                         {"pending", pending_json(status.pending)}};
+                         {"pending", pending_json(status.pending)},
+                         {"backup", archive_json(archive_of(status.shards))},
+                         {"job", job_json(status.shards)}};
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

@@ -9,6 +9,7 @@
 
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
+#include "common/base/ids.h"
 #include "common/base/release_level.h"
 
 namespace ringhold {
@@ -27,6 +28,21 @@ struct ReplicaStatus {
   // Its keys differ from those of other replicas; how often that was found since its start.
   bool differs = false;
   std::uint64_t differences = 0;
+};
+
+// The newest backup that `ringhold backup` has made.
+struct ArchiveStatus {
+  std::optional<std::int64_t> age_ms;  // of the newest moment that it can restore; nullopt: there is none
+  bool follows = false;                // an archive is meant to get every write
+};
+// `backup_at`: 0 if there has been no backup.
+ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now);
+
+// A restore or import that has begun, and has neither ended nor been given up.
+struct JobStatus {
+  std::string title;  // "import redis://old:6379"
+  std::string phase;  // "begun", "loading", "readable"
+  std::string error;  // why it cannot go on; empty if it can
 };
 
 struct ShardStatus {
@@ -60,6 +76,8 @@ struct ShardStatus {
   // The release level that all its replicas support (common/base/release_level.h).
   ReleaseLevel release_level = kFirstLevel;
   std::vector<DatabaseFigures> databases = {};  // whole ones that have keys
+  ArchiveStatus archive = {};
+  std::optional<JobStatus> job = {};
 };
 
 // Slots that still have to move from one shard to another, with their keys.
@@ -107,6 +125,9 @@ struct ClusterStatus {
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.
 ClusterStatus status_of_topology(const Topology* topology);
+// The cluster's backup is as old as that of the shard that is furthest behind. Shards without one do not
+// count: the keys of a shard that was added later are in the backup of the others.
+ArchiveStatus archive_of(const std::vector<ShardStatus>& shards);
 // The slots that still have to move according to `topology`, with estimates from the figures of `shards`.
 std::vector<MoveStatus> moves_of(const Topology& topology, const std::vector<ShardStatus>& shards);
 std::uint32_t slots_in(const std::vector<MoveStatus>& moves);
@@ -117,10 +138,11 @@ std::string move_plan_json(const std::vector<MoveStatus>& moves);
 // {"cluster", "epoch", "generation", "authority", "shards": [{"name", "share", "slots", "keys", "bytes",
 // "ops", "hits", "misses", "expired", "evicted", "weight", "replicas": [{"addr", "role", "state", "term",
 // "lag", "lag_bytes", "differs", "differences"}], "last_failover": null | {"ago_ms", "took_ms"},
-// "time_ahead_ms", "release_level"}], "total": {"keys", "bytes", "ops", "without": [names of the shards whose
-// figures are not known]}, "migration": null | {"slots", "moves": [{"from", "to", "slots", "keys", "bytes"}],
-// "paused", "waits": [why slots do not move]}, "left": [{"name", "replicas"}], "given_up": [{"name",
-// "replicas", "keys"}], "pending": null | {"file", "error", "note"}} on one line. "share" is the part of all
+// "time_ahead_ms", "release_level", "backup_age_ms"}], "total": {"keys", "bytes", "ops", "without": [names of
+// the shards whose figures are not known]}, "migration": null | {"slots", "moves": [{"from", "to", "slots",
+// "keys", "bytes"}], "paused", "waits": [why slots do not move]}, "left": [{"name", "replicas"}], "given_up":
+// [{"name", "replicas", "keys"}], "pending": null | {"file", "error", "note"}, "backup": {"age_ms": null |
+// number, "follows"}, "job": null | {"title", "phase", "error"}} on one line. "share" is the part of all
 // slots, 0..1. Text that is not UTF-8 is shown with replacement characters.
 std::string cluster_status_json(const ClusterStatus& status);
 

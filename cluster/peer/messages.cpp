@@ -68,6 +68,24 @@ bool has_payload(const EditMessage& message) {
   return message.ask == EditAsk::kHandOver || message.ask == EditAsk::kArrival;
 }
 
+void write_transfers(WireWriter& out, const TransferFigures& transfers) {
+  out.varint(static_cast<std::uint64_t>(transfers.backup_at));
+  out.u8(transfers.is_followed ? 1 : 0);
+  out.bytes(transfers.job_phase);
+  out.bytes(transfers.job_title);
+  out.bytes(transfers.job_error);
+}
+
+TransferFigures read_transfers(WireReader& in) {
+  TransferFigures transfers;
+  transfers.backup_at = std::max<UnixMs>(0, static_cast<UnixMs>(in.varint()));
+  transfers.is_followed = in.u8() != 0;
+  transfers.job_phase = in.bytes();
+  transfers.job_title = in.bytes();
+  transfers.job_error = in.bytes();
+  return transfers;
+}
+
 }  // namespace
 
 void write_version(WireWriter& out, const TopologyVersion& version) {
@@ -262,8 +280,9 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_tail =
-      message.differs || message.differences > 0 || message.ping != 0 || message.resident_bytes > 0;
+  const bool has_transfers = message.transfers != TransferFigures{};
+  const bool has_tail = message.differs || message.differences > 0 || message.ping != 0 ||
+                        message.resident_bytes > 0 || has_transfers;
   const bool is_first = message.log_level == kFirstLevel && message.waits.empty() &&
                         message.databases.empty() && message.eviction.empty() && !message.is_busy &&
                         !message.refuses_keys && !message.refuses_data && !has_tail;
@@ -287,6 +306,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   writer.u8(message.differs ? 1 : 0);
   for (const std::uint64_t figure : {message.differences, message.ping, message.resident_bytes})
     writer.varint(figure);
+  if (has_transfers) write_transfers(writer, message.transfers);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -335,6 +355,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.differs = in.left() > 0 && in.u8() != 0;
   for (std::uint64_t* figure : {&message.differences, &message.ping, &message.resident_bytes})
     *figure = in.left() > 0 ? in.varint() : 0;
+  message.transfers = in.left() > 0 ? read_transfers(in) : TransferFigures{};
   return in.ok();
 }
 

@@ -171,6 +171,16 @@ struct FollowerLag {
   bool operator==(const FollowerLag&) const = default;
 };
 
+// What a shard knows of its backups, and of the restore or import that is filling it.
+struct TransferFigures {
+  UnixMs backup_at = 0;      // the newest moment that a backup can restore, by the archiver's clock; 0: none
+  bool is_followed = false;  // an archive is meant to get every write
+  std::string job_phase;     // "begun", "loading" or "readable"; empty: no job is open
+  std::string job_title;     // "import redis://old:6379"
+  std::string job_error;     // why the job cannot go on; empty if it can
+  bool operator==(const TransferFigures&) const = default;
+};
+
 struct PongMessage {
   TopologyVersion version;
   UnixMs log_time = 0;
@@ -207,6 +217,7 @@ struct PongMessage {
   // The number of the Ping that it answers, if that has one; then also the resident memory of the process.
   std::uint64_t ping = 0;
   std::uint64_t resident_bytes = 0;
+  TransferFigures transfers = {};
 };
 
 struct TopologyMessage {

@@ -253,6 +253,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.differs = replica()->consistency().differs;
     pong.differences = replica()->consistency().differences;
   }
+  pong.transfers = info_.transfers();
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

@@ -2,10 +2,18 @@
 
 #include <algorithm>
 
+#include "cluster/admin/cluster_metrics.h"
 #include "common/base/limits.h"
 #include "dataserver/session/parameters.h"
 
 namespace ringhold {
+
+namespace {
+
+// Of a job's title and of its error, which are in every pong: enough for a few sentences.
+constexpr std::size_t kJobTextBytesMax = 500;
+
+}  // namespace
 
 bool ServerInfo::is_alive(const raft::Progress& follower) const {
   return clock_.turn_time() - follower.heard_at < limits::kPeerHeardOfLate;
@@ -16,6 +24,25 @@ BackupState ServerInfo::backup_state() const {
   BackupState state;
   state.changes_since = shard_.store().changes();
   return state;
+}
+
+TransferFigures ServerInfo::transfers() const {
+  TransferFigures figures;
+  figures.backup_at = shard_.state().claims().backup_at();
+  figures.is_followed = shard_.state().claims().is_followed();
+  const std::optional<LoadJob>& job = shard_.state().loader().job();
+  if (!job || !job->is_open()) return figures;
+  figures.job_phase = job->phase == LoadPhase::kBegun     ? "begun"
+                      : job->phase == LoadPhase::kLoading ? "loading"
+                                                          : "readable";
+  figures.job_title = job->spec.title.substr(0, kJobTextBytesMax);
+  figures.job_error = job->error.substr(0, kJobTextBytesMax);
+  return figures;
+}
+
+ArchiveStatus ServerInfo::archive() const {
+  const ArchiveClaims& claims = shard_.state().claims();
+  return archive_status(claims.backup_at(), claims.is_followed(), clock_.wall_ms());
 }
 
 ReplicationFigures ServerInfo::replication_info() const {
@@ -82,6 +109,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
     info.extra.emplace_back("replica_differences", std::to_string(consistency.differences));
     info.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
   }
+  add_archive_info(info.extra, archive(), /*has_open_job=*/!transfers().job_phase.empty());
   info.backup = backup_state();
   info.replication = replication_info();
   return info;
@@ -162,6 +190,9 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.use = {stats.hits, stats.misses, stats.expired, stats.evicted};
     shard.replicas = replica_statuses();
     shard.release_level = shard_.log_level();
+    shard.archive = archive();
+    if (const TransferFigures own = transfers(); !own.job_phase.empty())
+      shard.job = JobStatus{own.job_title, own.job_phase, own.job_error};
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
   return status;
@@ -199,6 +230,7 @@ std::vector<FollowerLag> ServerInfo::follower_lags() const {
 }
 
 void ServerInfo::write_replica_metrics(MetricsWriter& out) const {
+  if (shard_.leads() && !shard_.follows()) write_archive_metrics(out, archive());
   if (replica() == nullptr || replica()->core() == nullptr) return;
   using Kind = MetricsWriter::Kind;
   const raft::Core& core = *replica()->core();

@@ -38,13 +38,16 @@ class ServerInfo {
                                         ReplyWriter& reply) const;
   // Empty if this server does not lead.
   std::vector<FollowerLag> follower_lags() const;
-  // Writes nothing unless there is a replica that has started.
+  // The shard's newest backup and its open job.
+  TransferFigures transfers() const;
+  // The age of the backup if this server leads, and the figures of its replica once that has started.
   void write_replica_metrics(MetricsWriter& out) const;
 
  private:
   const Replica* replica() const { return durable_ != nullptr ? durable_->replica() : nullptr; }
   bool is_alive(const raft::Progress& follower) const;
   BackupState backup_state() const;
+  ArchiveStatus archive() const;
   ReplicationFigures replication_info() const;
   ReplicaStatus replica_status(const raft::Member& member) const;
   std::vector<ReplicaStatus> replica_statuses() const;

@@ -73,6 +73,14 @@ CASES = {
             'ringhold_changes_since_backup{job="ringhold", instance="s:2"}': "0x40",
         },
     ),
+    "RingholdArchiveStale": (
+        {f"ringhold_archive_age_seconds{SERVER}": "5x30 65+60x10", f"ringhold_archive_follows{SERVER}": "1x41"},
+        {f"ringhold_archive_age_seconds{SERVER}": "5x40", f"ringhold_archive_follows{SERVER}": "1x40"},
+    ),
+    "RingholdNewestBackupOld": (
+        {f"ringhold_archive_age_seconds{PROXY}": f"{26 * 3600}+60x40", f"ringhold_archive_follows{PROXY}": "0x40"},
+        {f"ringhold_archive_age_seconds{PROXY}": f"{DAY}+60x40", f"ringhold_archive_follows{PROXY}": "0x40"},
+    ),
     "RingholdServersFileRefused": ({f"ringhold_servers_file_error{PROXY}": "1x40"}, {f"ringhold_servers_file_error{PROXY}": "0x40"}),
     "RingholdEditPending": ({f"ringhold_servers_file_pending{PROXY}": "1x40"}, {f"ringhold_servers_file_pending{PROXY}": "1x9 0 1x9 0 1x9 0x10"}),
     "RingholdSlotsStuck": ({f"ringhold_slots_to_move{PROXY}": "500x40"}, {f"ringhold_slots_to_move{PROXY}": "5000-100x40"}),

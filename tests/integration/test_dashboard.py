@@ -221,6 +221,24 @@ def a_certificate_that_expires_is_shown():
 
 
 @case()
+def backups_and_jobs_are_shown():
+    with made_up(names_of(2)) as (page, mock):
+        assert "backup none" in page.text("#facts"), page.text("#facts")
+        for age_ms, follows, fact in ((5 * 3600_000, False, "backup 5 h 0 min old"), (4000, True, "backup 4 s old, follows")):
+            mock.state.backup = {"age_ms": age_ms, "follows": follows}
+            page.wait(lambda: fact in page.text("#facts"), fact)
+            assert page.text("#alerts") == ""
+        mock.state.backup = {"age_ms": 61_000, "follows": True}
+        mock.state.job = {"title": "import redis://old:6379", "phase": "readable", "error": ""}
+        page.wait("document.querySelectorAll('.alert').length === 2", "two alerts")
+        for part in ("more than a minute behind", "import redis://old:6379", "import --finish", "--abort"):
+            assert part in page.text("#alerts"), page.text("#alerts")
+        mock.state.job = {"title": "import dump.rdb", "phase": "loading", "error": "key 'big' is too large"}
+        page.wait(lambda: "key 'big' is too large" in page.text("#alerts"), "the job's error")
+        check_clean(page, mock.url)
+
+
+@case()
 def epochs_are_told():
     with made_up(names_of(3)) as (page, mock):
         with mock.state.lock:

@@ -72,6 +72,8 @@ BACKUP = {
     "ringhold_backup_last_failed": ("gauge", set()),
     "ringhold_changes_since_backup": ("gauge", set()),
 }
+# At proxies and leaders; the age only once there has been a backup.
+ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_archive_age_seconds": ("gauge", set())}
 PROXY = {
     "ringhold_shard_up": ("gauge", {"shard"}),
     "ringhold_shard_slots": ("gauge", {"shard"}),
@@ -101,6 +103,6 @@ PROXY = {
 
 def series():
     """The names as queries use them."""
-    told = {**COMMON, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **PROXY}
+    told = {**COMMON, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **ARCHIVE, **PROXY}
     suffixes = {"histogram": ("_bucket", "_sum", "_count")}
     return {name + suffix for name, (kind, _) in told.items() for suffix in suffixes.get(kind, ("",))}

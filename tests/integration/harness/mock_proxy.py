@@ -69,6 +69,8 @@ class State:
         self.lock = threading.Lock()
         self.epoch = 1
         self.pending = None
+        self.backup = {"age_ms": None, "follows": False}
+        self.job = None
         self.migration = None
         self.left = []
         self.failing = {}  # path → the status that it is answered with
@@ -153,6 +155,8 @@ class State:
             "migration": self.migration,
             "left": self.left,
             "pending": self.pending,
+            "backup": self.backup,
+            "job": self.job,
         }
 
     def follower_states(self, shard):

@@ -36,11 +36,11 @@ TEST_CASE("cluster status: the document of `ringhold status --json`") {
       R"({"name":"a","share":0.25,"slots":4096,"keys":10,"bytes":2000,"ops":1.5,"hits":90,"misses":10,"expired":5,"evicted":2,"weight":3,)"
       R"("replicas":[{"addr":"127.0.0.1:9501","role":"leader","state":"up","term":3,"lag":0,"lag_bytes":0,"differs":false,"differences":0}],)"
       R"("last_failover":{"ago_ms":60000,"took_ms":410},"time_ahead_ms":3600000,"release_level":2,"max_bytes":4000,)"
-      R"("databases":[{"database":"3","keys":4,"bytes":800},{"database":"one-redis","keys":1,"bytes":100}]},)"
+      R"("databases":[{"database":"3","keys":4,"bytes":800},{"database":"one-redis","keys":1,"bytes":100}],"backup_age_ms":null},)"
       R"({"name":"b","share":0.75,"slots":12288,"keys":null,"bytes":null,"ops":null,"hits":null,"misses":null,"expired":null,)"
-      R"("evicted":null,"weight":1,"replicas":[],"last_failover":null,"time_ahead_ms":0,"release_level":1,"max_bytes":null,"databases":[]}],)"
+      R"("evicted":null,"weight":1,"replicas":[],"last_failover":null,"time_ahead_ms":0,"release_level":1,"max_bytes":null,"databases":[],"backup_age_ms":null}],)"
       R"("total":{"keys":10,"bytes":2000,"ops":1.5,"without":["b"]},)"
-      R"("migration":null,"left":[],"given_up":[],"pending":null})");
+      R"("migration":null,"left":[],"given_up":[],"pending":null,"backup":{"age_ms":null,"follows":false},"job":null})");
 }
 
 TEST_CASE("cluster status: what moves, and why it does not") {
@@ -67,6 +67,29 @@ TEST_CASE("cluster status: a pending edit, and text that is not UTF-8") {
   CHECK(document["pending"]["file"] == "servers.json");
   CHECK(document["pending"]["error"] == "line 3: \xEF\xBF\xBD");
   CHECK(document["pending"]["note"] == "say \"what\"");
+}
+
+TEST_CASE("cluster status: the backup is as old as that of the shard that is furthest behind") {
+  ClusterStatus status;
+  status.shards = {{.name = "a", .archive = archive_status(9000, true, 10'000)},
+                   {.name = "b", .archive = archive_status(4000, false, 10'000)},
+                   {.name = "added later", .archive = archive_status(0, false, 10'000)},
+                   {.name = "clock behind", .archive = archive_status(11'000, false, 10'000)}};
+  const auto document = nlohmann::json::parse(cluster_status_json(status));
+  CHECK(document["backup"].dump() == R"({"age_ms":6000,"follows":true})");
+  CHECK(document["shards"][0]["backup_age_ms"] == 1000);
+  CHECK(document["shards"][2]["backup_age_ms"].is_null());
+  CHECK(document["shards"][3]["backup_age_ms"] == 0);
+}
+
+TEST_CASE("cluster status: a job that has failed at one shard is shown as failed") {
+  ClusterStatus status;
+  status.shards = {{.name = "a"},
+                   {.name = "b", .job = JobStatus{"import x", "loading", ""}},
+                   {.name = "c", .job = JobStatus{"import x", "loading", "too large"}},
+                   {.name = "d", .job = JobStatus{"import x", "loading", ""}}};
+  CHECK(cluster_status_json(status).ends_with(
+      R"("job":{"title":"import x","phase":"loading","error":"too large"}})"));
 }
 
 }  // namespace

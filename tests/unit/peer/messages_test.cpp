@@ -202,8 +202,10 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   PongMessage pong;
   pong.keys = 5;
   pong.log_level = kOwnLevel;
+  pong.transfers.backup_at = 9;  // what appends a field writes all before it
   REQUIRE(read_message(extended(PongMessage(pong), PeerMessage::kPong), pong));
   CHECK(pong.keys == 5);
+  CHECK(pong.transfers == TransferFigures{9, false, "", "", ""});
   JoinMessage join;
   CHECK(read_message(extended(JoinMessage{{}, {}, "10.0.0.1:9443"}, PeerMessage::kJoin), join));
   EditMessage edit;
@@ -306,6 +308,18 @@ TEST_CASE("messages: a pong names the ping that it answers, and tells of differe
   CHECK(read.differences == 2);
   CHECK(read.ping == 300);
   CHECK(read.resident_bytes == 5000);
+}
+
+TEST_CASE("messages: a pong tells of the newest backup and of the open job") {
+  PongMessage pong;
+  pong.transfers = {1'800'000'000'000, true, "loading", "import dump.rdb", "no memory"};
+  ByteBuffer out;
+  write_message(out, pong);
+  const std::string_view body = body_of(out, PeerMessage::kPong);
+  PongMessage read;
+  REQUIRE(read_message(body, read));
+  CHECK(read.transfers == pong.transfers);
+  CHECK_FALSE(read_message(body.substr(0, body.size() - 1), read));
 }
 
 TEST_CASE("messages: both sides of a link, pongs and those who join say a level, if it is not the first") {
