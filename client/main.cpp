@@ -7,12 +7,13 @@
 #include "client/modes/interactive_mode.h"
 #include "client/modes/latency_mode.h"
 #include "client/modes/options.h"
-#include "client/modes/password.h"
 #include "client/modes/scan_mode.h"
 #include "client/modes/session.h"
 #include "client/modes/stat_mode.h"
 #include "client/modes/status_mode.h"
+#include "client/modes/transfer_mode.h"
 #include "client/modes/whole_input.h"
+#include "common/cli/password.h"
 
 namespace ringhold::client {
 namespace {
@@ -74,6 +75,10 @@ int run(int argc, char** argv) {
   const auto parsed = parse_options(argc, argv);
   if (const int* code = std::get_if<int>(&parsed)) return *code;
   const auto& options = std::get<ClientOptions>(parsed);
+  if (options.transfer) {
+    const auto credentials = get_credentials(options);
+    return credentials ? run_transfer(options, *credentials) : report(credentials.error());
+  }
   const auto session = prepare(options);
   if (!session) return report(session.error());
   if (options.status) return options.watch ? watch_status(*session, *options.watch) : run_status(*session);

@@ -64,8 +64,9 @@ int run_one_shot(const Session& session, const std::vector<std::string>& args, c
   int code = kExitOk;
   for (std::uint32_t i = 0; i < std::max(repetition.count, 1U); ++i) {
     if (i > 0) (void)::poll(nullptr, 0, static_cast<int>(repetition.interval.count()));
-    const auto reply = (*connection)->call(args);
+    auto reply = (*connection)->call(args);
     if (!reply) return report(reply.error());
+    hide_echoed_url(*reply);
     if (!print(render_reply(*reply, args, session.output))) return kExitFailed;
     if (reply->is_error()) code = kExitFailed;
   }
@@ -182,12 +183,13 @@ class Pipeline {
       if (const auto flushed = flush(); !flushed) return flushed.error();
     }
     while (!sent_.empty() && (sent_.size() > commands || ahead_bytes_ > bytes)) {
-      const auto reply = connection_.receive();
+      auto reply = connection_.receive();
       if (!reply) {
         (void)print_pending();
         return Error{fmt::format("{}; the replies from line {} on are missing", reply.error().message,
                                  sent_.front().line)};
       }
+      hide_echoed_url(*reply);
       if (const auto taken = take(*reply); !taken) return taken.error();
     }
     return {};

@@ -16,6 +16,7 @@
 #include "client/text/characters.h"
 #include "client/text/help_view.h"
 #include "client/text/text_table.h"
+#include "client/text/transfer_words.h"
 #include "client/text/typed_command.h"
 #include "common/base/text.h"
 #include "common/base/wrapping.h"
@@ -95,7 +96,7 @@ class Interactive {
     if (args.empty()) return true;
     if (!bears_password(args)) editor_.remember(line);
     if (args.size() == 1 && (is(args[0], "quit") || is(args[0], "exit"))) return false;
-    if (!take_own_word(args)) {
+    if (!take_own_word(args) && is_confirmed(args)) {
       for (std::uint32_t i = 0; i < command->repeat; ++i) {
         if (!execute(args)) break;
       }
@@ -116,10 +117,27 @@ class Interactive {
       connect_to(args);
     } else if (is(args[0], "status")) {
       show_status(args);
+    } else if (is_transfer(args)) {
+      complain(fmt::format(
+          "{0} is a command for the shell: leave with Ctrl-D, and see ringhold {0} --help{1}", args[0],
+          args[0] == "restore" ? ". Redis's command is RESTORE key ttl serialized-value" : ""));
     } else {
       return false;
     }
     return true;
+  }
+
+  // Asks before FLUSHALL. If that was pasted, the lines after it count on it, and are dropped with it.
+  bool is_confirmed(const std::vector<std::string>& args) {
+    if (!is(args[0], "flushall")) return true;
+    tell(fmt::format("FLUSHALL deletes all keys of all databases at {}.", connection_.address().text()),
+         Colour::kYellow);
+    std::string answer;
+    const bool is_answered = editor_.read("Delete them? (yes/no) ", answer) == LineEditor::Outcome::kLine;
+    if (is_answered && (is(answer, "yes") || is(answer, "y"))) return true;
+    editor_.drop_input();
+    say("Nothing was deleted.");
+    return false;
   }
 
   void show_status(const std::vector<std::string>& args) {
@@ -152,6 +170,7 @@ class Interactive {
       return false;
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;
+    hide_echoed_url(reply);
     if (!show_reply(reply, args)) {
       Terminal::write(colours_ ? "\x1b[0m\n" : "\n");
       say("Stopped; the rest of the reply is not shown.");

@@ -9,6 +9,8 @@
 #include "client/editor/completion.h"
 #include "client/modes/cluster_mode.h"
 #include "client/modes/settings.h"
+#include "client/modes/transfer_mode.h"
+#include "client/text/transfer_words.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/command/command_table.h"
@@ -24,12 +26,19 @@ constexpr const char* kSummary =
     "ringhold [OPTIONS] status [OPTIONS]  shows the cluster; --json prints JSON, --watch keeps refreshing\n"
     "ringhold [OPTIONS] cluster plan|apply FILE, add SHARD ADDRESS..., remove SHARD, pause, resume,\n"
     "                   forget SHARD     previews or changes the topology; --wait waits until it is done\n"
+    "ringhold backup DIR|s3://BUCKET      backs the cluster up; with --follow, every write from then on\n"
+    "ringhold restore DIR|s3://BUCKET     brings a backup back; with --to, as it was at a given time\n"
+    "ringhold import FILE|redis://HOST    copies the keys of an RDB or AOF file, or of a running Redis\n"
+    "ringhold verify redis://HOST         compares the cluster with a Redis, key by key\n"
+    "ringhold export FILE                 writes an RDB file that Redis and Valkey load\n"
     "ringhold [OPTIONS] --latency         measures how long PING takes\n"
     "ringhold [OPTIONS] --scan            prints all keys, one per line\n"
     "ringhold [OPTIONS] --bigkeys         looks for the largest keys of each type\n"
     "ringhold [OPTIONS] --stat            prints keys, memory, clients and requests every second\n"
     "ringhold [OPTIONS] -- WORD...        sends a command, even if its name is one of the client's own "
     "words\n\n"
+    "backup, restore, import, verify and export have options of their own: see ringhold backup --help and\n"
+    "so on. They need the role admin, and by default use admin.crt and admin.key.\n\n"
     "Default settings are read from RINGHOLD_ADDR, RINGHOLD_CERTS (a folder) and RINGHOLD_PASSWORD, then "
     "from\n"
     "~/.config/ringhold.toml, else /etc/ringhold/client.toml.\n\n"
@@ -46,6 +55,9 @@ struct Words {
   std::vector<std::string> command;
   bool status = false;
   bool cluster = false;
+  bool transfer = false;
+  bool transfer_help = false;
+  std::string misplaced;  // an option before the verb of a transfer that does not say how to connect
 };
 
 bool is_option(const std::string& word) {
@@ -81,6 +93,22 @@ bool takes_value(const std::string& option) {
   return !flag && option.find('=') == std::string::npos;
 }
 
+// `line` begins with the verb. An option such as --database must not be lost because it stands before that.
+void take_transfer(const std::vector<std::string>& line, Words& words) {
+  const std::vector<std::string> others = sort_transfer_words(words.options).passed;
+  if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
+  TransferWords sorted = sort_transfer_words(line);
+  words.transfer = true;
+  words.transfer_help = sorted.asks_for_help;
+  words.options.insert(words.options.end(), sorted.own.begin(), sorted.own.end());
+  words.command = std::move(sorted.passed);
+}
+
+bool has_option(const Words& words, std::string_view name) {
+  return std::any_of(words.options.begin(), words.options.end(),
+                     [name](std::string_view word) { return word.substr(0, word.find('=')) == name; });
+}
+
 Words sort_words(int argc, const char* const* argv) {
   Words words;
   int i = 1;
@@ -97,7 +125,12 @@ Words sort_words(int argc, const char* const* argv) {
     words.options.insert(words.options.end(), argv + i + 1, argv + argc);
     return words;
   }
-  if (is_about_cluster({argv + i, argv + argc})) {
+  const std::vector<std::string> line(argv + i, argv + argc);
+  if (is_transfer(line, has_option(words, "-x") || has_option(words, "--stdin"))) {
+    take_transfer(line, words);
+    return words;
+  }
+  if (is_about_cluster(line)) {
     words.cluster = true;
     for (; i < argc; ++i) (is_option(argv[i]) ? words.options : words.command).emplace_back(argv[i]);
     return words;
@@ -173,6 +206,19 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
   options.key_file.clear();
 }
 
+// Decides which certificate is shown, if the command line names none. An error if that one cannot be used.
+Result<void> choose_certificate(ClientOptions& options, const Settings& settings, const Words& words) {
+  if (options.wants_password()) {
+    drop_missing_certificate(options, settings);
+  } else if (words.transfer && !has_option(words, "--cert") && !has_option(words, "--key")) {
+    if (auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file); !chosen)
+      return chosen;
+  }
+  const std::string why = has_default_certificate(options, settings) ? describe_unusable(settings) : "";
+  if (!why.empty()) return Error{why};
+  return {};
+}
+
 // -h and -p, each of which may be given alone.
 Result<void> take_address(const Texts& texts, Address& address) {
   if (texts.host.empty() && texts.port.empty()) return {};
@@ -228,6 +274,10 @@ int print_completion(std::string_view line) {
     // The prompt has words of its own.
     if (!first || known || equals_ignore_case(word, "status")) fmt::print("{}\n", word);
   }
+  for (const std::string_view verb : kTransferVerbs) {
+    // RESTORE is a command, too.
+    if (first && verb.starts_with(line) && find_row(verb) == nullptr) fmt::print("{}\n", verb);
+  }
   return 0;
 }
 
@@ -243,6 +293,11 @@ std::vector<std::string> modes_of(const ClientOptions& options) {
 
 // What is of no use together; empty if there is nothing.
 std::string describe_misuse(const ClientOptions& options, const Words& words) {
+  if (words.transfer) {
+    if (words.misplaced.empty()) return "";
+    return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it", words.misplaced,
+                       words.command.front());
+  }
   const bool command = !words.command.empty();
   const std::vector<std::string> modes = modes_of(options);
   if (modes.size() > 1) return modes[0] + " and " + modes[1] + " exclude each other";
@@ -285,6 +340,7 @@ Result<std::chrono::milliseconds> parse_pause(const std::string& text) {
 std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv) {
   if (argc == 3 && argv[1] == std::string_view("--complete")) return print_completion(argv[2]);
   Words words = sort_words(argc, argv);
+  if (words.transfer_help) return run_transfer_help(words.command.front());
   words.options = with_watch_values(with_hosts(std::move(words.options)));
   ClientOptions options;
   CommandLine line("ringhold", kSummary);
@@ -305,13 +361,11 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   }
   if (const std::string wrong = describe_misuse(options, words); !wrong.empty())
     return line.usage_error(wrong);
-  if (options.wants_password()) drop_missing_certificate(options, settings);
-  if (has_default_certificate(options, settings)) {
-    if (const std::string why = describe_unusable(settings); !why.empty()) {
-      line.complain(why);
-      return 1;
-    }
+  if (const auto chosen = choose_certificate(options, settings, words); !chosen) {
+    line.complain(chosen.error().message);
+    return 1;
   }
+  options.transfer = words.transfer;
   options.status = words.status;
   options.cluster = words.cluster;
   options.command = std::move(words.command);

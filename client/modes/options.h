@@ -43,6 +43,7 @@ struct ClientOptions {
   std::optional<std::chrono::milliseconds> watch;  // `status --watch`
   bool cluster = false;                            // `ringhold cluster plan`, apply and so on, in `command`
   bool waits = false;                              // ... --wait
+  bool transfer = false;                           // `ringhold backup`, restore and so on, in `command`
   std::vector<std::string> command;                // empty: from stdin
 
   bool wants_password() const { return !user.empty() || !password_file.empty() || password.has_value(); }
@@ -52,7 +53,7 @@ struct ClientOptions {
 Result<std::chrono::milliseconds> parse_pause(const std::string& text);
 
 // Either the options, or the exit code of a program that is done: --help and --version were printed (0), or
-// what is wrong was (2).
+// what is wrong was (2). For `backup --help` and the like, ringhold-transfer takes over.
 std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv);
 
 }  // namespace ringhold::client

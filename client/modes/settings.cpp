@@ -19,11 +19,6 @@ bool exists(const std::string& path) {
   return access(path.c_str(), F_OK) == 0;
 }
 
-std::string this_program() {
-  std::error_code failed;
-  return std::filesystem::read_symlink("/proc/self/exe", failed).string();
-}
-
 std::string own_config_file() {
   const std::string config = environment("XDG_CONFIG_HOME");
   const std::string home = environment("HOME");
@@ -40,6 +35,7 @@ void read_environment(Settings& settings) {
     }
   }
   if (const std::string certs = environment("RINGHOLD_CERTS"); !certs.empty()) {
+    settings.named_certs = certs;
     settings.arguments.push_back("--ca=" + certs + "/ca.crt");
     settings.arguments.push_back("--cert=" + certs + "/client.crt");
     settings.arguments.push_back("--key=" + certs + "/client.key");
@@ -49,6 +45,11 @@ void read_environment(Settings& settings) {
 }
 
 }  // namespace
+
+std::string this_program() {
+  std::error_code failed;
+  return std::filesystem::read_symlink("/proc/self/exe", failed).string();
+}
 
 std::string installed_folder(const std::string& program) {
   const std::filesystem::path prefix = std::filesystem::path(program).parent_path().parent_path();
@@ -88,6 +89,22 @@ std::string describe_unusable(const Settings& settings) {
         settings.key_file(), environment("USER").empty() ? "NAME" : environment("USER"));
   }
   return "";
+}
+
+Result<void> prefer_admin_certificate(const Settings& settings, std::string& cert_file,
+                                      std::string& key_file) {
+  const std::string& folder = settings.named_certs.empty() ? settings.certs : settings.named_certs;
+  const std::string admin_key = folder + "/admin.key";
+  if (cert_file != folder + "/client.crt" || key_file != folder + "/client.key" || !exists(admin_key))
+    return {};
+  if (access(admin_key.c_str(), R_OK) != 0) {
+    return Error{fmt::format(
+        "this needs the role admin, and {} cannot be read; use sudo, or give --cert and --key, or --user",
+        admin_key)};
+  }
+  cert_file = folder + "/admin.crt";
+  key_file = admin_key;
+  return {};
 }
 
 }  // namespace ringhold::client

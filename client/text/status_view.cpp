@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -202,6 +203,45 @@ std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& sty
   return text.empty() ? "" : "\n" + text;
 }
 
+// The newest backup. Only if all shards answer is it known that there is none.
+std::string backup_text(const Json& backup, const std::vector<Json>& shards, const StatusStyle& style) {
+  constexpr double kStaleMs = 60'000;  // an archive that follows is a few seconds behind
+  const auto age_ms = number_of(backup, "age_ms");
+  const bool follows = field(backup, "follows") == true;
+  const auto is_known = [](const Json& shard) { return number_of(shard, "keys").has_value(); };
+  const bool are_known = !shards.empty() && std::all_of(shards.begin(), shards.end(), is_known);
+  if (!backup.is_object() || (!age_ms && !are_known)) return "";
+  const bool is_stale = follows && age_ms.value_or(0) > kStaleMs;
+  std::string text;
+  if (!age_ms) {
+    text = follows ? "the first one is being made" : "none yet; `ringhold backup DIR` makes one";
+  } else if (is_stale) {
+    text = fmt::format("the archive is {} behind; see whether `ringhold backup --follow` still runs",
+                       duration_text(*age_ms / 1000));
+  } else {
+    text = fmt::format("the newest is {} old{}", duration_text(*age_ms / 1000),
+                       follows ? ", and the archive follows every write" : "");
+  }
+  text = fitted("backup: " + text, style.columns);
+  return "\n" + (style.colours && is_stale ? coloured(text, Colour::kRed) : text) + "\n";
+}
+
+// A restore or import that is open. The cluster does not know whether its process still runs.
+std::string job_text(const Json& job, const StatusStyle& style) {
+  if (!job.is_object()) return "";
+  const std::string error = text_of(job, "error");
+  const std::string state = !error.empty() ? "has failed: " + error + ". `--abort` gives it up"
+                            : text_of(job, "phase") == "readable"
+                                ? "follows its source until `ringhold import --finish`. If it was "
+                                  "interrupted, the same command goes on with it, and `--abort` gives it up"
+                                : "has not ended. If it was interrupted, the same command goes on with it, "
+                                  "and `--abort` gives it up";
+  const std::string text =
+      fitted(fmt::format("job: `{}` {}", dash_if_empty(text_of(job, "title")), state), style.columns);
+  return "\n" + (style.colours ? coloured(text, error.empty() ? Colour::kYellow : Colour::kRed) : text) +
+         "\n";
+}
+
 // What servers.json asks for and the cluster does not do (yet), in words.
 std::string pending_text(const Json& pending, const StatusStyle& style) {
   if (!pending.is_object()) return "";
@@ -230,6 +270,8 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += fullest_text(shards, style.columns);
   out += use_text(shards, style.columns);
   out += databases_text(shards);
+  out += backup_text(field(status, "backup"), shards, style);
+  out += job_text(field(status, "job"), style);
   out += failovers_text(shards, style);
   out += times_text(shards, style);
   out += differences_text(shards, style);

@@ -18,6 +18,11 @@ bool is(const std::string& arg, std::string_view word) {
   return equals_ignore_case(arg, word);
 }
 
+bool has_url_with_password(std::string_view text) {
+  const std::size_t scheme = text.find("://");
+  return scheme != std::string_view::npos && text.find('@', scheme) != std::string_view::npos;
+}
+
 }  // namespace
 
 Result<TypedCommand> parse_typed_command(std::string_view line) {
@@ -45,7 +50,7 @@ bool may_block(std::span<const std::string> args) {
 
 bool bears_password(std::span<const std::string> args) {
   if (args.empty()) return false;
-  if (is(args[0], "auth")) return true;
+  if (is(args[0], "auth") || std::any_of(args.begin(), args.end(), has_url_with_password)) return true;
   if (is(args[0], "hello")) {
     return std::any_of(args.begin(), args.end(), [](const std::string& arg) { return is(arg, "auth"); });
   }
@@ -65,7 +70,14 @@ bool bears_password(std::span<const std::string> args) {
 bool may_bear_password(std::string_view line) {
   const std::string text = to_lower(line);
   return text.find("auth") != std::string::npos || text.find("pass") != std::string::npos ||
-         text.find("acl") != std::string::npos;
+         text.find("acl") != std::string::npos || has_url_with_password(text);
+}
+
+void hide_echoed_url(ReplyValue& reply) {
+  if (!reply.is_error() || !reply.text.starts_with("ERR unknown command")) return;
+  // The server shortens long arguments, so the '@' behind a password may be missing.
+  const std::size_t scheme = reply.text.find("://");
+  if (scheme != std::string::npos) reply.text.replace(scheme, std::string::npos, "://...'");
 }
 
 }  // namespace ringhold::client

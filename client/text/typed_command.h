@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/result.h"
+#include "common/resp/reply_parser.h"
 
 namespace ringhold::client {
 
@@ -24,9 +25,13 @@ Result<TypedCommand> parse_typed_command(std::string_view line);
 bool may_block(std::span<const std::string> args);
 
 // Whether a command bears a password, and so must not be remembered: AUTH, HELLO ... AUTH, CONFIG SET of a
-// password, ACL SETUSER, MIGRATE ... AUTH.
+// password, ACL SETUSER, MIGRATE ... AUTH, and any command with a URL like redis://user:password@host.
 bool bears_password(std::span<const std::string> args);
 // The same for a line that could not be split: any trace of one counts.
 bool may_bear_password(std::string_view line);
+
+// A server's error for an unknown command repeats the arguments. This cuts them off at a URL, which may have
+// a password: after a mistyped `import`, for one.
+void hide_echoed_url(ReplyValue& reply);
 
 }  // namespace ringhold::client

@@ -52,6 +52,42 @@ def replies():
 
 
 @case()
+def flushall_asks_first():
+    question = "Delete them? (yes/no)"
+    with standalone() as server, server.redis() as redis, client(server) as terminal:
+        redis.set("k", "v")
+        terminal.ends_with(prompt(server))
+        for answer in ("no\r", "\r", "\x03", "\x04"):
+            terminal.type("flushall async\r")
+            terminal.ends_with(question)
+            terminal.type(answer)
+            terminal.ends_with("Nothing was deleted.", prompt(server))
+        terminal.type("clear\rFLUSHALL\rSET a 1\rSET b 2\r")
+        terminal.ends_with(f"{question} SET a 1", "Nothing was deleted.", prompt(server))
+        assert redis.dbsize() == 1, "the rest of a paste is dropped with it"
+        terminal.type("FLUSHALL\r")
+        terminal.ends_with(question)
+        terminal.type("yes\r")
+        terminal.ends_with("OK", prompt(server))
+        assert redis.dbsize() == 0
+
+
+@case()
+def transfers_are_for_the_shell():
+    history = workspace.new_folder("history") / "history"
+    with standalone() as server, client(server, history=history, columns=200) as terminal:
+        terminal.ends_with(prompt(server))
+        said = "import is a command for the shell: leave with Ctrl-D, and see ringhold import --help"
+        run_line(terminal, server, "import redis://:s3cret@old", said)
+        run_line(terminal, server, "imprt redis://:s3cret@old", "(error) ERR unknown command 'imprt', with args beginning with: 'redis://...'")
+        terminal.type("restore k 0 junk\r")
+        terminal.shows("DUMP payload")
+        terminal.type("quit\r")
+        assert terminal.wait() == 0
+    assert "junk" in history.read_text() and "s3cret" not in history.read_text()
+
+
+@case()
 def text_breaks_between_words():
     """The greeting, help and --help, on narrow and on wide terminals."""
     with standalone() as server:

@@ -210,5 +210,35 @@ TEST_CASE("TextTable: columns are aligned, and lines have no blanks at their end
   CHECK(table.render(false) == "name     n  rest\né        1\nlong  1000  x\nonly\n");
 }
 
+TEST_CASE("render_status: the newest backup") {
+  const auto last_line = [](const std::string& backup, const std::string& keys = "1") {
+    const std::string text = *render_status(
+        R"({"shards": [{"name": "a", "keys": )" + keys + R"(}], "backup": )" + backup + "}", {});
+    const std::size_t at = text.find("backup: ");
+    return at == std::string::npos ? "" : text.substr(at);
+  };
+  CHECK(last_line(R"({"age_ms": null, "follows": false})") ==
+        "backup: none yet; `ringhold backup DIR` makes one\n");
+  CHECK(last_line(R"({"age_ms": null, "follows": false})", "null") == "");
+  CHECK(last_line(R"({"age_ms": null, "follows": true})") == "backup: the first one is being made\n");
+  CHECK(last_line(R"({"age_ms": 18000000, "follows": false})") == "backup: the newest is 5 h old\n");
+  CHECK(last_line(R"({"age_ms": 60000, "follows": true})") ==
+        "backup: the newest is 60 s old, and the archive follows every write\n");
+  CHECK(last_line(R"({"age_ms": 61000, "follows": true})") ==
+        "backup: the archive is 61 s behind; see whether `ringhold backup --follow` still runs\n");
+}
+
+TEST_CASE("render_status: an open job, and what to do about it") {
+  const auto shown = [](const std::string& job) {
+    return *render_status(R"({"job": {"title": "import x", )" + job + "}}", {});
+  };
+  CHECK(shown(R"("phase": "loading")")
+            .ends_with("job: `import x` has not ended. If it was interrupted, the same command goes on with "
+                       "it, and `--abort` gives it up\n"));
+  CHECK(shown(R"("phase": "readable")").find("until `ringhold import --finish`") != std::string::npos);
+  CHECK(shown(R"("error": "too large")")
+            .ends_with("job: `import x` has failed: too large. `--abort` gives it up\n"));
+}
+
 }  // namespace
 }  // namespace ringhold::client

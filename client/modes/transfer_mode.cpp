@@ -1,0 +1,62 @@
+#include "client/modes/transfer_mode.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <vector>
+
+#include "client/modes/session.h"
+#include "client/modes/settings.h"
+
+namespace ringhold::client {
+
+namespace {
+
+constexpr const char* kTransferProgram = "ringhold-transfer";
+constexpr const char* kPasswordVariable = "RINGHOLD_PASSWORD";
+
+// The program beside the client is of the same release, so it goes before one on the PATH.
+int become_transfer(std::vector<std::string> words) {
+  const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
+  const std::string beside = (folder / kTransferProgram).string();
+  const bool is_beside = access(beside.c_str(), F_OK) == 0;
+  std::string program = is_beside ? beside : kTransferProgram;
+  std::vector<char*> arguments = {program.data()};
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  execvp(program.c_str(), arguments.data());
+  const int error = errno;
+  if (is_beside || error != ENOENT)
+    return report(Error{fmt::format("cannot start {}: {}", program, std::strerror(error))});
+  return report(Error{
+      fmt::format("'{}' needs the program {}, which is neither in {} nor on the PATH; install the package "
+                  "ringhold-tools, or build that target",
+                  words.front(), kTransferProgram, folder.string())});
+}
+
+}  // namespace
+
+int run_transfer(const ClientOptions& options, const std::optional<Credentials>& credentials) {
+  std::vector<std::string> words = {options.command.front(), "--addr", options.address.text(), "--ca",
+                                    options.ca_file,         "--cert", options.cert_file,      "--key",
+                                    options.key_file};
+  if (!options.user.empty()) words.insert(words.end(), {"--user", options.user});
+  if (options.json) words.emplace_back("--json");
+  words.insert(words.end(), options.command.begin() + 1, options.command.end());
+  if (credentials) {
+    setenv(kPasswordVariable, credentials->password.c_str(), /*replace=*/1);
+  } else {
+    unsetenv(kPasswordVariable);
+  }
+  return become_transfer(std::move(words));
+}
+
+int run_transfer_help(const std::string& verb) {
+  return become_transfer({verb, "--help"});
+}
+
+}  // namespace ringhold::client

@@ -1,0 +1,52 @@
+#include "client/text/transfer_words.h"
+
+#include <algorithm>
+
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+namespace {
+
+constexpr std::string_view kOwnSwitches[] = {"--json", "--tls"};
+constexpr std::string_view kOwnValuedOptions[] = {"--addr",          "--host", "-h",   "--port",   "-p",
+                                                  "--cert",          "--key",  "--ca", "--cacert", "--user",
+                                                  "--password-file", "--pass", "-a",   "--config"};
+
+bool is_among(std::span<const std::string_view> names, std::string_view word) {
+  return std::find(names.begin(), names.end(), word) != names.end();
+}
+
+}  // namespace
+
+bool is_transfer(std::span<const std::string> words, bool lacks_last_word) {
+  if (words.empty() || !is_among(kTransferVerbs, words[0])) return false;
+  if (words[0] != "restore" || words.size() < (lacks_last_word ? 3U : 4U)) return true;
+  // In `restore --database 3 DIR`, the number belongs to the option.
+  return !parse_int64(words[2]) || words[1].starts_with("--") || is_among(kOwnValuedOptions, words[1]);
+}
+
+TransferWords sort_transfer_words(std::span<const std::string> words) {
+  TransferWords sorted;
+  std::size_t i = 0;
+  for (; i < words.size() && words[i] != "--"; ++i) {
+    const std::string& word = words[i];
+    const std::string_view name =
+        word.starts_with("--") ? std::string_view(word).substr(0, word.find('=')) : word;
+    const bool has_next = i + 1 < words.size();
+    // "-h" names a host only before a word, as in redis-cli.
+    if (word == "--help" || (word == "-h" && (!has_next || words[i + 1].starts_with('-')))) {
+      sorted.asks_for_help = true;
+    } else if (is_among(kOwnSwitches, name) || is_among(kOwnValuedOptions, name)) {
+      sorted.own.push_back(word);
+      if (is_among(kOwnValuedOptions, word) && has_next) sorted.own.push_back(words[++i]);
+    } else {
+      sorted.passed.push_back(word);
+    }
+  }
+  const std::span<const std::string> rest = words.subspan(i);
+  sorted.passed.insert(sorted.passed.end(), rest.begin(), rest.end());
+  return sorted;
+}
+
+}  // namespace ringhold::client
