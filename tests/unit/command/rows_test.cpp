@@ -168,12 +168,15 @@ TEST_CASE(
     CHECK(row.has(kNoAuth) == (row.role == Role::kNone));
   }
   CHECK(admin == std::set<std::string_view>{
-                     "acl|list",       "client|kill",      "client|unblock", "cluster|add",
-                     "cluster|apply",  "cluster|forget",   "cluster|pause",  "cluster|remove",
-                     "cluster|resume", "config|resetstat", "config|rewrite", "config|set",
-                     "debug",          "debug|error",      "debug|protocol", "debug|set-active-expire",
-                     "debug|sleep",    "member|add",       "member|remove",  "member|transfer",
-                     "set_parameters", "shutdown"});
+                     "acl|list",       "client|kill",      "client|unblock",   "cluster|add",
+                     "cluster|apply",  "cluster|forget",   "cluster|pause",    "cluster|remove",
+                     "cluster|resume", "config|resetstat", "config|rewrite",   "config|set",
+                     "debug",          "debug|error",      "debug|protocol",   "debug|set-active-expire",
+                     "debug|sleep",    "member|add",       "member|remove",    "member|transfer",
+                     "set_parameters", "shutdown",         "archive|ack",      "archive|info",
+                     "archive|log",    "archive|read",     "archive|snapshot", "archive|topology",
+                     "load|begin",     "load|clear",       "load|digest",      "load|end",
+                     "load|finish",    "load|scan",        "load|status",      "load|step"});
   CHECK(open == std::set<std::string_view>{"auth", "hello", "quit", "ready", "reset"});
 }
 

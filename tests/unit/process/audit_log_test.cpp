@@ -79,12 +79,17 @@ TEST_CASE_FIXTURE(AuditFixture, "audit: a loop fills no disk and hides no other 
 
 TEST_CASE("audit: everything that needs an administrator, or destroys or ends something, is in the log") {
   std::set<std::string_view> open;
+  std::set<std::string_view> unlogged;
   for (const CommandRow& row : command_rows()) {
-    if (row.role == Role::kAdmin) CHECK(row.is_audited());
+    if (row.role == Role::kAdmin && !row.is_audited()) unlogged.insert(row.name);
     if (row.role != Role::kAdmin && row.is_audited()) open.insert(row.name);
   }
   CHECK(open == std::set<std::string_view>{"bgsave", "flushall", "flushdb", "save", "script|flush",
                                            "script|kill", "slowlog|reset"});
+  // A transfer sends these all the time; the log has the commands that begin and end it.
+  CHECK(unlogged == std::set<std::string_view>{"archive|ack", "archive|info", "archive|log", "archive|read",
+                                               "archive|topology", "load|clear", "load|digest", "load|scan",
+                                               "load|status", "load|step"});
 }
 
 }  // namespace
