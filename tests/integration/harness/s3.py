@@ -104,4 +104,6 @@ class S3:
     def _stores_objects(self):
         if self.process.poll() is not None:
             raise RuntimeError((self.folder / "log").read_text(errors="replace")[-1000:])
-        return self.request("PUT")[0] in (200, 409) and self.request("PUT", "probe", b"x")[0] == 200 and self.request("DELETE", "probe")[0] == 204
+        # The second object waits for new volumes until the server is 15 s old. That happens here, not in a case.
+        is_stored = self.request("PUT")[0] in (200, 409) and all(self.request("PUT", "probe", body)[0] == 200 for body in (b"1", b"2"))
+        return is_stored and self.request("DELETE", "probe")[0] == 204
