@@ -4,6 +4,7 @@
 
 #include <future>
 
+#include "common/loop/descriptor.h"
 #include "tests/unit/net/disk_fixture.h"
 #include "tests/unit/net/test_world.h"
 #include "tests/unit/transfer_net/socket_server.h"
@@ -240,6 +241,18 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: the addresses of a name are tried
   SUBCASE("the second answers") {
     CHECK(dial_any({"127.0.0.2", "127.0.0.1"}) == "closed by the peer");
     CHECK(peer.connected);
+  }
+  SUBCASE("the first is silent") {
+    // The kernel ignores a connection for a listener whose queue is full.
+    sockaddr_in silent{};
+    uv_ip4_addr("127.0.0.2", server.port(), &silent);
+    const Descriptor listener(::socket(AF_INET, SOCK_STREAM, 0));
+    const Descriptor queued(::socket(AF_INET, SOCK_STREAM, 0));
+    REQUIRE(::bind(listener.get(), reinterpret_cast<sockaddr*>(&silent), sizeof silent) == 0);
+    REQUIRE(::listen(listener.get(), 0) == 0);
+    REQUIRE(::connect(queued.get(), reinterpret_cast<sockaddr*>(&silent), sizeof silent) == 0);
+    CHECK(dial_any({"127.0.0.2", "127.0.0.1"}) == "closed by the peer");
+    CHECK(server.connections() == 1);
   }
   SUBCASE("none answers") {
     CHECK(dial_any({"127.0.0.2", "127.0.0.3"}) == Contains("refused (an address of redis.test)"));
