@@ -1,0 +1,1 @@
+ringhold_fuzzer(aof LINKS rh_formats)
