@@ -1,5 +1,5 @@
-// What a Redis leaves on its disk, as a source: an RDB file, an append-only file with or without an RDB in front, a
-// manifest or its folder, a data directory with any of these. Files may be gzipped.
+// What a Redis leaves on its disk, as a source: an RDB file, an append-only file with or without an RDB in
+// front, a manifest or its folder, a data directory with any of these. Files may be gzipped.
 #pragma once
 
 #include <memory>
@@ -17,6 +17,7 @@ struct RedisFilesOptions {
 };
 
 // Within a task. Errors say what `path` is, if it is none of these, and what to do.
-Result<std::unique_ptr<Source>> open_redis_files(Tasks& tasks, const std::string& path, const RedisFilesOptions& options);
+Result<std::unique_ptr<Source>> open_redis_files(Tasks& tasks, const std::string& path,
+                                                 const RedisFilesOptions& options);
 
 }  // namespace ringhold::transfer

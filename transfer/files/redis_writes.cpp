@@ -273,8 +273,7 @@ constexpr RewriteRule kRewriteRules[] = {
     // What a stream remembers of its producers.
     {"xcfgset", 2, always<WriteKind::kIgnored>},
     {"xidmprecord", 2, always<WriteKind::kIgnored>},
-    // The first stores its result in the value; the second changes only the value's form.
-    {"pfcount", 2, always<WriteKind::kWrite>},
+    // It changes only the value's form.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
     {"publish", 3, always<WriteKind::kIgnored>},
     {"spublish", 3, always<WriteKind::kIgnored>},

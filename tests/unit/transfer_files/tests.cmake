@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer_files LINKS rh_transfer_files net_test_support)

@@ -1,0 +1,119 @@
+#include "transfer/files/aof_commands.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+
+#include "common/base/text.h"
+#include "transfer/files/newer_writes.h"
+#include "transfer/files/redis_writes.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Redis 8's vector sets and arrays. The commands of other foreign types have a dot in their names.
+constexpr std::string_view kForeignTypeCommands[] = {"VADD",     "VREM",  "VSETATTR",   "ARSET",  "ARMSET",
+                                                     "ARINSERT", "ARDEL", "ARDELRANGE", "ARRING", "ARSEEK"};
+
+bool is_of_foreign_type(const std::string& name) {
+  return name.find('.') != std::string::npos ||
+         std::find(std::begin(kForeignTypeCommands), std::end(kForeignTypeCommands), name) !=
+             std::end(kForeignTypeCommands);
+}
+
+}  // namespace
+
+std::optional<SourceDatabase> parse_source_database(std::string_view text) {
+  const auto number = parse_uint64(text);
+  if (!number || *number > std::numeric_limits<std::int32_t>::max()) return std::nullopt;
+  return static_cast<SourceDatabase>(*number);
+}
+
+Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
+  if (equals_ignore_case(words[0], "select")) {
+    const auto database = words.size() == 2 ? parse_source_database(words[1]) : std::nullopt;
+    if (!database) return Error{"SELECT names no database"};
+    database_ = *database;
+  } else if (equals_ignore_case(words[0], "multi")) {
+    open_transaction_ = open_transaction_.value_or(offset);
+  } else if (equals_ignore_case(words[0], "exec")) {
+    open_transaction_.reset();
+  } else {
+    return translate(words);
+  }
+  return {};
+}
+
+Result<void> AofCommands::translate(CommandWords words) {
+  switch (rewrite_redis_write(words, now_, rewritten_)) {
+    case WriteKind::kWrite:
+      break;
+    case WriteKind::kIgnored:
+      // A later EVALSHA needs it.
+      if (words.size() == 3 && equals_ignore_case(words[0], "script") && equals_ignore_case(words[1], "load"))
+        break;
+      return {};
+    case WriteKind::kFieldDeadlines:
+      return sink_.take_misfit(database_, words[1], Misfit::kFieldDeadlines,
+                               "fields of this hash were given deadlines");
+    case WriteKind::kUnknown:
+      return take_unknown(words);
+  }
+  // A file that another program has written may have an MSETNX that fails.
+  if (!rewritten_.empty() && !equals_ignore_case(words[0], "msetnx")) {
+    views_.assign(rewritten_.begin(), rewritten_.end());
+    words = views_;
+  }
+  return equals_ignore_case(words[0], "msetex") ? split_msetex(words) : sink_.take_command(database_, words);
+}
+
+// So that its keys need not be in one partition.
+Result<void> AofCommands::split_msetex(CommandWords words) {
+  const std::size_t end = 2 + 2 * parse_uint64(words[1]).value_or(0);
+  std::vector<std::string_view> set = {"SET", {}, {}};
+  for (const std::string_view option : words.subspan(end)) set.push_back(option);
+  for (std::size_t i = 2; i < end; i += 2) {
+    set[1] = words[i];
+    set[2] = words[i + 1];
+    if (Result<void> taken = sink_.take_command(database_, set); !taken) return taken;
+  }
+  return {};
+}
+
+Result<void> AofCommands::take_unknown(CommandWords words) {
+  if (is_newer_write(words)) return sink_.take_command(database_, words);
+  if (words.size() > 1 && is_of_foreign_type(to_upper(words[0]))) return take_module_command(words);
+  std::string shown = to_upper(printable(words[0]));
+  for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))
+    shown.append(" ").append(printable(word, 32));
+  return Error{
+      fmt::format("Ringhold does not know the command `{}`, or not in this form; let Redis load the file and "
+                  "SAVE, and import that RDB",
+                  shown)};
+}
+
+Result<void> AofCommands::take_module_command(CommandWords words) {
+  const std::string name = to_upper(words[0]);
+  if ((name.starts_with("FT.") || name.starts_with("_FT.")) && name != "FT.SUGADD" && name != "FT.SUGDEL") {
+    warnings_.insert("search indexes (FT.CREATE) are left out");
+    return {};
+  }
+  const bool is_root = words.size() == 2 || words[2] == "$" || words[2] == ".";
+  if ((name == "JSON.DEL" || name == "JSON.FORGET") && is_root) {
+    const std::string_view del[] = {"DEL", words[1]};
+    return sink_.take_command(database_, del);
+  }
+  const std::string detail =
+      fmt::format("it was written by {}, whose type Ringhold does not have", printable(name));
+  const std::size_t step = name == "JSON.MSET" || name == "TS.MADD" ? 3 : words.size();
+  for (std::size_t i = 1; i < words.size(); i += step) {
+    if (Result<void> taken = sink_.take_misfit(database_, words[i], Misfit::kModule, detail); !taken)
+      return taken;
+  }
+  return {};
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,276 @@
+#include "transfer/files/aof_replay.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "common/base/text.h"
+#include "dataserver/commands/arguments.h"
+#include "dataserver/commands/nested_command.h"
+#include "transfer/files/aof_commands.h"
+#include "transfer/files/newer_writes.h"
+#include "transfer/files/rdb_records.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// About a minute. The script has ended in Redis, or it would not be in the file.
+constexpr std::uint64_t kScriptSlicesMax = 6000;
+// A server has a few; the first ones are enough to stop an import.
+constexpr std::size_t kUnfitLibrariesMax = 1000;
+// Parts of the errors with which a script fails here, but has not failed in Redis.
+constexpr std::string_view kScriptRefusals[] = {
+    "NOSCRIPT",         "its own database only", "DB index is out of range", "Unknown Redis command",
+    "not allowed from", "LOADING a restore",     "Function not found",       "not enough memory"};
+
+bool mentions(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+}  // namespace
+
+void find_command_keys(CommandWords words, std::vector<std::uint32_t>& positions) {
+  positions.clear();
+  if (const CommandRow* row = find_command_row(words)) {
+    if (!key_positions(*row, words, positions)) positions.clear();
+  } else if (words.size() > 1 && !equals_ignore_case(words[0], "swapdb")) {
+    positions.push_back(1);
+  }
+}
+
+AofReplay::AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max)
+    : now_(now),
+      bytes_max_(bytes_max),
+      next_check_bytes_(bytes_max.value_or(0)),
+      keys_(now),
+      scripts_({.is_full = [] { return false; },
+                .on_slice_end =
+                    [this] {
+                      if (++script_slices_ > kScriptSlicesMax) scripts_.end_now();
+                    },
+                .now = [now] { return now; },
+                .is_slice_over = {}}) {}
+
+Result<void> AofReplay::take(const Record& record) {
+  if (Result<void> added = keys_.add(record); !added) return added;
+  return check_size();
+}
+
+Result<void> AofReplay::take_library(std::string_view code) {
+  const Result<std::string> name = FunctionLibraries::name_of(code);
+  if (!name) return take_misfit(0, code.substr(0, code.find('\n')), Misfit::kFunction, name.error().message);
+  functions_.set(*name, std::string(code));
+  return {};
+}
+
+Result<void> AofReplay::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                                    std::string_view detail) {
+  if (reason == Misfit::kFunction) {
+    if (unfit_libraries_.size() < kUnfitLibrariesMax) unfit_libraries_.emplace_back(key, detail);
+    return {};
+  }
+  const Result<Store*> store = keys_.select(database);
+  if (!store) return store.error();
+  keys_.set_misfit(**store, key, {reason, std::string(detail)});
+  return check_size();
+}
+
+Result<void> AofReplay::take_command(SourceDatabase database, CommandWords words) {
+  const Result<Store*> store = keys_.select(database);
+  if (!store) return store.error();
+  if (Result<void> done = dispatch({database, words, **store}); !done) return done;
+  while ((*store)->freeing_bytes() > 0 && (*store)->free_slice(std::numeric_limits<std::uint32_t>::max())) {
+  }
+  return check_size();
+}
+
+// The largest value is looked for only after some growth, since that takes a pass over all keys.
+Result<void> AofReplay::check_size() {
+  if (!bytes_max_ || keys_.bytes() <= next_check_bytes_) return {};
+  const std::uint64_t bytes = keys_.bytes();
+  const std::uint64_t others = bytes - std::min(bytes, keys_.largest_value_bytes());
+  is_too_large_ = others > *bytes_max_ - *bytes_max_ / 8;
+  next_check_bytes_ = bytes + *bytes_max_ - std::min(others, *bytes_max_);
+  if (is_too_large_) return Error{"the keys do not fit into the memory for a replay"};
+  return {};
+}
+
+Result<void> AofReplay::dispatch(const Call& call) {
+  const CommandRow* const row = find_command_row(call.words);
+  if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
+  if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
+  // A stand-in is a stream, so these would not fail.
+  if ((row == nullptr || row->group == CommandGroup::kStream) && spreads_misfit(call)) return {};
+  const bool may_be_newer =
+      row == nullptr || row->group == CommandGroup::kStream || row->id == CommandId::kBitop;
+  if (may_be_newer && is_newer_write(call.words)) {
+    const Result<void> done = run_newer_write(call.words, call.store, now_);
+    return done ? done : count_failure(call, done.error().message);
+  }
+  if (row == nullptr)
+    return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
+  return execute(call, *row);
+}
+
+Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
+  if (row.id == CommandId::kCopy) return copy_key(call);
+  if (row.id == CommandId::kRestore) return restore_key(call);
+  if (is_script(row) || row.id == CommandId::kScriptLoad) return execute_script(call, row);
+  if (row.id == CommandId::kFlushall) {
+    keys_.flush_all();
+    return {};
+  }
+  const std::string_view error = run_handler_of(call, row);
+  if (error.empty() && row.id == CommandId::kXclaim) return create_claiming_consumer(call);
+  if (error.empty()) return {};
+  if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
+    return count_failure(call, error);
+  // Redis refuses these, too.
+  if (mentions(error, "already exists") || mentions(error, "Unknown option"))
+    return count_failure(call, error);
+  const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
+  return take_misfit(0, code.substr(0, code.find('\n')), Misfit::kFunction, error);
+}
+
+// Up to Redis 4, and on request up to Redis 6, the file has scripts instead of what they have written.
+Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) {
+  if (row.id == CommandId::kEval || row.id == CommandId::kScriptLoad) {
+    const std::string_view text = call.words[row.id == CommandId::kEval ? 1 : 2];
+    has_script_with_select_ = has_script_with_select_ || mentions(to_lower(text), "select");
+  }
+  const auto refused = [](std::string_view why) {
+    return Error{fmt::format(
+        "a script cannot be replayed ({}); let Redis load the file and SAVE, and import that RDB", why)};
+  };
+  if (is_script(row) && has_script_with_select_ && call.store.database().number != call.database)
+    return refused("it may use SELECT, in a database that was swapped or is above 15");
+  script_slices_ = 0;
+  const std::string_view error = run_handler_of(call, row);
+  if (script_slices_ > kScriptSlicesMax) return refused("it takes too long");
+  if (error.empty()) return {};
+  const auto is_cause = [error](std::string_view part) { return mentions(error, part); };
+  if (std::any_of(std::begin(kScriptRefusals), std::end(kScriptRefusals), is_cause))
+    return refused(printable(error, 200));
+  return count_failure(call, error);
+}
+
+std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& row) {
+  reply_.clear();
+  ReplyWriter reply(reply_, RespVersion::k2);
+  // Libraries are compiled by whoever takes them, so that one that fails is a misfit.
+  const bool needs_lua = is_script(row) || row.id == CommandId::kScriptLoad;
+  CommandContext context{.args = call.words,
+                         .reply = reply,
+                         .store = call.store,
+                         .now = now_,
+                         .seed = std::uint64_t{0},
+                         .scripts = needs_lua ? &scripts_ : nullptr,
+                         .functions = &functions_,
+                         .bounds = {.recorded_reply_bytes_max = limits::kRequestBytesMax}};
+  if (!run_nested(row, context)) return "ERR this command cannot be replayed";
+  const std::string_view text = reply_.view();
+  return text.starts_with('-') ? text.substr(1, text.find('\r') - 1) : std::string_view();
+}
+
+// From Redis 7.2 on, XCLAIM creates its consumer even if it claims nothing.
+Result<void> AofReplay::create_claiming_consumer(const Call& call) {
+  const std::string_view words[] = {"XGROUP", "CREATECONSUMER", call.words[1], call.words[2], call.words[3]};
+  return dispatch({call.database, words, call.store});
+}
+
+Result<void> AofReplay::swap_databases(const Call& call) {
+  const auto one = parse_source_database(call.words[1]);
+  const auto other = parse_source_database(call.words[2]);
+  return one && other ? keys_.swap(*one, *other) : count_failure(call, errors::kDbIndex);
+}
+
+Result<void> AofReplay::move_key(const Call& call) {
+  const auto target = parse_source_database(call.words[2]);
+  if (!target) return count_failure(call, errors::kDbIndex);
+  const bool replaces = call.words.size() == 4 && equals_ignore_case(call.words[3], "replace");
+  if (call.words.size() > 3 && !replaces) return count_failure(call, errors::kSyntax);
+  const Result<bool> copied = keys_.copy({call.database, call.words[1]}, {*target, call.words[1]}, replaces);
+  if (!copied) return copied.error();
+  if (*copied) ScratchKeys::erase(**keys_.select(call.database), call.words[1], now_);
+  return {};
+}
+
+Result<void> AofReplay::copy_key(const Call& call) {
+  const CommandWords words = call.words;
+  std::optional<SourceDatabase> target = call.database;
+  bool replaces = false;
+  for (std::size_t i = 3; i < words.size(); ++i) {
+    if (equals_ignore_case(words[i], "replace")) {
+      replaces = true;
+    } else if (equals_ignore_case(words[i], "db") && i + 1 < words.size()) {
+      target = parse_source_database(words[++i]);
+    } else {
+      return count_failure(call, errors::kSyntax);
+    }
+  }
+  if (!target) return count_failure(call, errors::kDbIndex);
+  const Result<bool> copied = keys_.copy({call.database, words[1]}, {*target, words[2]}, replaces);
+  return copied ? Result<void>() : copied.error();
+}
+
+// Not by its handler, since the value may be one that does not fit.
+Result<void> AofReplay::restore_key(const Call& call) {
+  const CommandWords options = call.words.subspan(4);
+  const auto has = [options](std::string_view name) {
+    return std::any_of(options.begin(), options.end(),
+                       [name](auto word) { return equals_ignore_case(word, name); });
+  };
+  const std::string_view key = call.words[1];
+  if (!has("replace") && call.store.peek(call.store.hash(key)) != nullptr &&
+      keys_.misfit(call.store, key) == nullptr)
+    return count_failure(call, "BUSYKEY Target key name already exists.");
+  const std::int64_t time = parse_int64(call.words[2]).value_or(-1);
+  UnixMs deadline = kNoDeadline;
+  if (time < 0 || (time > 0 && __builtin_add_overflow(time, has("absttl") ? 0 : now_, &deadline)))
+    return count_failure(call, "ERR Invalid TTL value, must be >= 0");
+  const Result<void> read =
+      read_dump(call.words[3], {.database = call.database, .key = key, .deadline = deadline}, *this);
+  if (!read)
+    return Error{
+        fmt::format("the value in RESTORE {} cannot be read: {}", printable(key), read.error().message)};
+  return {};
+}
+
+// What a command makes of a key that does not fit is not known, so none of its keys fits afterwards.
+bool AofReplay::spreads_misfit(const Call& call) {
+  if (!keys_.may_have_misfits()) return false;
+  find_command_keys(call.words, positions_);
+  const ScratchKeys::MisfitCause* found = nullptr;
+  for (const std::uint32_t at : positions_) {
+    if (found == nullptr) found = keys_.misfit(call.store, call.words[at]);
+  }
+  if (found == nullptr) return false;
+  const ScratchKeys::MisfitCause cause = *found;
+  for (const std::uint32_t at : positions_) {
+    if (keys_.misfit(call.store, call.words[at]) == nullptr)
+      keys_.set_misfit(call.store, call.words[at], cause);
+  }
+  return true;
+}
+
+Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
+  if (mentions(reply, "WRONGTYPE") && spreads_misfit(call)) return {};
+  if (failed_.count++ > 0) return {};
+  failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
+                                call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
+  return {};
+}
+
+Result<void> AofReplay::yield(RecordSink& sink, const OnProgress& on_progress) const {
+  for (const auto& [name, code] : functions_.all()) {
+    if (Result<void> taken = sink.take_library(code); !taken) return taken;
+  }
+  for (const auto& [name, cause] : unfit_libraries_) {
+    if (Result<void> taken = sink.take_misfit(0, name, Misfit::kFunction, cause); !taken) return taken;
+  }
+  return keys_.yield(sink, on_progress);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,84 @@
+// AofReplay: executes an AofLog with Ringhold's own handlers, and has what a Redis has after loading it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/byte_buffer.h"
+#include "common/command/command_table.h"
+#include "dataserver/commands/function_libraries.h"
+#include "dataserver/scripts/script_engine.h"
+#include "transfer/files/aof_log.h"
+#include "transfer/files/scratch_keys.h"
+
+namespace ringhold::transfer {
+
+// Commands that got an error reply. Redis goes on after them.
+struct FailedCommands {
+  std::uint64_t count = 0;
+  std::string example;
+};
+
+class AofReplay final : public AofSink {
+ public:
+  // It fails as soon as its keys, without the largest, take more than `bytes_max`.
+  AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max);
+
+  Result<void> take(const Record& record) override;
+  Result<void> take_library(std::string_view code) override;
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                           std::string_view detail) override;
+  Result<void> take_command(SourceDatabase database, CommandWords words) override;
+  void warn(std::string_view text) override { warnings_.emplace(text); }
+
+  // Whether that was why it has failed.
+  bool is_too_large() const { return is_too_large_; }
+  const FailedCommands& failed() const { return failed_; }
+  const std::set<std::string>& warnings() const { return warnings_; }
+  // Libraries, then keys. It can be repeated.
+  Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
+
+ private:
+  struct Call {
+    SourceDatabase database;
+    CommandWords words;
+    Store& store;  // with that database selected
+  };
+
+  Result<void> dispatch(const Call& call);
+  Result<void> execute(const Call& call, const CommandRow& row);
+  Result<void> execute_script(const Call& call, const CommandRow& row);
+  // The error reply, or nothing.
+  std::string_view run_handler_of(const Call& call, const CommandRow& row);
+  Result<void> create_claiming_consumer(const Call& call);
+  Result<void> swap_databases(const Call& call);
+  Result<void> move_key(const Call& call);
+  Result<void> copy_key(const Call& call);
+  Result<void> restore_key(const Call& call);
+  bool spreads_misfit(const Call& call);
+  Result<void> count_failure(const Call& call, std::string_view reply);
+  Result<void> check_size();
+
+  UnixMs now_;
+  std::optional<std::uint64_t> bytes_max_;
+  std::uint64_t next_check_bytes_;
+  bool is_too_large_ = false;
+  ScratchKeys keys_;
+  FunctionLibraries functions_;
+  std::vector<std::pair<std::string, std::string>> unfit_libraries_;  // names and causes
+  ScriptEngine scripts_;
+  std::uint64_t script_slices_ = 0;
+  bool has_script_with_select_ = false;
+  ByteBuffer reply_;
+  std::vector<std::uint32_t> positions_;
+  FailedCommands failed_;
+  std::set<std::string> warnings_;
+};
+
+// The positions of the keys that a command of an AofSink names; none if it is malformed.
+void find_command_keys(CommandWords words, std::vector<std::uint32_t>& positions);
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,173 @@
+#include "transfer/files/aof_source.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <list>
+#include <set>
+
+#include "common/base/checksum.h"
+#include "transfer/files/aof_replay.h"
+#include "transfer/files/aof_split.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// A range of a reading's progress, which goes from 0 to 1.
+struct Stretch {
+  double begin = 0;
+  double end = 1;
+  double at(double part) const { return begin + (end - begin) * part; }
+  Stretch within(double from, double to) const { return {at(from), at(to)}; }
+};
+
+class AofSource final : public Source {
+ public:
+  AofSource(Tasks& tasks, std::unique_ptr<AofFiles> files, AofSourceOptions options)
+      : tasks_(tasks), files_(std::move(files)), options_(std::move(options)), pieces_(1) {}
+
+  Result<void> read(RecordSink& sink) override {
+    sink_ = &sink;
+    progress_ = 0;
+    failed_ = {};
+    Result<void> done = read_pieces();
+    if (!done && files_->has_new_end()) done = read_pieces();
+    if (!done) return done;
+    for (const std::string& text : files_->warnings()) sink.warn(text);
+    for (const std::string& text : warnings_) sink.warn(text);
+    if (failed_.count > 0)
+      sink.warn(
+          fmt::format("{} of the commands in the append-only file failed; Redis goes on after such, too. One "
+                      "of them: {}",
+                      failed_.count, failed_.example));
+    sink.advance(files_->bytes(), files_->bytes());
+    return {};
+  }
+
+  // The order of the records depends on the partitions.
+  std::uint64_t fingerprint() const override {
+    std::string shape;
+    for (const Piece& piece : pieces_) shape += std::to_string(piece.splits);
+    return checksum(shape, files_->fingerprint());
+  }
+
+ private:
+  struct Piece {
+    std::unique_ptr<PartitionFile> file;  // null: all of files_
+    std::size_t splits = 0;
+    double share = 1;  // of all pieces
+    bool is_bounded = true;
+  };
+  using Pieces = std::list<Piece>;
+
+  AofLog& log_of(const Piece& piece) const {
+    return piece.file != nullptr ? static_cast<AofLog&>(*piece.file) : *files_;
+  }
+
+  OnProgress progress_in(Stretch stretch) {
+    return [this, stretch](double part) {
+      progress_ = std::clamp(stretch.at(part), progress_, 1.0);
+      sink_->advance(static_cast<std::uint64_t>(progress_ * static_cast<double>(files_->bytes())),
+                     files_->bytes());
+      tasks_.yield_if_due();
+    };
+  }
+
+  Result<void> read_pieces() {
+    if (whole_ != nullptr) return yield(*whole_, {});
+    Stretch all;
+    double before = 0;
+    for (auto piece = pieces_.begin(); piece != pieces_.end();) {
+      const Stretch stretch = all.within(before, before + piece->share);
+      const std::optional<std::uint64_t> bound =
+          piece->is_bounded ? std::optional(limits::kReplayBytes) : std::nullopt;
+      auto replay = std::make_unique<AofReplay>(options_.now, bound);
+      double part_read = 0;
+      const OnProgress report = progress_in(stretch.within(0, 0.5));
+      Result<void> done =
+          log_of(*piece).read(*replay, AofLog::Part::kAll, [&](double part) { report(part_read = part); });
+      if (replay->is_too_large()) {
+        replay.reset();
+        if (done = split(piece, part_read, report); !done) return done;
+        if (before == 0) all.begin = progress_;
+        continue;
+      }
+      if (done) done = yield(*replay, stretch.within(0.5, 1));
+      if (!done) return done;
+      if (piece->file == nullptr) whole_ = std::move(replay);
+      before += piece++->share;
+    }
+    return {};
+  }
+
+  Result<void> yield(const AofReplay& replay, Stretch stretch) {
+    warnings_.insert(replay.warnings().begin(), replay.warnings().end());
+    if (failed_.count == 0) failed_.example = replay.failed().example;
+    failed_.count += replay.failed().count;
+    return replay.yield(*sink_, progress_in(stretch));
+  }
+
+  // Replaces a piece, which has outgrown the bound after `part_read` of it, by its partitions; or lifts its
+  // bound. `piece` is then the next to be replayed.
+  Result<void> split(Pieces::iterator& piece, double part_read, const OnProgress& on_progress) {
+    Result<Split> made = Split{.obstacle = std::string(kTiedKeysObstacle)};
+    if (piece->file == nullptr) remove_leftovers();
+    if (piece->splits < limits::kAofSplitsMax) {
+      // Each is expected to reach half of the bound.
+      const double wanted = 2 / std::max(part_read, 2.0 / limits::kAofPartitionsMax);
+      const SplitOptions how{
+          .partitions =
+              std::clamp<std::size_t>(static_cast<std::size_t>(wanted), 4, limits::kAofPartitionsMax),
+          .seed = piece->splits,
+          .path_prefix = fmt::format("{}/{}{}-", options_.work_dir, options_.name_prefix, next_split_++)};
+      made = split_aof(tasks_, log_of(*piece), how, on_progress);
+    }
+    if (!made) return made.error();
+    if (made->partitions.empty()) {
+      piece->is_bounded = false;
+      warnings_.insert(
+          fmt::format("the append-only file needs more than {} MB of memory for its replay: {}. An RDB "
+                      "would not",
+                      limits::kReplayBytes / limits::kMiB, made->obstacle));
+      return {};
+    }
+    const double share = piece->share / static_cast<double>(made->partitions.size());
+    const auto behind = std::next(piece);
+    for (auto& file : made->partitions) pieces_.insert(behind, {std::move(file), piece->splits + 1, share});
+    piece = pieces_.erase(piece);
+    return {};
+  }
+
+  // Of a run that was killed. A file that cannot be removed does no harm.
+  void remove_leftovers() {
+    Disk& disk = tasks_.world().disk;
+    const auto names = disk.list_directory(options_.work_dir);
+    for (const std::string& name : names ? *names : std::vector<std::string>()) {
+      if (!name.starts_with(options_.name_prefix)) continue;
+      static_cast<void>(tasks_.await<Result<void>>(
+          [&](auto done) { disk.remove_file(options_.work_dir + '/' + name, done); }));
+    }
+  }
+
+  Tasks& tasks_;
+  std::unique_ptr<AofFiles> files_;
+  AofSourceOptions options_;
+  Pieces pieces_;
+  std::unique_ptr<AofReplay> whole_;  // if the file was not split
+  std::size_t next_split_ = 0;
+  std::set<std::string> warnings_;
+  // Of the present reading:
+  RecordSink* sink_ = nullptr;
+  double progress_ = 0;
+  FailedCommands failed_;
+};
+
+}  // namespace
+
+std::unique_ptr<Source> make_aof_source(Tasks& tasks, std::unique_ptr<AofFiles> files,
+                                        AofSourceOptions options) {
+  return std::make_unique<AofSource>(tasks, std::move(files), std::move(options));
+}
+
+}  // namespace ringhold::transfer
