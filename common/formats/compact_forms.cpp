@@ -42,9 +42,7 @@ bool Listpack::next(Text& text) {
   read(first, text);
   const std::size_t item_bytes = before - left();
   unsigned back_bytes = back_length_bytes(item_bytes);
-  // Redis 7.0 gives these sizes a leading zero. Redis 8.8 and Valkey 9 do not, in the same forms.
-  const bool is_full = item_bytes == 16383 || item_bytes == 2097151 || item_bytes == 268435455;
-  if (is_full && scope_ == Scope::kAll && is_next(0x7F)) --back_bytes;
+  if (has_two_back_lengths(item_bytes) && scope_ == Scope::kAll && is_next(0x7F)) --back_bytes;
   take(back_bytes);
   return ok();
 }

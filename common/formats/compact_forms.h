@@ -53,6 +53,11 @@ class Listpack : public CompactForm {
   bool next(Text& text);
   // The bytes that repeat the size of an item behind it, as Redis 7.0 writes them.
   static unsigned back_length_bytes(std::size_t item_bytes);
+  // Whether Redis 7.0 begins them with a zero, which Redis 8.8 and Valkey 9 leave out. Neither reads the
+  // other's.
+  static bool has_two_back_lengths(std::size_t item_bytes) {
+    return item_bytes == 16383 || item_bytes == 2097151 || item_bytes == 268435455;
+  }
 
  private:
   void read(std::uint8_t first, Text& text);

@@ -73,10 +73,11 @@ class StreamParser {
   }
 
   void read_marks() {
-    if (in_.length() != length_) in_.fail("a stream has another number of entries than it says");
+    const std::uint64_t stated_length = in_.length();
+    stream_.losses.wrong_length = stated_length != length_;
     stream_.last = id();
     if (stream_.last < top_) in_.fail("a stream has an entry behind its last ID");
-    stream_.added = length_;
+    stream_.added = std::max(stated_length, length_);
     if (form_ == Form::kStream1) return;
     id();  // of the first entry
     stream_.max_deleted = id();
@@ -85,9 +86,9 @@ class StreamParser {
 
   // The first form has no counts. Redis derives them where it can, as if no entry had been deleted.
   std::int64_t derived_read(const EntryId& last) const {
-    if (length_ == 0 || last < first_) return 0;
-    if (last == stream_.last) return static_cast<std::int64_t>(length_);
-    return last == first_ ? 1 : -1;
+    if (length_ == 0 || last == stream_.last) return static_cast<std::int64_t>(stream_.added);
+    if (last > first_) return -1;
+    return static_cast<std::int64_t>(stream_.added - length_ + (last == first_ ? 1 : 0));
   }
 
   void read_group() {

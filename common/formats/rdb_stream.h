@@ -66,6 +66,7 @@ struct StreamState {
 struct StreamLosses {
   bool active_times = false;
   bool producers = false;
+  bool wrong_length = false;      // Redis loads a stream whose length is not the number of its entries
   bool released_entries = false;  // they stay pending, for the consumer with the empty name
 };
 

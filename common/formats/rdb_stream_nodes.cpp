@@ -37,10 +37,9 @@ bool NodeReader::read_fields(Listpack& items, bool has_node_names) {
 bool NodeReader::read(const StreamNode& node, const VisitEntry& visit) {
   if (!node.listpack.unpack(bytes_)) return false;
   Listpack items(bytes_.view());
-  std::int64_t live = 0;
   std::int64_t names = 0;
   std::int64_t unused = 0;
-  if (!number(items, live) || live < 0 || !number(items, unused) || !number(items, names)) return false;
+  if (!number(items, unused) || !number(items, unused) || !number(items, names)) return false;
   if (!texts(items, names, names_) || !number(items, unused)) return false;
   while (items.next(number_)) {
     const auto flags = parse_int64(number_.view());
@@ -49,12 +48,11 @@ bool NodeReader::read(const StreamNode& node, const VisitEntry& visit) {
     if (!flags || !number(items, ms) || !number(items, sequence)) return false;
     if (!read_fields(items, (*flags & kEntryHasNodeNames) != 0) || !number(items, unused)) return false;
     if ((*flags & kEntryIsDeleted) != 0) continue;
-    --live;
     const EntryId id{node.base.ms + static_cast<std::uint64_t>(ms),
                      node.base.number + static_cast<std::uint64_t>(sequence)};
     if (!visit(id, fields_)) return false;
   }
-  return items.ok() && live == 0;
+  return items.ok();
 }
 
 bool Stream::visit_entries(const VisitEntry& visit) const {

@@ -12,6 +12,8 @@ namespace {
 constexpr std::size_t kNodeEntriesMax = 100;
 constexpr std::size_t kNodeBytesMax = 4096;
 
+constexpr std::size_t kLongTextHeadBytes = 5;
+
 void end_listpack_item(Writer& out, std::size_t start) {
   const std::size_t size = out.bytes().size() - start;
   const unsigned bytes = Listpack::back_length_bytes(size);
@@ -95,6 +97,7 @@ void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fiel
   if (!has_node_names) put_listpack_number(entries_, pairs);
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if (!has_node_names || i % 2 == 1) put_listpack_text(entries_, fields[i]);
+    if (Listpack::has_two_back_lengths(kLongTextHeadBytes + fields[i].size())) has_unportable_field_ = true;
   }
   const std::size_t items = 3 + (has_node_names ? pairs : 1 + fields.size());
   put_listpack_number(entries_, items);

@@ -41,6 +41,9 @@ class StreamWriter {
   // Writes the value, without its type byte. Precondition: each pending entry has one of its group's
   // consumers.
   void finish(const StreamState& state, Writer& out);
+  // Whether a field has one of the three sizes for which no encoding suits all of Redis and Valkey. It gets
+  // that of Redis 7.0.
+  bool has_unportable_field() const { return has_unportable_field_; }
 
  private:
   void close_node();
@@ -49,6 +52,7 @@ class StreamWriter {
   std::uint64_t node_count_ = 0;
   std::uint64_t length_ = 0;
   EntryId first_;
+  bool has_unportable_field_ = false;
   // The open node.
   EntryId base_;
   std::vector<std::string> names_;

@@ -95,6 +95,7 @@ class ExportedStream {
   }
 
   void finish(rdb::Writer& out) { writer_.finish(state_, out); }
+  bool has_unportable_field() const { return writer_.has_unportable_field(); }
 
  private:
   bool add_entry(const rdb::EntryId& id, std::string_view encoded) {
@@ -171,6 +172,17 @@ class RdbFileExport final : public RdbExport {
     return write_(out_.take());
   }
 
+  std::string warning() const override {
+    if (unportable_streams_ == 0) return {};
+    return fmt::format(
+        "the stream \"{}\"{} has a field of exactly 16378, 2097146 or 268435450 bytes. Redis 7.0 reads it, "
+        "but "
+        "Redis 8.8 and Valkey 9 encode these sizes differently and fail on such a stream: copy it to them "
+        "with XRANGE and XADD",
+        first_unportable_,
+        unportable_streams_ > 1 ? fmt::format(", like {} more,", unportable_streams_ - 1) : "");
+  }
+
  private:
   Result<void> take_part(const Record& record) {
     const auto [place, is_new] = open_.try_emplace({record.database, std::string(record.key)});
@@ -179,6 +191,8 @@ class RdbFileExport final : public RdbExport {
     if (!record.is_last) return {};
     const ExportedValue value = std::move(place->second);
     open_.erase(place);
+    if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
+      first_unportable_ = printable(record.key);
     if (!begin_key(record, value.count)) return {};
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
       out_.raw(value.body.bytes().substr(at, kExportPieceBytes));
@@ -219,6 +233,8 @@ class RdbFileExport final : public RdbExport {
   std::uint64_t checksum_ = 0;                 // of what was flushed
   SourceDatabase database_ = kOneRedisSource;  // none is selected at first
   std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
+  std::uint64_t unportable_streams_ = 0;
+  std::string first_unportable_;
 };
 
 }  // namespace

@@ -18,6 +18,8 @@ class RdbExport : public RecordSink {
   static std::unique_ptr<RdbExport> make(Write write, UnixMs created_at);
   // Writes the end.
   virtual Result<void> finish() = 0;
+  // What the user should know of the file; empty if there is nothing.
+  virtual std::string warning() const = 0;
 };
 
 }  // namespace ringhold::transfer

@@ -139,6 +139,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   void warn_of(const rdb::StreamLosses& losses) {
     if (losses.active_times)
       warn("streams lose the times when their consumers were last active (inactive in XINFO)");
+    if (losses.wrong_length)
+      warn("streams whose length (XLEN) was wrong at the source get the number of their entries");
     if (losses.producers) warn("streams lose the IDs of their idempotent producers (XADD with IDMP)");
     if (losses.released_entries)
       warn("stream entries that XNACK has released stay pending, for a consumer with an empty name");

@@ -18,7 +18,8 @@ struct RdbSummary {
   std::uint64_t bytes = 0;     // of the RDB, with its checksum
   std::uint64_t checksum = 0;  // of its bytes, also if it has none of its own
   std::string rest;            // what was read behind it
-  // The database that a replication stream behind it begins with (the field repl-stream-db); 0 if it does not say.
+  // The database that a replication stream behind it begins with (the field repl-stream-db); 0 if it does not
+  // say.
   SourceDatabase stream_database = 0;
 };
 

@@ -1,0 +1,1 @@
+ringhold_fuzzer(rdb LINKS rh_transfer_rdb)

@@ -1,0 +1,81 @@
+// An RDB file from anywhere: it is read alike however its bytes are split, and what was read survives an
+// export.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "common/base/check.h"
+#include "common/formats/crc64.h"
+#include "transfer/base/limits.h"
+#include "transfer/files/rdb_export.h"
+#include "transfer/files/rdb_records.h"
+
+namespace {
+
+using namespace ringhold;
+using namespace ringhold::transfer;
+
+// Sums up the keys, whatever parts they come in, and exports them.
+struct Digest final : RecordSink {
+  Result<void> take(const Record& record) override {
+    INVARIANT(record.is_first == is_complete && !record.items.empty());
+    INVARIANT(record.deadline == kNoDeadline || record.deadline > 0);
+    is_complete = record.is_last;
+    if (record.is_first)
+      sum = rdb::crc64(record.key,
+                       sum + record.database + record.idle_s + static_cast<std::uint64_t>(record.deadline));
+    for (const std::string_view item : record.items) sum = rdb::crc64(item, sum);
+    INVARIANT(file->take(record).ok());
+    return {};
+  }
+  Result<void> take_library(std::string_view code) override {
+    sum = rdb::crc64(code, sum);
+    return file->take_library(code);
+  }
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit /*reason*/,
+                           std::string_view /*detail*/) override {
+    INVARIANT(is_complete);
+    return {};
+  }
+
+  // The error, if any.
+  std::string read(std::string_view bytes, std::size_t chunk_bytes) {
+    const auto more = [&]() -> Result<std::string> {
+      std::string chunk(bytes.substr(0, chunk_bytes));
+      bytes.remove_prefix(chunk.size());
+      return chunk;
+    };
+    const Result<RdbSummary> summary = read_rdb(more, *this);
+    INVARIANT(summary || summary.error().message.starts_with("at byte "));
+    return summary ? std::string() : summary.error().message;
+  }
+
+  std::uint64_t sum = 0;
+  bool is_complete = true;
+  std::string exported;
+  std::unique_ptr<RdbExport> file = RdbExport::make(
+      [this](const std::string& piece) -> Result<void> {
+        exported += piece;
+        return {};
+      },
+      0);
+};
+
+}  // namespace
+
+// The seeds are of version 4, which has no checksum: hardly any input would have the right one.
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  limits::kRecordBytes = 8;
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  Digest whole;
+  Digest split;
+  const std::string error = whole.read(bytes, size);
+  INVARIANT(split.read(bytes, 1 + size % 7) == error && split.sum == whole.sum);
+  if (!error.empty()) return 0;
+  INVARIANT(whole.file->finish().ok());
+  Digest copy;
+  INVARIANT(copy.read(whole.exported, whole.exported.size()).empty() && copy.sum == whole.sum);
+  return 0;
+}

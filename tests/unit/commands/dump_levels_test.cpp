@@ -1,0 +1,117 @@
+// A log of an earlier level is applied as the releases of that level did it.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "common/command/command_table.h"
+#include "dataserver/commands/function_libraries.h"
+#include "dataserver/commands/handler.h"
+#include "dataserver/store/store.h"
+#include "tests/unit/formats/rdb_samples.h"
+
+namespace ringhold::testing {
+namespace {
+
+std::string payload_of(const std::string& body, unsigned version) {
+  rdb::Writer out;
+  out.raw(body);
+  out.little(version, 2);
+  out.little(rdb::crc64(out.bytes()), 8);
+  return out.take();
+}
+
+struct ShardAtLevel {
+  explicit ShardAtLevel(ReleaseLevel level) { store.set_level(level); }
+
+  std::string reply_to(const std::vector<std::string_view>& args) {
+    ByteBuffer out;
+    ReplyWriter reply(out, RespVersion::k2);
+    CommandContext context{args, reply, store, 1700000000000, 1};
+    context.functions = &functions;
+    context.bounds.memory_ceiling = memory_ceiling;
+    store_handler(find_command(args).row->id)(context);
+    return std::string(out.view().substr(0, out.size() - 2));
+  }
+  std::string restore(const std::string& body, unsigned version) {
+    return reply_to({"RESTORE", "k", "0", payload_of(body, version), "REPLACE"});
+  }
+
+  Store store{StoreOptions()};
+  FunctionLibraries functions;
+  std::uint64_t memory_ceiling = 0;
+};
+
+TEST_CASE("RESTORE: newer versions, further forms and streams wait for their level") {
+  struct Case {
+    std::string body;
+    unsigned version;
+    std::string_view earlier_reply;
+  };
+  const std::vector<Case> cases = {
+      {hex("00 0176"), 10, "+OK"},
+      {hex("00 0176"), 11, "-ERR DUMP payload version or checksum are wrong"},
+      {hex("16 01 0161 0162 ffffffffffffffff"), 80, "-ERR DUMP payload version or checksum are wrong"},
+      {hex("09") + rdb_string(hex("01 0161 01 00 62 ff")), 3, "-ERR Bad data format"},
+      {hex("14") + rdb_listpack({"a"}), 10, "-ERR Bad data format"},
+      {hex("f3 01 11223344 00  00 0176"), 10, "-ERR Bad data format"},
+      {hex("0f") + stream_value(15), 9, "-ERR streams cannot be restored"},
+      {hex("13") + stream_value(19), 10, "-ERR streams cannot be restored"},
+      {hex("15") + stream_value(21), 10, "-ERR Bad data format"},
+  };
+  for (const Case& one : cases) {
+    CHECK(ShardAtLevel(kLevelOfAllDumps - 1).restore(one.body, one.version) == one.earlier_reply);
+    CHECK(ShardAtLevel(kLevelOfAllDumps).restore(one.body, one.version) == "+OK");
+  }
+}
+
+TEST_CASE("DUMP of a stream and FUNCTION RESTORE of a newer version wait for their level") {
+  const std::string libraries = payload_of(hex("f5") + rdb_string("#!lua name=a\n"), 14);
+  ShardAtLevel shard(kLevelOfAllDumps - 1);
+  shard.reply_to({"XADD", "s", "1-1", "f", "v"});
+  CHECK(shard.reply_to({"DUMP", "s"}) == "-ERR streams cannot be dumped");
+  CHECK(shard.reply_to({"FUNCTION", "RESTORE", libraries}) ==
+        "-ERR DUMP payload version or checksum are wrong");
+  shard.store.set_level(kLevelOfAllDumps);
+  CHECK(shard.reply_to({"DUMP", "s"}).starts_with("$"));
+  CHECK(shard.reply_to({"FUNCTION", "RESTORE", libraries}) == "+OK");
+}
+
+TEST_CASE("RESTORE: a stream that is cut off anywhere leaves the old value") {
+  ShardAtLevel shard(kOwnLevel);
+  shard.reply_to({"SET", "k", "old"});
+  const std::string body = hex("1b") + stream_value(27);
+  for (std::size_t size = 0; size < body.size(); ++size)
+    REQUIRE(shard.restore(body.substr(0, size), 14) == "-ERR Bad data format");
+  CHECK(shard.reply_to({"GET", "k"}) == "$3\r\nold");
+}
+
+TEST_CASE("RESTORE: a small stream whose entries share a long name is refused for what it would take") {
+  const auto body_with = [](std::uint64_t entries) {
+    rdb::Writer node;
+    node.raw(hex("f1"));
+    node.little(entries, 2);
+    node.raw(hex("03  0001  0101  f0 00001000") + std::string(limits::kMiB, 'n') + hex("408085  0001"));
+    for (std::uint64_t i = 0; i < entries; ++i) {
+      node.raw(hex("0201  f1"));
+      node.little(i, 2);
+      node.raw(hex("03  0001  817602  0401"));
+    }
+    rdb::Writer out;
+    out.raw(hex("0f 01") + rdb_string(raw_id(1, 0)));
+    out.length(node.bytes().size() + 7);
+    out.little(node.bytes().size() + 7, 4);
+    out.raw(hex("ffff") + node.take() + hex("ff"));
+    for (const std::uint64_t number : {entries, entries, std::uint64_t{0}, std::uint64_t{0}})
+      out.length(number);
+    return out.take();
+  };
+  ShardAtLevel shard(kOwnLevel);
+  CHECK(shard.restore(body_with(600), 10) == "-ERR the value cannot be restored: the stream is too large");
+  shard.memory_ceiling = 10 * limits::kMiB;
+  CHECK(shard.restore(body_with(20), 10).starts_with("-OOM"));
+  CHECK(shard.restore(body_with(2), 10) == "+OK");
+}
+
+}  // namespace
+}  // namespace ringhold::testing

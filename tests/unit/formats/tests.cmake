@@ -1,0 +1,1 @@
+ringhold_unit_test(formats LINKS rh_formats)

@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer_rdb LINKS rh_transfer_rdb)
