@@ -14,8 +14,7 @@
 //      one order for all sets of a slot; edits of values that move, and their times
 //      digests that replicas compare; pongs that name their ping; the message Busy
 //      stamps that the parts of a command share
-//   8  LOAD, and its job in snapshots; acknowledgements of archives in the log; the archive time of a
-//   hand-over
+//   8  LOAD, and its job in snapshots; archives' acknowledgements in the log; a hand-over's archive time
 //      RESTORE of streams, and of the payloads of Redis 7.2 and later
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a

@@ -10,3 +10,7 @@ ringhold_library(rh_server_cli
   SOURCES server_flags.cpp
   LINKS rh_cli rh_net rh_process
   OPTIONS ${RINGHOLD_COLD_CODE})
+ringhold_library(rh_password
+  SOURCES password.cpp
+  LINKS rh_base
+  OPTIONS ${RINGHOLD_COLD_CODE})

@@ -131,6 +131,22 @@ void CommandLine::option(const std::string& name, const std::string& current, co
   impl_->settings.push_back({added, std::move(take), /*is_switch=*/false});
 }
 
+void CommandLine::each(const std::string& name, const std::string& help,
+                       std::function<Result<void>(const std::string&)> take) {
+  option(name, "", help, std::move(take));
+  impl_->settings.back().option->trigger_on_parse();
+}
+
+void CommandLine::arguments(const std::string& name, std::vector<std::string>& target,
+                            const std::string& help) {
+  // As a vector, CLI11 would split a word in brackets at its commas.
+  const auto take = [&target](const std::string& word) { target.push_back(word); };
+  impl_->app.add_option_function<std::string>(name, take, help)
+      ->expected(0, CLI::detail::expected_max_vector_size)
+      ->trigger_on_parse()
+      ->type_name("");
+}
+
 void CommandLine::text(const std::string& name, std::string& target, const std::string& help) {
   option(name, target, help, [&target](const std::string& text) {
     target = text;

@@ -44,6 +44,12 @@ class CommandLine {
   void address(const std::string& name, Address& target, const std::string& help);
   void address(const std::string& name, std::optional<Address>& target, const std::string& help);
 
+  // `take` gets each value, in their order, so the option may be given several times.
+  void each(const std::string& name, const std::string& help,
+            std::function<Result<void>(const std::string&)> take);
+  // The words that are no options; --help calls them `name`.
+  void arguments(const std::string& name, std::vector<std::string>& target, const std::string& help);
+
   template <typename T>
   void choice(const std::string& name, T& target,
               std::initializer_list<std::pair<std::string_view, T>> choices, const std::string& help) {

@@ -11,7 +11,7 @@ namespace ringhold {
 UvNetwork::UvNetwork(Loop& loop, std::shared_ptr<ProcessResources> resources, TlsContextPtr context,
                      NetTimeouts timeouts)
     : hub_(loop, std::move(resources), timeouts) {
-  use(std::move(context));
+  context_ = std::move(context);  // null in a tool that neither connects nor listens
 }
 
 void UvNetwork::use(TlsContextPtr context) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "cluster/raft_io/handshake.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/reactor/draw_id.h"
@@ -67,7 +68,8 @@ void ArchiveCommands::describe(const Done& done) {
                  .time = std::max(shard_.archive_time(), shard_.clock().fresh()),
                  .value_bytes_max = shard_.store().options().value_bytes_max,
                  .memory_bytes_max = shard_.memory().bytes_max(),
-                 .used_bytes = shard_.store().live_bytes()};
+                 .used_bytes = shard_.store().live_bytes(),
+                 .precision = raft_io::kOwnPrecision};
   if (durable_ != nullptr) {
     info.level = replica()->coming_level();
     info.first_entry = replica()->core()->log().first_index();

@@ -14,6 +14,7 @@ std::string encode_shard_info(const ShardInfo& info) {
        {info.life, static_cast<std::uint64_t>(info.time), info.first_entry.value, info.applied.value,
         info.value_bytes_max, info.memory_bytes_max, info.used_bytes})
     out.varint(number);
+  out.u8(info.precision);
   return std::string(bytes.view());
 }
 
@@ -28,6 +29,7 @@ std::optional<ShardInfo> decode_shard_info(std::string_view bytes) {
   for (std::uint64_t* number : {&info.first_entry.value, &info.applied.value, &info.value_bytes_max,
                                 &info.memory_bytes_max, &info.used_bytes})
     *number = in.varint();
+  info.precision = in.u8();
   return in.ok() ? std::optional(info) : std::nullopt;
 }
 

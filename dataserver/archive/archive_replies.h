@@ -1,8 +1,7 @@
 // The encoded replies of ARCHIVE, which ringhold-transfer reads. Later releases may append fields.
 //
-//   INFO   u8 1 if durable | u8 level | id shard | v life | v archive time | v first entry on disk | v last
-//   applied
-//          | v largest value | v --max-memory | v bytes in use
+//   INFO   u8 1 if durable | u8 level | id shard | v life | v archive time | v first entry on disk
+//          | v last applied | v largest value | v --max-memory | v bytes in use | u8 precision
 //   LOG    v last applied | v count × (v index | v term | u8 kind | bytes payload)
 #pragma once
 
@@ -29,6 +28,7 @@ struct ShardInfo {
   std::uint64_t value_bytes_max = 0;
   std::uint64_t memory_bytes_max = 0;  // 0: no limit
   std::uint64_t used_bytes = 0;
+  std::uint8_t precision = 0;  // the digits of its long double, on which INCRBYFLOAT depends
 };
 std::string encode_shard_info(const ShardInfo& info);
 std::optional<ShardInfo> decode_shard_info(std::string_view bytes);

@@ -64,20 +64,21 @@ Result<BackupSummary> read_into(Disk& disk, const std::string& path, Restorer re
 
 }  // namespace
 
+Result<BackupHeader> read_backup_header(std::unique_ptr<ReadableFile> file) {
+  Result<ChunkReader> reader = ChunkReader::open(std::move(file));
+  if (!reader) return reader.error();
+  if (reader->at_end()) return Error{"it has no header"};
+  const Result<Chunk> chunk = reader->next();
+  if (!chunk) return chunk.error();
+  if (chunk->kind != ChunkKind::kHeader) return Error{"the header is not the first chunk"};
+  return decode_backup_header(chunk->body, reader->version());
+}
+
 Result<BackupHeader> read_backup_header(Disk& disk, const std::string& path) {
   Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
   if (!file) return file.error();
-  const auto complain = [&path](const std::string& why) {
-    return Error{fmt::format("the backup {} cannot be used: {}", path, why)};
-  };
-  Result<ChunkReader> reader = ChunkReader::open(std::move(*file));
-  if (!reader) return complain(reader.error().message);
-  if (reader->at_end()) return complain("it has no header");
-  const Result<Chunk> chunk = reader->next();
-  if (!chunk) return complain(chunk.error().message);
-  if (chunk->kind != ChunkKind::kHeader) return complain("the header is not the first chunk");
-  Result<BackupHeader> header = decode_backup_header(chunk->body, reader->version());
-  if (!header) return complain(header.error().message);
+  Result<BackupHeader> header = read_backup_header(std::move(*file));
+  if (!header) return Error{fmt::format("the backup {} cannot be used: {}", path, header.error().message)};
   return header;
 }
 

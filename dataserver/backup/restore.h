@@ -40,6 +40,7 @@ Result<BackupSummary> read_backup(std::unique_ptr<ReadableFile> file, const Take
                                   const BackupProgress& progress);
 
 // Reads only the header.
+Result<BackupHeader> read_backup_header(std::unique_ptr<ReadableFile> file);
 Result<BackupHeader> read_backup_header(Disk& disk, const std::string& path);
 
 // Loads the backup into `store`, which must be empty, without keys that have expired at `now`. After an error

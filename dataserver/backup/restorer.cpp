@@ -31,7 +31,7 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   const HashedKey key = store_.hash(record.key);
   if (first && (keeps ? store_.peek(key) != nullptr : !seen_->add(record.key, record.database)))
     return Error{"it contains a key twice"};
-  if (!keeps && !first && !record.items.empty()) drop_checked_items(key);
+  if (!keeps && !first && !record.items.empty()) drop_checked_items(store_, key);
   if (Result<void> added = add_items(store_, record.type, record.key, record.items, now_); !added)
     return added;
   if (!last) return {};
@@ -43,13 +43,12 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   return {};
 }
 
-// A single value may be most of the data.
-void Restorer::drop_checked_items(const HashedKey& key) {
-  const Place place = store_.find(key, now_, Use::kWrite);
+void drop_checked_items(Store& store, const HashedKey& key) {
+  const Place place = store.find(key, 0, Use::kWrite);
   if (!place || place.entry->bytes() < limits::kCheckedValueBytesMax) return;
-  if (place.entry->type() != ValueType::kStream) return store_.erase(key, place);
+  if (place.entry->type() != ValueType::kStream) return store.erase(key, place);
   // Later items are checked against its marks, its last entry and its groups.
-  streams::Stream stream(store_, key.bytes, now_, Use::kWrite);
+  streams::Stream stream(store, key.bytes, 0, Use::kWrite);
   if (stream.value().size() > 1) stream.cut(stream.value().size() - 1);
 }
 

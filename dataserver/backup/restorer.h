@@ -12,6 +12,10 @@
 
 namespace ringhold {
 
+// For a check: drops what a value has so far if that is limits::kCheckedValueBytesMax or more, except what
+// its next items are checked against. A single value may be most of the data.
+void drop_checked_items(Store& store, const HashedKey& key);
+
 class Restorer {
  public:
   // Fills `store`, without the keys that have expired at `now`.
@@ -30,8 +34,6 @@ class Restorer {
   std::uint64_t expired() const { return expired_; }
 
  private:
-  void drop_checked_items(const HashedKey& key);
-
   std::unique_ptr<Store> scratch_;  // null: the keys are kept
   std::optional<SeenKeys> seen_;    // of a check
   Store& store_;

@@ -4,9 +4,10 @@
 //   operation  u8 1 key      | key | items
 //              u8 2 part     | key | bytes temporary name | v items before | u8 1 if it is the last | items
 //              u8 3 command  | u8 database | items: its words
-//              u8 4 clear    | u8 database | u8 1 and slots: only keys of these slots of Redis Cluster; or u8
-//              0 u8 5 phase    | u8 LoadPhase u8 6 complete u8 7 answer   | v number of the request | bytes
-//              refusal
+//              u8 4 clear    | u8 database | u8 1 and slots, as Redis Cluster has them; or u8 0 for all
+//              u8 5 phase    | u8 LoadPhase
+//              u8 6 complete
+//              u8 7 answer   | v number of the request | bytes refusal
 //   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
 //   items      v count | bytes ...                               as in backups (backup_records.h)
 #pragma once

@@ -476,7 +476,7 @@ Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) 
 Result<void> ReplicatedStore::restore(const std::string& path) {
   const auto header = read_backup_header(world_.disk, path);
   if (!header) return header.error();
-  if (Result<void> restored = restore_state(*header); !restored) return restored;
+  if (const auto about = restore_state(*header); !about) return about.error();
   Result<std::unique_ptr<ReadableFile>> file = world_.disk.open_file(path);
   if (!file) return file.error();
   const Result<void> restored = restore_keys(std::move(*file));
@@ -485,12 +485,11 @@ Result<void> ReplicatedStore::restore(const std::string& path) {
 }
 
 // Before the keys: it says how they are ordered.
-Result<void> ReplicatedStore::restore_state(const BackupHeader& header) {
+Result<std::string> ReplicatedStore::restore_state(const BackupHeader& header) {
   drop_keys();
   log_time_ = header.log_time;
   store_.keep_due_after(log_time_);
-  const auto about = decode_state(header.snapshot, /*take=*/true);
-  return about ? Result<void>() : about.error();
+  return decode_state(header.snapshot, /*take=*/true);
 }
 
 Result<void> ReplicatedStore::restore_keys(std::unique_ptr<ReadableFile> file) {

@@ -100,7 +100,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   Result<void> restore(const std::string& path) override;
   // The same from a file of any origin, in two steps: the state beside the keys, which its header has, and
   // all.
-  Result<void> restore_state(const BackupHeader& header);
+  // The first returns what inspect() does.
+  Result<std::string> restore_state(const BackupHeader& header);
   Result<void> restore_keys(std::unique_ptr<ReadableFile> file);
   void clear() override;
   std::optional<raft::LogIndex> archived_up_to() const override;

@@ -1,0 +1,165 @@
+// The rules of dataserver/load/README.md, on a state without a server.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "dataserver/load/load_step.h"
+#include "dataserver/replica/shard_state.h"
+
+namespace ringhold {
+namespace {
+
+constexpr Database kLoaded{3};
+constexpr std::uint64_t kFirstToken = 11;
+
+struct LoadedShard {
+  std::string call(const std::vector<std::string>& words, Database database = kLoaded) {
+    const std::vector<std::string_view> args(words.begin(), words.end());
+    const CommandRow* row = find_command_row(args);
+    REQUIRE(row != nullptr);
+    ByteBuffer out;
+    ReplyWriter reply(out, RespVersion::k2);
+    CommandContext context = state.begin_command(args, database, !row->is_read_only(), now, 1, reply);
+    state.execute(*row, context, nullptr);
+    const std::string_view text = out.view();
+    // The first word of an error, the content of a string, or the one line.
+    if (text.starts_with('-')) return std::string(text.substr(0, text.find(' ')));
+    const std::size_t begin = text.starts_with('$') && text[1] != '-' ? text.find('\n') + 1 : 0;
+    return std::string(text.substr(begin, text.size() - 2 - begin));
+  }
+  std::string begin(std::uint64_t token = kFirstToken, std::uint64_t expected = 0) {
+    return call({"LOAD", "BEGIN", "-", std::to_string(token), encode_load_begin({spec, expected, {}})});
+  }
+  std::string step(std::uint64_t number, std::uint64_t token = kFirstToken) {
+    return call({"LOAD", "STEP", "-", writer.take({token, number, "at " + std::to_string(number)})});
+  }
+  std::string end(const std::string& how) {
+    return call({"LOAD", "END", "-", std::to_string(spec.run), how});
+  }
+  // Step 0.
+  void start() {
+    REQUIRE(begin() == "+OK");
+    writer.add_phase(LoadPhase::kLoading);
+    if (spec.mode == LoadMode::kClose) writer.add_clear(kLoaded, nullptr);
+    REQUIRE(step(0) == "+OK");
+  }
+  void finish(std::uint64_t number) {
+    writer.add_complete();
+    REQUIRE(step(number) == "+OK");
+    REQUIRE(end("DONE") == "+OK");
+  }
+  void add_string(std::string_view key, std::string_view value, UnixMs deadline = kNoDeadline) {
+    writer.add_key({.deadline = deadline, .database = kLoaded}, key, Items(&value, 1));
+  }
+  void add_increment() {
+    const std::string_view words[] = {"INCR", "count"};
+    writer.add_command(kLoaded, words);
+  }
+
+  UnixMs now = 1000;
+  Store store{{}};
+  ShardState state{store, kOwnLevel};
+  LoadSpec spec{.name = 1, .run = 2, .databases = DatabaseSet(1U << kLoaded.number), .title = "restore"};
+  StepWriter writer;
+};
+
+TEST_CASE_FIXTURE(LoadedShard, "load: clients see nothing of a database until the job ends") {
+  call({"SET", "old", "1"});
+  start();
+  add_string("new", "2");
+  CHECK(step(1) == "+OK");
+  CHECK(call({"GET", "new"}) == "-LOADING");
+  CHECK(call({"SET", "mine", "1"}) == "-LOADING");
+  CHECK(call({"FLUSHALL"}, Database{4}) == "-LOADING");
+  CHECK(call({"SET", "elsewhere", "1"}, Database{4}) == "+OK");
+  CHECK(end("DONE") == "-ORDER");
+  finish(2);
+  CHECK(call({"GET", "new"}) == "2");
+  CHECK(call({"GET", "old"}) == "$-1");
+  CHECK(call({"GET", "elsewhere"}, Database{4}) == "1");
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: a step is applied once, and in order") {
+  spec.has_commands = true;
+  start();
+  for (const auto& [number, reply] : {std::pair{1, "+OK"}, {1, "+OK"}, {3, "-ORDER"}, {2, "+OK"}}) {
+    add_increment();
+    CHECK(step(static_cast<std::uint64_t>(number)) == reply);
+  }
+  CHECK(state.loader().job()->position == "at 2");
+  finish(3);
+  CHECK(call({"GET", "count"}) == "2");
+  add_increment();
+  CHECK(step(4) == "-DISPLACED");
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: only the process that has begun last sends steps") {
+  start();
+  CHECK(begin(12, kFirstToken) == "+OK");
+  CHECK(step(1) == "-DISPLACED");
+  CHECK(begin() == "-DISPLACED");
+  CHECK(step(1, 12) == "+OK");
+  spec.name = 7;
+  spec.run = 8;
+  CHECK(begin(13, 12) == "-ERR");
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: an abort deletes nothing before the first step, and all after it") {
+  call({"SET", "old", "1"});
+  REQUIRE(begin() == "+OK");
+  CHECK(end("ABORT") == "+OK");
+  CHECK(call({"GET", "old"}) == "1");
+  state.clear_transfers();
+  start();
+  add_string("half", "1");
+  REQUIRE(step(1) == "+OK");
+  CHECK(end("ABORT") == "+OK");
+  CHECK(call({"DBSIZE"}) == ":0");
+}
+
+TEST_CASE_FIXTURE(LoadedShard,
+                  "load: a merge keeps what exists, and shows a large value only when it is whole") {
+  spec.mode = LoadMode::kKeep;
+  call({"SET", "both", "mine"});
+  start();
+  add_string("both", "theirs");
+  add_string("over", "1", now);
+  const BackupKey list{.type = ValueType::kList, .database = kLoaded};
+  const std::string_view items[] = {"a", "b"};
+  writer.add_part(list, "list", {"{list}part", 0, false}, items);
+  REQUIRE(step(1) == "+OK");
+  CHECK(call({"LLEN", "list"}) == ":0");
+  writer.add_part(list, "list", {"{list}part", 2, true}, items);
+  finish(2);
+  CHECK(call({"LLEN", "list"}) == ":4");
+  CHECK(call({"GET", "both"}) == "mine");
+  CHECK(call({"DBSIZE"}) == ":2");
+  CHECK(state.loader().job()->counts.kept == 1);
+  CHECK(state.loader().job()->counts.expired == 1);
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: while an import follows, only its source expires keys") {
+  spec.has_commands = true;
+  start();
+  add_string("count", "41", now + 5);
+  REQUIRE(step(1) == "+OK");
+  now += 100;
+  add_increment();
+  const std::string_view persist[] = {"PERSIST", "count"};
+  writer.add_command(kLoaded, persist);
+  finish(2);
+  CHECK(call({"GET", "count"}) == "42");
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: a job that comes from a file goes on where it was") {
+  start();
+  LoadedShard other;
+  REQUIRE(other.state.decode_cache_state(state.encode_cache_state()));
+  CHECK(other.call({"GET", "key"}) == "-LOADING");
+  CHECK(other.step(2) == "-ORDER");
+  CHECK(other.step(1) == "+OK");
+}
+
+}  // namespace
+}  // namespace ringhold

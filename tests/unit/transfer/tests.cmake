@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer LINKS rh_transfer_process rh_sim_world net_test_support)

@@ -1,0 +1,164 @@
+#include "transfer/archive/archive_source.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/raft_io/handshake.h"
+#include "common/base/checksum.h"
+#include "common/base/text.h"
+#include "transfer/archive/pick_reading.h"
+#include "transfer/base/limits.h"
+#include "transfer/base/times.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr UnixMs kSameFlushMs = std::chrono::milliseconds(limits::kSameFlushTime).count();
+
+}  // namespace
+
+Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectStore& store,
+                                                           Progress& progress, const CutRequest& request) {
+  Result<Catalog> catalog = read_catalog(tasks, store);
+  if (!catalog) return catalog.error();
+  for (const Error& damage : catalog->damage) {
+    if (!request.is_partial) return Error{damage.message + "; to do without what it names, say --partial"};
+    progress.warn(damage.message);
+  }
+  std::unique_ptr<ArchiveSource> source(new ArchiveSource(tasks, store, std::move(*catalog), request));
+  if (const Result<void> chosen = source->choose_cluster(progress); !chosen) return chosen.error();
+  source->warn_of_shortcomings(progress);
+  return source;
+}
+
+// After all disks were lost, the archiver of the new, empty cluster may have written to the same place. So
+// the newest backup is not always the one that is meant.
+Result<void> ArchiveSource::choose_cluster(Progress& progress) {
+  std::vector<Id128> fitting;
+  std::optional<Error> first_error;
+  std::string names;
+  for (const Id128& cluster : catalog_.clusters()) {
+    if (!cluster.hex().starts_with(to_lower(request_.cluster))) continue;
+    if (const Result<void> chosen = choose_time(cluster); !chosen) {
+      first_error = first_error.value_or(chosen.error());
+      continue;
+    }
+    fitting.push_back(cluster);
+    names += fmt::format("{}{} ({})", names.empty() ? "" : ", ", cluster.hex().substr(0, 8),
+                         format_time(time_by_clock()));
+  }
+  if (fitting.size() > 1)
+    return Error{fmt::format("{} has backups of several clusters: {}; choose one with --cluster ID",
+                             store_.location(), names)};
+  if (fitting.empty()) {
+    return first_error.value_or(Error{fmt::format("{} has no backup{}", store_.location(),
+                                                  request_.cluster.empty() ? "" : " of that cluster")});
+  }
+  Result<void> chosen = choose_time(fitting.front());
+  if (time_by_clock() != cut_.time)
+    progress.say(fmt::format("the servers' clocks showed {} then; times go by the clock of the backup",
+                             format_time(cut_.time)));
+  return chosen;
+}
+
+Result<void> ArchiveSource::choose_time(const Id128& cluster) {
+  cluster_ = cluster;
+  spans_ = catalog_.spans(cluster);
+  Result<UnixMs> time = request_.time;
+  if (request_.time == 0 && equals_ignore_case(request_.to, kBeforeFlush)) {
+    time = time_before_flush();
+  } else if (request_.time == 0 && !request_.to.empty()) {
+    time = parse_time(request_.to, tasks_.wall_ms());
+    if (time) time = catalog_.time_at_clock(cluster, *time);
+  } else if (request_.time == 0 && request_.is_partial) {
+    for (const Span& span : spans_) time = std::max(*time, span.end_time);
+  } else if (request_.time == 0) {
+    const std::vector<Period> periods = covered_periods(spans_);
+    if (!periods.empty()) time = periods.back().to;
+  }
+  if (!time) return time.error();
+  cut_ = choose_cut(spans_, *time, request_.is_partial);
+  const SlotSet wanted = units_of(request_.databases);
+  const SlotSet missing = cut_.missing & wanted;
+  return missing.none() || (request_.is_partial && missing != wanted) ? Result<void>() : not_covered(*time);
+}
+
+Result<UnixMs> ArchiveSource::time_before_flush() const {
+  std::vector<Flush> flushes = catalog_.flushes(cluster_);
+  std::erase_if(flushes, [this](const Flush& flush) { return !flush.databases.meets(request_.databases); });
+  if (flushes.empty()) {
+    return Error{
+        fmt::format("{} has no such flush. If the servers still have it in their logs, fetch these with "
+                    "`ringhold backup DIRECTORY --no-snapshot`, and restore from there",
+                    store_.location())};
+  }
+  const auto is_same = [&flushes](const Flush& flush) {
+    return flushes.back().time - flush.time <= kSameFlushMs;
+  };
+  return std::find_if(flushes.begin(), flushes.end(), is_same)->time - 1;
+}
+
+DatabaseSet ArchiveSource::flushed() const {
+  DatabaseSet databases;
+  for (const Flush& flush : catalog_.flushes(cluster_)) {
+    if (flush.time > cut_.time && flush.time <= cut_.time + 1 + kSameFlushMs) databases.add(flush.databases);
+  }
+  return DatabaseSet(databases.bits() & request_.databases.bits());
+}
+
+Error ArchiveSource::not_covered(UnixMs time) const {
+  const auto shown = [this](UnixMs at) { return format_time(catalog_.clock_at_time(cluster_, at)); };
+  std::string nearest;
+  for (const Period& period : covered_periods(spans_)) {
+    if (period.to < time) nearest = shown(period.to);
+    if (period.from <= time) continue;
+    nearest += (nearest.empty() ? "" : " and ") + shown(period.from);
+    break;
+  }
+  if (nearest.empty())
+    return Error{fmt::format("{} has no complete backup; to take what it has of each shard, say --partial",
+                             store_.location())};
+  return Error{
+      fmt::format("{} does not cover {}; nearest: {}. `ringhold backup list` shows all that it covers",
+                  store_.location(), shown(time), nearest)};
+}
+
+void ArchiveSource::warn_of_shortcomings(Progress& progress) const {
+  bool computes_otherwise = false;
+  for (const Pick& pick : cut_.picks) {
+    const SnapshotRecord& snapshot = *pick.span->snapshot;
+    computes_otherwise =
+        computes_otherwise || (!snapshot.is_cache && snapshot.precision != raft_io::kOwnPrecision);
+    if (pick.at_end.any() && pick.span->end_time < cut_.time)
+      progress.warn(fmt::format("the log of shard '{}' ends early, at {}", snapshot.shard_name,
+                                format_time(catalog_.clock_at_time(cluster_, pick.span->end_time))));
+  }
+  if (const std::size_t missing = (cut_.missing & units_of(request_.databases)).count(); missing > 0)
+    progress.warn(fmt::format("the archive has nothing of {} slots or whole databases", missing));
+  if (computes_otherwise)
+    progress.warn(
+        "the servers have another kind of processor: results of INCRBYFLOAT may differ in their last digits");
+}
+
+UnixMs ArchiveSource::time_by_clock() const {
+  return catalog_.clock_at_time(cluster_, cut_.time);
+}
+
+std::uint64_t ArchiveSource::fingerprint() const {
+  std::string text = fmt::format("{} {} {}", cluster_.hex(), cut_.time, request_.databases.bits());
+  for (const Pick& pick : cut_.picks) {
+    const Span& span = *pick.span;
+    text += fmt::format(" {} {} {}", span.volume->name, span.snapshot->objects.number,
+                        std::min(span.end_time, cut_.time));
+  }
+  return checksum(text);
+}
+
+Result<void> ArchiveSource::read(RecordSink& sink) {
+  return read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial}, sink);
+}
+
+}  // namespace ringhold::transfer

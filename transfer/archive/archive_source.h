@@ -1,0 +1,62 @@
+// An archive at one moment, as a source. For code in a task.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "transfer/archive/coverage.h"
+#include "transfer/base/progress.h"
+#include "transfer/base/records.h"
+
+namespace ringhold::transfer {
+
+inline constexpr std::string_view kBeforeFlush = "before-flush";
+
+struct CutRequest {
+  std::string to;   // a time, or kBeforeFlush; empty: the newest cut
+  UnixMs time = 0;  // in place of `to`: an archive time that was chosen before
+  bool is_partial = false;
+  std::string cluster;  // the beginning of its id; empty: the archive's only one that has the time
+  DatabaseSet databases = DatabaseSet::all();  // that are wanted
+};
+
+class ArchiveSource final : public Source {
+ public:
+  // Errors name the times that are covered.
+  static Result<std::unique_ptr<ArchiveSource>> open(Tasks& tasks, ObjectStore& store, Progress& progress,
+                                                     const CutRequest& request);
+
+  Result<void> read(RecordSink& sink) override;
+  std::uint64_t fingerprint() const override;
+
+  const Id128& cluster() const { return cluster_; }
+  const std::vector<Span>& spans() const { return spans_; }
+  const Cut& cut() const { return cut_; }
+  UnixMs time_by_clock() const;
+  // The wanted databases that a flush has cleared right after the cut.
+  DatabaseSet flushed() const;
+  // Keys of other databases need not be read, nor be whole.
+  void want_only(DatabaseSet databases) { request_.databases = databases; }
+
+ private:
+  ArchiveSource(Tasks& tasks, ObjectStore& store, Catalog catalog, CutRequest request)
+      : tasks_(tasks), store_(store), catalog_(std::move(catalog)), request_(std::move(request)) {}
+
+  Result<void> choose_cluster(Progress& progress);
+  Result<void> choose_time(const Id128& cluster);
+  Result<UnixMs> time_before_flush() const;
+  Error not_covered(UnixMs time) const;
+  void warn_of_shortcomings(Progress& progress) const;
+
+  Tasks& tasks_;
+  ObjectStore& store_;
+  Catalog catalog_;
+  CutRequest request_;
+  Id128 cluster_;
+  std::vector<Span> spans_;
+  Cut cut_;
+};
+
+}  // namespace ringhold::transfer

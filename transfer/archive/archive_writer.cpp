@@ -1,0 +1,96 @@
+#include "transfer/archive/archive_writer.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "transfer/archive/objects.h"
+#include "transfer/base/limits.h"
+
+namespace ringhold::transfer {
+
+ArchiveWriter::ArchiveWriter(Tasks& tasks, ObjectStore& store, Catalog catalog, const Options& options)
+    : tasks_(tasks), store_(store), catalog_(std::move(catalog)), options_(options) {
+  begin_volume();
+}
+
+void ArchiveWriter::begin_volume() {
+  current_ = catalog_.volumes.emplace_back(std::make_unique<Volume>()).get();
+  current_->name = make_volume_name(options_.cluster, tasks_.wall_ms(), tasks_.world().rng.next());
+  current_->cluster = options_.cluster;
+  current_->is_finished = options_.follows;
+  order_.push_back(&(own_[current_] = {current_}));
+  begun_at_ = tasks_.now();
+}
+
+void ArchiveWriter::renew_volume(std::chrono::milliseconds age) {
+  if (tasks_.now() - begun_at_ >= age) begin_volume();
+}
+
+ObjectRun ArchiveWriter::new_objects() {
+  return {.number = runs_++};
+}
+
+Result<void> ArchiveWriter::put(const Volume& volume, ObjectRun& run, std::string_view body, bool is_log) {
+  const PutOptions options{is_log, options_.reads_back && !(is_log && options_.follows)};
+  const Result<std::size_t> size = put_object(store_, volume.object_name(run, run.count), body, options);
+  if (!size && !broken(Bug::kIndexBeforeObject)) return size.error();
+  ++run.count;
+  run.bytes += body.size();
+  bytes_written_ += size ? *size : 0;
+  return {};
+}
+
+void ArchiveWriter::compare_clocks(UnixMs time, UnixMs clock_before, UnixMs clock_after) {
+  constexpr UnixMs kSameClockMs = 1000;
+  constexpr UnixMs kSameOffsetMs = 250;
+  const bool agree = time >= clock_before - kSameClockMs && time <= clock_after + kSameClockMs;
+  const ClockMark mark{clock_after, agree ? clock_after : time};
+  std::vector<ClockMark>& marks = current_->marks;
+  if (!marks.empty() &&
+      std::abs((marks.back().time - marks.back().clock) - (mark.time - mark.clock)) <= kSameOffsetMs)
+    return;
+  marks.push_back(mark);
+  touch(*current_);
+}
+
+Result<void> ArchiveWriter::publish() {
+  for (std::size_t at = 0; at < order_.size(); ++at) {
+    if (!std::exchange(order_[at]->is_changed, false)) continue;
+    if (Result<void> published = publish(*order_[at]); !published) {
+      order_[at]->is_changed = true;
+      return published;
+    }
+  }
+  return {};
+}
+
+Result<void> ArchiveWriter::publish(Own& own) {
+  Volume& volume = *own.volume;
+  volume.written_at = tasks_.wall_ms();
+  const std::string index = encode_index(volume);
+  std::map<std::uint64_t, std::uint64_t> lasts = published_;
+  for (const LogRecord& log : volume.logs)
+    lasts[log.history] = std::max(lasts[log.history], log.last.index.value);
+  if (&volume == current_ && index.size() > limits::kIndexBytes) begin_volume();
+  const PutOptions options{.compresses = true, .reads_back = options_.reads_back && !options_.follows};
+  if (const Result<std::size_t> stored = put_object(store_, volume.index_name(++own.indexes), index, options);
+      !stored)
+    return stored.error();
+  published_ = std::move(lasts);
+  // The one before stays: a directory's listing may miss both a name that comes and one that goes meanwhile.
+  while (own.removed + 2 < own.indexes && store_.remove(volume.index_name(own.removed + 1))) ++own.removed;
+  return {};
+}
+
+std::uint64_t ArchiveWriter::published(std::uint64_t history) const {
+  const auto found = published_.find(history);
+  return found == published_.end() ? 0 : found->second;
+}
+
+void ArchiveWriter::mark_finished() {
+  for (Own* own : order_) own->volume->is_finished = own->is_changed = true;
+}
+
+}  // namespace ringhold::transfer

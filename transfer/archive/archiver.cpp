@@ -1,0 +1,401 @@
+#include "transfer/archive/archiver.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "common/base/checksum.h"
+#include "transfer/archive/cache_archiver.h"
+#include "transfer/archive/coverage.h"
+#include "transfer/archive/retention.h"
+#include "transfer/base/report.h"
+#include "transfer/base/times.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr auto kSnapshotInterval = std::chrono::hours(24);
+constexpr auto kCacheInterval = std::chrono::hours(1);
+constexpr UnixMs kPruneIntervalMs = std::chrono::milliseconds(std::chrono::minutes(10)).count();
+// For what may fail without harm.
+constexpr auto kShortPatience = std::chrono::seconds(2);
+
+Id128 id_of_text(const std::string& text) {
+  const std::uint64_t halves[] = {checksum(text, 1), checksum(text, 2)};
+  Id128 id;
+  std::memcpy(id.bytes.data(), halves, sizeof halves);
+  return id;
+}
+
+// A single backup does not displace the archiver that follows the logs into the same archive.
+Id128 archive_id(const ObjectStore& store, bool follows) {
+  return id_of_text(store.location() + (follows ? "\nfollows" : "\nonce"));
+}
+
+// Returns the last error.
+Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
+                         const std::vector<ArchiveAck>& acks) {
+  Result<void> outcome;
+  static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
+    ShardLink link(cluster, shards[at]);
+    for (const ArchiveAck& ack : acks) {
+      const std::string encoded = encode_payload(ack);
+      const std::string_view words[] = {"ARCHIVE", "ACK", shards[at].id, encoded};
+      const Result<ReplyValue> reply = link.call(words, kShortPatience);
+      if (!reply || reply->is_error()) outcome = reply ? explain(*reply, shards[at]) : reply.error();
+    }
+    return Result<void>();
+  }));
+  return outcome;
+}
+
+class Archiver {
+ public:
+  Archiver(Cluster& cluster, ArchiveWriter& writer, Progress& progress, const ArchiverOptions& options,
+           Layout layout)
+      : tasks_(cluster.tasks()),
+        options_(options),
+        layout_(std::move(layout)),
+        run_{cluster, writer, progress} {
+    run_.claim = {.archive = archive_id(writer.store(), options.follows),
+                  .token = tasks_.world().rng.next() | 1U,
+                  .follows = options.follows};
+    run_.no_snapshot = options.no_snapshot;
+    run_.snapshot_interval = options.snapshot_interval.value_or(kSnapshotInterval);
+    run_.cache_interval = options.snapshot_interval.value_or(kCacheInterval);
+    for (const Span& span : writer.catalog().spans(writer.cluster()))
+      run_.claim.time = std::max(run_.claim.time, span.end_time);
+    wanted_ = run_.claim.time + 1;
+    for (const ShardName& shard : layout_.shards) first_shards_.insert(shard.id);
+  }
+
+  Result<Archived> run() {
+    // An archive that cannot be written shows at once.
+    if (const Result<void> published = run_.writer.publish(); !published) return published.error();
+    if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
+      return ready.error();
+    run_.progress.begin("copying");
+    const auto watcher = tasks_.spawn([this] { watch_layout(); });
+    const Result<void> ended = options_.follows ? follow() : back_up_once();
+    if (!ended) return ended.error();
+    return Archived{newest_by_clock(), run_.writer.bytes_written(), layout_.shards.size(), pruned_};
+  }
+
+ private:
+  struct Member {
+    std::unique_ptr<ShardArchiver> archiver;  // null: not begun yet, or a cache
+    std::optional<Error> trouble;             // in beginning
+    MonoTime trouble_since{};
+    bool is_cache = false;
+    std::unique_ptr<Task> starter;
+  };
+
+  // The backup must have all that was acknowledged before it began.
+  Result<void> find_start() {
+    return tasks_.run_all(
+        layout_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) -> Result<void> {
+          if (layout_.units_of(index).none()) return {};
+          const Result<ShardInfo> info = ShardLink(run_.cluster, layout_.shards[index]).info();
+          if (info) run_.claim.time = std::max(run_.claim.time, info->time);
+          wanted_ = std::max(wanted_, run_.claim.time);
+          // It may have left meanwhile.
+          const Result<Layout> now = info ? layout_ : run_.cluster.layout();
+          return info || (now && now->version() != layout_.version()) ? Result<void>() : info.error();
+        });
+  }
+
+  // A single backup goes on only with one that was interrupted a short while ago.
+  std::optional<Span> last_span(const Id128& shard) const {
+    std::optional<Span> last;
+    for (Span& span : run_.writer.catalog().spans(run_.writer.cluster())) {
+      if (span.snapshot->shard != shard || span.logs.empty()) continue;
+      if (!last ||
+          std::pair(span.end_time, span.snapshot->time) > std::pair(last->end_time, last->snapshot->time))
+        last = std::move(span);
+    }
+    if (!last || options_.follows) return last;
+    const Volume& volume = *last->logs.back().volume;
+    const bool is_recent =
+        std::chrono::milliseconds(tasks_.wall_ms() - volume.written_at) < limits::kArchiveClaimTime;
+    return !volume.is_finished && is_recent && !options_.no_snapshot ? last : std::nullopt;
+  }
+
+  void start(Member& member, const ShardName& shard) {
+    for (member.trouble_since = tasks_.now();; tasks_.sleep(limits::kArchivePullInterval)) {
+      const Result<ShardInfo> info = ShardLink(run_.cluster, shard).info();
+      member.trouble = info ? std::nullopt : std::optional(info.error());
+      if (!info) continue;
+      member.is_cache = !info->is_durable;
+      if (member.is_cache && caches_ == nullptr) caches_ = std::make_unique<CacheArchiver>(run_);
+      if (member.is_cache) return;
+      const std::optional<Span> last = last_span(info->shard);
+      member.archiver = std::make_unique<ShardArchiver>(run_, shard, *info, last ? &*last : nullptr,
+                                                        !first_shards_.contains(shard.id));
+      return;
+    }
+  }
+
+  void watch_layout() {
+    for (;;) {
+      const auto is_listed = [this](const std::string& id) {
+        return std::any_of(layout_.shards.begin(), layout_.shards.end(),
+                           [&id](const ShardName& shard) { return shard.id == id; });
+      };
+      std::erase_if(members_, [&](const auto& item) {
+        return item.second.archiver != nullptr ? item.second.archiver->has_left() : !is_listed(item.first);
+      });
+      for (const ShardName& shard : layout_.shards) {
+        const auto [found, is_new] = members_.try_emplace(shard.id);
+        if (is_new)
+          found->second.starter =
+              tasks_.spawn([this, &member = found->second, shard] { start(member, shard); });
+      }
+      run_.buffer_bytes = std::min(limits::kObjectBytes, limits::kLogBuffersBytes / layout_.shards.size());
+      tasks_.sleep(limits::kArchivePullInterval);
+      Result<Layout> layout = run_.cluster.layout();
+      if (!layout) continue;
+      const bool is_same = layout->topology == nullptr ? layout_.topology == nullptr
+                                                       : layout->topology->cluster == run_.writer.cluster();
+      if (is_same) layout_ = std::move(*layout);
+      // A server that has just started has no topology for a moment.
+      if (!is_same && layout->topology != nullptr)
+        run_.fatal = Error{fmt::format("{} belongs to another cluster now: repeat the command",
+                                       run_.cluster.address().text())};
+    }
+  }
+
+  bool has_logs() const {
+    return std::any_of(members_.begin(), members_.end(),
+                       [](const auto& item) { return item.second.archiver != nullptr; });
+  }
+
+  // Whether each shard that is well has its first snapshot, or has completed the round.
+  bool have_copied() const {
+    return !members_.empty() && std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
+      const Member& member = item.second;
+      return member.is_cache ? caches_->sets() > 0
+                             : member.archiver != nullptr && member.archiver->has_history();
+    });
+  }
+  bool is_round_over() const {
+    return std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
+      const ShardArchiver* shard = item.second.archiver.get();
+      return shard == nullptr || !shard->has_history() || shard->trouble() || shard->has_left() ||
+             shard->round() >= run_.round;
+    });
+  }
+
+  // It does not wait long for a shard that is slow, or down.
+  Result<void> run_round(bool uploads) {
+    ++run_.round;
+    if (uploads) run_.upload_round = run_.round;
+    const UnixMs before = tasks_.wall_ms();
+    const UnixMs seen = run_.claim.time;
+    tasks_.wait_for([this] { return is_round_over() || run_.fatal; }, limits::kArchivePullInterval);
+    if (run_.fatal) return *run_.fatal;
+    const bool has_new_set =
+        caches_ != nullptr && std::exchange(sets_seen_, caches_->sets()) != caches_->sets();
+    const bool are_in_step = std::any_of(members_.begin(), members_.end(), [this](const auto& item) {
+      return item.second.archiver != nullptr && item.second.archiver->round() == run_.round;
+    });
+    if (are_in_step && is_round_over() && run_.claim.time > seen)
+      run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
+    if (!uploads && !has_new_set) return {};
+    if (caches_ != nullptr && has_logs()) caches_->extend_to(run_.claim.time);
+    return publish();
+  }
+
+  Result<void> publish() {
+    // What is added while the indexes are being written counts next time.
+    const std::vector<Period> periods = covered_periods(run_.writer.catalog().spans(run_.writer.cluster()));
+    if (Result<void> published = run_.writer.publish(); !published) return published;
+    newest_ = periods.empty() ? 0 : periods.back().to;
+    if (options_.follows) run_.claim.backup_at = newest_by_clock();
+    return {};
+  }
+
+  UnixMs newest_by_clock() const {
+    return newest_ == 0 ? 0 : run_.writer.catalog().clock_at_time(run_.writer.cluster(), newest_);
+  }
+
+  void show_copies() {
+    std::uint64_t done = 0;
+    std::uint64_t total = 0;
+    for (const auto& [shard, bytes] : run_.copied) {
+      done += bytes.first;
+      total += bytes.second;
+    }
+    run_.progress.advance(done, total);
+  }
+
+  // The trouble that has lasted longest, of shards that have units.
+  std::optional<std::pair<MonoTime, Error>> oldest_trouble() const {
+    std::optional<std::pair<MonoTime, Error>> oldest;
+    const auto add = [&oldest](const std::optional<Error>& trouble, MonoTime since) {
+      if (trouble && (!oldest || since < oldest->first)) oldest = {since, *trouble};
+    };
+    for (std::size_t index = 0; index < layout_.shards.size(); ++index) {
+      const auto member = members_.find(layout_.shards[index].id);
+      if (member == members_.end() || layout_.units_of(index).none()) continue;
+      add(member->second.trouble, member->second.trouble_since);
+      if (const auto& shard = member->second.archiver; shard != nullptr)
+        add(shard->trouble(), shard->trouble_since());
+    }
+    if (caches_ != nullptr) add(caches_->trouble(), caches_->trouble_since());
+    return oldest;
+  }
+
+  Result<void> back_up_once() {
+    constexpr auto kLookInterval = std::chrono::milliseconds(250);
+    constexpr auto kRoundPause = std::chrono::milliseconds(20);
+    MonoTime next_round = tasks_.now() + limits::kArchivePullInterval;
+    for (MonoTime copied_at = tasks_.now(); newest_ < wanted_;) {
+      const bool have_all = tasks_.wait_for([this] { return have_copied() || run_.fatal; }, kLookInterval);
+      show_copies();
+      if (run_.copies > 0) copied_at = tasks_.now();
+      const auto trouble = oldest_trouble();
+      if (trouble && tasks_.now() - trouble->first >= limits::kShardPatience) return trouble->second;
+      if (tasks_.now() - copied_at >= 2 * limits::kShardPatience)
+        return Error{"the shards' logs do not add up to a moment with all slots: see `ringhold status`"};
+      if (!have_all && tasks_.now() < next_round) continue;
+      if (Result<void> done = run_round(/*uploads=*/true); !done) return done;
+      next_round = tasks_.now() + limits::kArchivePullInterval;
+      if (newest_ < wanted_) tasks_.sleep(kRoundPause);
+    }
+    members_.clear();
+    caches_.reset();
+    run_.writer.mark_finished();
+    if (Result<void> published = publish(); !published) return published;
+    report_to_shards(layout_.shards, /*releases=*/true);
+    if (const Result<void> pruned = prune_if_asked(); !pruned)
+      run_.progress.warn("the backup is complete, but old ones were not deleted: " + pruned.error().message);
+    return {};
+  }
+
+  // If a shard does not hear of it, its status is out of date, and its claim lapses.
+  void report_to_shards(const std::vector<ShardName>& shards, bool releases) {
+    ArchiveAck ack = run_.claim;
+    ack.backup_at = options_.is_temporary ? 0 : newest_by_clock();
+    ack.stored = UINT64_MAX;
+    std::vector<ArchiveAck> acks = {ack};
+    ack.kind = ArchiveAck::Kind::kRelease;
+    if (releases) acks.push_back(ack);
+    static_cast<void>(tell_shards(run_.cluster, shards, acks));
+  }
+
+  Result<void> prune_if_asked() {
+    if (!options_.keep) return {};
+    const Result<std::size_t> volumes =
+        prune(tasks_, run_.writer.store(), run_.writer.cluster(), *options_.keep);
+    if (!volumes) return volumes.error();
+    pruned_ += *volumes;
+    return {};
+  }
+
+  Result<void> follow() {
+    const auto rounds_per_upload =
+        static_cast<std::uint64_t>(limits::kArchiveUploadInterval / limits::kArchivePullInterval);
+    std::unique_ptr<Task> chores;
+    for (bool is_last = false; !is_last;) {
+      const MonoTime began = tasks_.now();
+      is_last = options_.is_stopping();
+      const UnixMs before = newest_;
+      const bool is_first = newest_ < wanted_ && have_copied();
+      const Result<void> done = run_round(is_last || is_first || run_.round % rounds_per_upload == 0);
+      if (run_.fatal || (!done && is_last)) return done;
+      if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
+      if (newest_ != before) is_store_reported_ = false;
+      if (newest_ != before && (chores == nullptr || chores->has_ended()))
+        chores = tasks_.spawn([this] { do_chores(); });
+      show_state();
+      if (!is_last)
+        tasks_.wait_for(options_.is_stopping, began + limits::kArchivePullInterval - tasks_.now());
+    }
+    return {};
+  }
+
+  void do_chores() {
+    std::vector<ShardName> caches;
+    std::copy_if(layout_.shards.begin(), layout_.shards.end(), std::back_inserter(caches),
+                 [this](const ShardName& shard) {
+                   return members_.contains(shard.id) && members_.at(shard.id).is_cache;
+                 });
+    // Caches get no write between two sets, so their age is no sign of trouble.
+    if (!caches.empty()) report_to_shards(caches, /*releases=*/true);
+    if (std::abs(tasks_.wall_ms() - pruned_at_) < kPruneIntervalMs) return;
+    pruned_at_ = tasks_.wall_ms();
+    if (const Result<void> pruned = prune_if_asked(); !pruned)
+      run_.progress.warn("old backups were not deleted: " + pruned.error().message);
+  }
+
+  void show_state() {
+    constexpr auto kReportAfter = std::chrono::seconds(10);
+    const auto trouble = oldest_trouble();
+    const bool is_lasting = trouble && tasks_.now() - trouble->first >= kReportAfter;
+    if (is_lasting && !is_trouble_reported_) run_.progress.warn(trouble->second.message + "; trying again");
+    is_trouble_reported_ = is_lasting;
+    if (newest_ < wanted_) return show_copies();
+    if (!std::exchange(is_following_, true))
+      run_.progress.say("backed up to " + format_time(newest_by_clock()) + "; following");
+    run_.progress.show(fmt::format("backed up to {}, {} written", format_time(newest_by_clock()),
+                                   format_bytes(run_.writer.bytes_written())));
+  }
+
+  Tasks& tasks_;
+  const ArchiverOptions& options_;
+  Layout layout_;
+  ArchiveRun run_;
+  std::set<std::string> first_shards_;
+  UnixMs wanted_ = 0;  // a cut from here on is this run's
+  UnixMs newest_ = 0;  // the newest cut that stored indexes cover
+  UnixMs pruned_at_ = 0;
+  std::size_t pruned_ = 0;
+  std::uint64_t sets_seen_ = 0;
+  bool is_following_ = false;
+  bool is_trouble_reported_ = false;
+  bool is_store_reported_ = false;
+  std::unique_ptr<CacheArchiver> caches_;
+  std::map<std::string, Member> members_;  // by id
+};
+
+}  // namespace
+
+Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progress,
+                         const ArchiverOptions& options) {
+  Result<Layout> layout = cluster.layout();
+  if (!layout) return layout.error();
+  Id128 id = layout->topology != nullptr ? layout->topology->cluster : Id128();
+  if (id.is_none()) {
+    const Result<ShardInfo> info = ShardLink(cluster, layout->shards.front()).info();
+    if (!info) return info.error();
+    // A cache has no id that outlasts its process.
+    id = info->is_durable ? info->shard : id_of_text(cluster.address().text());
+    // A proxy that had just started has its topology by now.
+    layout = cluster.layout();
+    if (!layout) return layout.error();
+    if (layout->topology != nullptr) id = layout->topology->cluster;
+  }
+  Result<Catalog> catalog = read_catalog(cluster.tasks(), store);
+  if (!catalog) return catalog.error();
+  for (const Error& damage : catalog->damage) progress.warn(damage.message);
+  ArchiveWriter writer(cluster.tasks(), store, std::move(*catalog),
+                       {id, options.follows, !options.is_temporary});
+  return Archiver(cluster, writer, progress, options, std::move(*layout)).run();
+}
+
+Result<void> release_claims(Cluster& cluster, ObjectStore& store) {
+  const Result<Layout> layout = cluster.layout();
+  if (!layout) return layout.error();
+  return tell_shards(cluster, layout->shards,
+                     {{.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store, true)},
+                      {.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store, false)}});
+}
+
+}  // namespace ringhold::transfer

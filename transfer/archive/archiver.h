@@ -1,0 +1,39 @@
+// The archiver: backs up a running cluster, once or without end. README.md says how. Within a task.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "transfer/base/progress.h"
+#include "transfer/cluster/cluster.h"
+#include "transfer/storage/object_store.h"
+
+namespace ringhold::transfer {
+
+struct ArchiverOptions {
+  bool follows = false;
+  bool no_snapshot = false;
+  // The archive serves an export, and is deleted: it is not read back, and the cluster does not count it as a
+  // backup.
+  bool is_temporary = false;
+  std::optional<std::chrono::milliseconds> keep;
+  std::optional<std::chrono::milliseconds> snapshot_interval;
+  std::function<bool()> is_stopping;  // one that follows then stores what it has, and returns
+};
+
+struct Archived {
+  UnixMs time = 0;  // of the newest cut, by this clock; 0: there is none
+  std::uint64_t bytes = 0;
+  std::size_t shards = 0;
+  std::size_t pruned = 0;  // volumes
+};
+
+Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progress,
+                         const ArchiverOptions& options);
+
+// The shards no longer keep their logs for this archive, nor expect it to follow them.
+Result<void> release_claims(Cluster& cluster, ObjectStore& store);
+
+}  // namespace ringhold::transfer

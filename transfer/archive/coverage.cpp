@@ -1,0 +1,207 @@
+#include "transfer/archive/coverage.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "common/base/bug.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// A shard has ceased to serve some units.
+struct Parting {
+  TopologyVersion version;  // in its log at the fence; the hand-over has a later one
+  Id128 heir;
+  std::uint64_t dropped_by = 0;  // that entry; 0: they are only fenced
+};
+
+// The units of one span as time goes on.
+class SpanState {
+ public:
+  explicit SpanState(const Span& span) : span_(&span), version_(span.snapshot->version) {
+    for (const UnitChange& change : span.snapshot->units) apply(change);
+  }
+
+  void advance(UnixMs time) {
+    for (; next_ < span_->changes.size() && span_->changes[next_]->time <= time; ++next_)
+      apply(*span_->changes[next_]);
+  }
+
+  const Span& span() const { return *span_; }
+  const SlotSet& served() const { return served_; }
+  TopologyVersion version() const { return version_; }
+  // Null if the unit is served, or has not been here.
+  const Parting* parting(std::uint32_t unit) const {
+    return served_[unit] || parting_of_.empty() || parting_of_[unit] == 0 ? nullptr
+                                                                          : &partings_[parting_of_[unit] - 1];
+  }
+
+ private:
+  void apply(const UnitChange& change) {
+    const TopologyVersion before = std::exchange(version_, change.version);
+    if (change.state == UnitChange::State::kServed) {
+      served_ |= change.units;
+      return;
+    }
+    const bool drops = change.state == UnitChange::State::kGone;
+    std::map<std::uint32_t, std::uint32_t> successors;  // of the partings that the units have had
+    parting_of_.resize(kUnitCount);
+    for_each_unit(change.units, [&](std::uint32_t unit) {
+      const Parting* fence = drops ? parting(unit) : nullptr;
+      std::uint32_t& successor = successors[fence != nullptr ? parting_of_[unit] : 0];
+      if (successor == 0) {
+        Parting next = fence != nullptr ? *fence : Parting{drops ? before : change.version, change.heir};
+        next.dropped_by = drops ? change.index : 0;
+        partings_.push_back(next);
+        successor = static_cast<std::uint32_t>(partings_.size());
+      }
+      parting_of_[unit] = successor;
+    });
+    served_ &= ~change.units;
+  }
+
+  const Span* span_;
+  std::size_t next_ = 0;
+  TopologyVersion version_;
+  SlotSet served_;
+  std::vector<Parting> partings_;
+  std::vector<std::uint32_t> parting_of_;  // by unit: 1 + its place in partings_; empty: there is none
+};
+
+// Where a unit comes from.
+struct Origin {
+  const SpanState* state = nullptr;  // null: nowhere
+  std::uint64_t dropped_by = 0;
+};
+
+class Sweep {
+ public:
+  explicit Sweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
+
+  // Times ascend.
+  void advance(UnixMs time, bool is_partial) {
+    time_ = time;
+    usable_.clear();
+    for (SpanState& state : states_) {
+      if (state.span().snapshot->time > time) continue;
+      state.advance(time);
+      usable_.push_back(&state);
+    }
+    is_partial_ = is_partial;
+  }
+
+  // While a shard serves a unit, no other has taken a write for it.
+  SlotSet served() const {
+    SlotSet units;
+    for (const SpanState* state : usable_) {
+      if (reaches(*state)) units |= state->served();
+    }
+    return units;
+  }
+
+  bool is_covered() const {
+    bool is_covered = true;
+    for_each_unit(~served(),
+                  [&](std::uint32_t unit) { is_covered = is_covered && origin(unit).state != nullptr; });
+    return is_covered;
+  }
+
+  Origin origin(std::uint32_t unit) const {
+    const SpanState* serving = best([&](const SpanState& state) {
+      return reaches(state) && state.served()[unit] ? std::optional(state.version()) : std::nullopt;
+    });
+    if (serving != nullptr && !is_partial_ && !broken(Bug::kUnitFromOldOwner)) return {serving};
+    const SpanState* parted = best([&](const SpanState& state) {
+      const Parting* parting = state.parting(unit);
+      return parting != nullptr ? std::optional(parting->version) : std::nullopt;
+    });
+    if (parted == nullptr) return {serving};
+    const Parting& parting = *parted->parting(unit);
+    if (broken(Bug::kUnitFromOldOwner) && parting.dropped_by != 0 && reaches(*parted))
+      return {parted, parting.dropped_by};
+    if (serving != nullptr &&
+        (!is_partial_ || serving->version() > parting.version || serving->span().reaches(time_)))
+      return {serving};
+    // A fence may have been lifted behind the end of a log.
+    const bool is_final = parting.dropped_by != 0 || reaches(*parted);
+    return is_partial_ || (is_final && has_not_adopted(parting)) ? Origin{parted, parting.dropped_by}
+                                                                 : Origin();
+  }
+
+ private:
+  bool reaches(const SpanState& state) const { return is_partial_ || state.span().reaches(time_); }
+
+  // The one with the newest topology; of equals, the one that gets furthest, and then the one with least to
+  // replay.
+  template <typename VersionOf>
+  const SpanState* best(VersionOf version_of) const {
+    const SpanState* best = nullptr;
+    std::tuple<TopologyVersion, UnixMs, UnixMs> best_rank;
+    for (const SpanState* state : usable_) {
+      const std::optional<TopologyVersion> version = version_of(*state);
+      if (!version) continue;
+      const auto rank =
+          std::tuple(*version, std::min(state->span().end_time - 1, time_), state->span().snapshot->time);
+      if (best != nullptr && rank < best_rank) continue;
+      best = state;
+      best_rank = rank;
+    }
+    return best;
+  }
+
+  // If the heir had adopted the units, a span of it that began before the hand-over would show that.
+  bool has_not_adopted(const Parting& parting) const {
+    return std::any_of(usable_.begin(), usable_.end(), [&](const SpanState* state) {
+      const SnapshotRecord& snapshot = *state->span().snapshot;
+      return snapshot.shard == parting.heir && reaches(*state) && snapshot.version <= parting.version;
+    });
+  }
+
+  std::vector<SpanState> states_;
+  std::vector<const SpanState*> usable_;
+  UnixMs time_ = 0;
+  bool is_partial_ = false;
+};
+
+}  // namespace
+
+std::vector<Period> covered_periods(const std::vector<Span>& spans) {
+  std::set<UnixMs> events;
+  for (const Span& span : spans) {
+    events.insert({span.snapshot->time, span.end_time});
+    for (const UnitChange* change : span.changes) events.insert(change->time);
+  }
+  std::vector<Period> periods;
+  Sweep sweep(spans);
+  for (auto event = events.begin(); event != events.end() && std::next(event) != events.end(); ++event) {
+    sweep.advance(*event, /*is_partial=*/false);
+    if (!sweep.is_covered()) continue;
+    if (periods.empty() || periods.back().to + 1 != *event) periods.push_back({*event, 0});
+    periods.back().to = *std::next(event) - 1;
+  }
+  return periods;
+}
+
+Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {
+  Sweep sweep(spans);
+  sweep.advance(time, is_partial);
+  Cut cut{.time = time};
+  std::map<const Span*, Pick> picks;
+  for (std::uint32_t unit = 0; unit < kUnitCount; ++unit) {
+    const Origin origin = sweep.origin(unit);
+    cut.missing[unit] = origin.state == nullptr;
+    if (origin.state == nullptr || (broken(Bug::kMovingUnitOmitted) && !origin.state->served()[unit]))
+      continue;
+    Pick& pick = picks[&origin.state->span()];
+    pick.span = &origin.state->span();
+    (origin.dropped_by != 0 ? pick.before[origin.dropped_by] : pick.at_end).set(unit);
+  }
+  for (auto& [span, pick] : picks) cut.picks.push_back(std::move(pick));
+  return cut;
+}
+
+}  // namespace ringhold::transfer

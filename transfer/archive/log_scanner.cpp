@@ -1,0 +1,166 @@
+#include "transfer/archive/log_scanner.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "cluster/peer/messages.h"
+#include "common/base/text.h"
+#include "common/command/scatter_traits.h"
+#include "common/command/script_names.h"
+#include "common/command/transact_arguments.h"
+#include "dataserver/commands/command_writes.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+using Args = std::span<const std::string_view>;
+
+DatabaseSet flushed_by(Args args, Database database) {
+  const CommandRow* row = find_command_row(args);
+  DatabaseSet databases;
+  if (row == nullptr) return databases;
+  if (is_flush(*row) && is_flush_option(args.subspan(1))) {
+    const Database hidden = database == kOneRedis ? Database() : kOneRedis;
+    DatabaseSet::all().for_each([&](Database one) {
+      if (row->id == CommandId::kFlushall ? one != hidden : one == database) databases.add(one);
+    });
+  } else if (is_transaction(*row)) {
+    TransactArguments commands(args);
+    for (Args one; commands.next(one);) {
+      if (equals_ignore_case(one.front().substr(0, 5), "flush")) databases.add(flushed_by(one, database));
+    }
+  } else if (row->id == CommandId::kScriptWrites) {
+    WrittenCommands commands(args[3]);
+    for (Args one; commands.next(one);) {
+      if (equals_ignore_case(one.front().substr(0, 5), "flush")) databases.add(flushed_by(one, database));
+    }
+  }
+  return databases;
+}
+
+// Saves decoding nearly all commands.
+bool may_flush(std::string_view name) {
+  const std::string_view front = name.substr(0, 5);
+  return equals_ignore_case(front, "flush") || front == "trans" || front == "scrip";
+}
+
+}  // namespace
+
+// A topology that places no whole databases yet leaves them where the cluster was founded.
+SlotSet LogScanner::owned() const {
+  if (is_alone_) return ~SlotSet();
+  const Topology* topology = state_.topology.get();
+  const Shard* own = topology == nullptr ? nullptr : topology->find_shard(shard_);
+  if (own == nullptr) return {};
+  const SlotSet unplaced = ~SlotSet() << topology->units();
+  return topology->units_of(own) | (own->name == topology->authority ? unplaced : SlotSet());
+}
+
+// Units that go get one change for each heir.
+void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
+  if (change.units.none()) return;
+  const Topology* topology = state_.topology.get();
+  change.time = state_.time;
+  change.version = topology == nullptr ? TopologyVersion() : topology->version;
+  if (change.state == UnitChange::State::kServed || topology == nullptr) return changes.push_back(change);
+  std::map<Id128, SlotSet> by_heir;
+  for_each_unit(change.units, [&](std::uint32_t unit) {
+    if (unit >= topology->units()) {
+      by_heir[topology->find_shard(topology->authority)->id].set(unit);
+    } else {
+      const bool is_gone = change.state == UnitChange::State::kGone;
+      by_heir[topology->shards[is_gone ? topology->owner_of_unit(unit) : topology->wanted_of_unit(unit)].id]
+          .set(unit);
+    }
+  });
+  for (const auto& [heir, units] : by_heir) {
+    change.heir = heir;
+    change.units = units;
+    changes.push_back(change);
+  }
+}
+
+std::vector<UnitChange> LogScanner::units() const {
+  const SlotSet fenced = state_.fence ? state_.fence->slots : SlotSet();
+  std::vector<UnitChange> changes;
+  add_change({.state = UnitChange::State::kServed, .units = owned() & ~fenced}, changes);
+  add_change({.state = UnitChange::State::kFenced, .units = fenced}, changes);
+  return changes;
+}
+
+void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
+  std::string joined;
+  const std::string_view payload = state_.joiner.take(entry, joined);
+  state_.time = std::max(state_.time, time_brought_by(payload));
+  record.last = entry.position;
+  record.last_time = state_.time;
+  if (payload.empty()) return;
+  if (static_cast<PayloadKind>(payload.front()) == PayloadKind::kCommands) return on_batch(payload, record);
+  state_.level = std::max(state_.level, decode_level_payload(payload).value_or(kFirstLevel));
+  if (const std::optional<Fence> fence = decode_fence(payload)) return on_fence(*fence, record);
+  const TopologyVersion present = state_.topology == nullptr ? TopologyVersion() : state_.topology->version;
+  if (TopologyPtr topology = topology_after(payload, present)) on_topology(std::move(topology), record);
+}
+
+// These two decide as SlotMoves does. A replay checks that the shard has the units that the index says.
+void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
+  const auto served = [this] { return state_.fence ? owned() & ~state_.fence->slots : owned(); };
+  const SlotSet owned_before = owned();
+  const SlotSet served_before = served();
+  state_.topology = std::move(topology);
+  const Shard* own = state_.topology->find_shard(shard_);
+  if (state_.fence && (own == nullptr || own->settled != state_.fence->number)) state_.fence.reset();
+  const std::uint64_t index = record.last.index.value;
+  add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned()},
+             record.changes);
+  add_change({.index = index, .state = UnitChange::State::kServed, .units = served() & ~served_before},
+             record.changes);
+}
+
+void LogScanner::on_fence(const Fence& fence, LogRecord& record) {
+  const Shard* own = state_.topology == nullptr ? nullptr : state_.topology->find_shard(shard_);
+  if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned()).any())
+    return;
+  state_.fence = fence;
+  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = fence.slots},
+             record.changes);
+}
+
+void LogScanner::on_batch(std::string_view payload, LogRecord& record) const {
+  constexpr UnixMs kRepeatedWithinMs = 1000;
+  BatchReader batch(payload);
+  std::vector<std::string_view> args;
+  for (BatchCommand command; batch.next(command);) {
+    if (!may_flush(first_arguments(command.arguments).front()) || !decode_arguments(command.arguments, args))
+      continue;
+    const DatabaseSet databases = flushed_by(args, command.database);
+    const bool is_repeated = !record.flushes.empty() && record.flushes.back().databases == databases &&
+                             state_.time - record.flushes.back().time < kRepeatedWithinMs;
+    if (databases.any() && !is_repeated) record.flushes.push_back({state_.time, databases});
+  }
+}
+
+std::string LogScanner::encode_state() const {
+  ByteBuffer bytes;
+  WireWriter out(bytes);
+  out.u8(state_.level);
+  out.bytes(state_.topology == nullptr ? std::string() : encode_topology(*state_.topology));
+  out.bytes(state_.fence ? encode_payload(*state_.fence) : std::string());
+  return std::string(bytes.view());
+}
+
+std::optional<LogScanner::State> LogScanner::decode_state(std::string_view bytes, const LogRecord& record) {
+  WireReader in(bytes);
+  State state{.joiner = {{}, record.last.term}, .time = record.last_time, .level = in.u8()};
+  if (const std::string_view encoded = in.bytes(); !encoded.empty()) {
+    Result<Topology> topology = decode_topology(encoded);
+    if (!topology) return std::nullopt;
+    state.topology = std::make_shared<const Topology>(std::move(*topology));
+  }
+  state.fence = decode_fence(in.bytes());
+  return in.ok() ? std::optional(std::move(state)) : std::nullopt;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,156 @@
+#include "transfer/archive/pick_reading.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "transfer/archive/span_reading.h"
+#include "transfer/files/store_records.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// An estimate of its work: the bytes of its snapshot, and of the logs that begin before the cut.
+std::uint64_t weight_of(const Pick& pick, UnixMs time) {
+  std::uint64_t bytes = 1 + pick.span->snapshot->objects.bytes;
+  for (const Span::Log& log : pick.span->logs) {
+    bytes += log.record->objects.bytes;
+    if (log.record->last_time > time) break;
+  }
+  return bytes;
+}
+
+bool changes_nothing(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kCommand || entry.payload_bytes() == 0) return true;
+  const auto kind = static_cast<PayloadKind>(entry.payload->front());
+  BatchCommand command;
+  return kind == PayloadKind::kArchiveAck ||
+         (kind == PayloadKind::kCommands && !BatchReader(*entry.payload).next(command));
+}
+
+class PickReading {
+ public:
+  PickReading(Tasks& tasks, ObjectStore& store, const Pick& pick, UnixMs time, const PickOptions& options,
+              RecordSink& sink, ShardKeys::Scale scale)
+      : pick_(pick),
+        time_(time),
+        options_(options),
+        sink_(sink),
+        scale_(scale),
+        wanted_(units_of(options.databases)),
+        reading_(tasks, store, *pick.span, [this](std::uint64_t bytes) { on_bytes(bytes); }) {}
+
+  Result<void> run(bool with_functions) {
+    Result<std::unique_ptr<ShardReplay>> loaded = reading_.load_header();
+    if (!loaded) return loaded.error();
+    replay_ = std::move(*loaded);
+    Result<void> read = needs_replay() ? replay() : stream();
+    if (!read || !with_functions) return read;
+    for (const auto& [name, code] : replay_->libraries()) {
+      if (Result<void> taken = sink_.take_library(code); !taken) return taken;
+    }
+    return {};
+  }
+
+ private:
+  // Reading for a replay is the first half of its work, yielding the second.
+  void on_bytes(std::uint64_t bytes) {
+    bytes_ = std::min(bytes_ + bytes, scale_.share);
+    sink_.advance(scale_.done + bytes_ / 2, scale_.total);
+  }
+
+  bool needs_replay() {
+    if (pick_.span->snapshot->is_cache) return false;
+    bool is_needed = pick_.span->snapshot->objects.count == 0;
+    const Result<void> read = reading_.visit_entries([&](const raft::Entry& entry) {
+      if (replay_->time_of(entry) > time_) return false;
+      is_needed = is_needed || !changes_nothing(entry);
+      return !is_needed;
+    });
+    bytes_ = 0;
+    return is_needed || !read;
+  }
+
+  Result<void> stream() {
+    if (Result<void> whole = check_not_half_loaded(replay_->job(), options_.databases); !whole) return whole;
+    ShardKeys keys(sink_, pick_.at_end & wanted_, replay_->job(), scale_);
+    return yield_backup(reading_.open_snapshot(), reading_.snapshot_name(), keys);
+  }
+
+  Result<void> replay() {
+    if (Result<void> loaded = reading_.load_keys(*replay_); !loaded) return loaded;
+    auto drop = pick_.before.begin();
+    Result<void> yielded;
+    const Result<void> read = reading_.visit_entries([&](const raft::Entry& entry) -> Result<bool> {
+      if (replay_->time_of(entry) > time_) return false;
+      if (drop != pick_.before.end() && drop->first == entry.position.index.value) {
+        yielded = yield((drop++)->second, {scale_.done + bytes_ / 2, 0, scale_.total});
+        if (!yielded) return false;
+      }
+      const Result<void> applied = replay_->apply(entry);
+      return applied ? Result<bool>(true) : applied.error();
+    });
+    if (!yielded) return yielded;
+    if (!read && !options_.is_partial)
+      return Error{read.error().message + "; to take the log up to there, say --partial"};
+    if (!read)
+      sink_.warn(fmt::format("the log of shard '{}' ends early: {}", pick_.span->snapshot->shard_name,
+                             read.error().message));
+    SlotSet rest = pick_.at_end;
+    for (; drop != pick_.before.end(); ++drop) rest |= drop->second;
+    if (Result<void> whole = check_not_half_loaded(replay_->job(), options_.databases); !whole) return whole;
+    return yield(read ? rest : rest & replay_->units(),
+                 {scale_.done + scale_.share / 2, scale_.share / 2, scale_.total});
+  }
+
+  Result<void> yield(const SlotSet& units, ShardKeys::Scale scale) {
+    if ((units & ~replay_->units()).any()) {
+      return Error{fmt::format("after entry {}, shard '{}' lacks slots that the archive's index gives it",
+                               replay_->position().index.value, pick_.span->snapshot->shard_name)};
+    }
+    ShardKeys keys(sink_, units & wanted_, replay_->job(), scale);
+    return yield_keys(replay_->store(), units & wanted_, replay_->log_time(), keys);
+  }
+
+  const Pick& pick_;
+  UnixMs time_;
+  const PickOptions& options_;
+  RecordSink& sink_;
+  ShardKeys::Scale scale_;
+  SlotSet wanted_;
+  SpanReading reading_;
+  std::unique_ptr<ShardReplay> replay_;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace
+
+Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const PickOptions& options,
+                        RecordSink& sink) {
+  const SlotSet wanted = units_of(options.databases);
+  std::vector<const Pick*> picks;
+  ShardKeys::Scale scale;
+  for (const Pick& pick : cut.picks) {
+    SlotSet units = pick.at_end;
+    for (const auto& [index, dropped] : pick.before) units |= dropped;
+    if ((units & wanted).none()) continue;
+    picks.push_back(&pick);
+    scale.total += weight_of(pick, cut.time);
+  }
+  // Each shard that has units has all functions; one without units is not told of changes.
+  const auto rank = [&cut](const Pick* pick) {
+    return std::pair(pick->at_end.any(), std::min(pick->span->end_time, cut.time + 1));
+  };
+  const auto with_functions = std::max_element(
+      picks.begin(), picks.end(), [&](const Pick* a, const Pick* b) { return rank(a) < rank(b); });
+  for (const Pick* pick : picks) {
+    scale.done += std::exchange(scale.share, weight_of(*pick, cut.time));
+    PickReading reading(tasks, store, *pick, cut.time, options, sink, scale);
+    if (Result<void> read = reading.run(pick == *with_functions); !read) return read;
+  }
+  return {};
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,19 @@
+// Yields the keys and functions of a cut, one shard after the other. A shard whose log changes nothing before
+// the cut is read straight from its snapshot; any other is replayed in memory.
+#pragma once
+
+#include "transfer/archive/coverage.h"
+#include "transfer/base/records.h"
+
+namespace ringhold::transfer {
+
+struct PickOptions {
+  DatabaseSet databases;    // that are wanted
+  bool is_partial = false;  // a log that cannot be read to the cut ends where it can
+};
+
+// Within a task.
+Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const PickOptions& options,
+                        RecordSink& sink);
+
+}  // namespace ringhold::transfer

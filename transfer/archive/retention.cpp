@@ -1,0 +1,81 @@
+#include "transfer/archive/retention.h"
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+#include "transfer/archive/coverage.h"
+#include "transfer/base/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr UnixMs kGraceMs = std::chrono::milliseconds(limits::kRetentionGrace).count();
+
+// Each span that reaches `from` or later times, unless its history has two newer snapshots before `from`: a
+// unit may be on its way at the newest one, and come from the one before. Also whatever the cut at `from`
+// uses.
+std::set<const Span*> needed_spans(const std::vector<Span>& spans, UnixMs from) {
+  std::set<const Span*> needed;
+  for (const Span& span : spans) {
+    const auto replaces = [&](const Span& other) {
+      return other.snapshot->history == span.snapshot->history && other.snapshot->time <= from &&
+             other.snapshot->position.index > span.snapshot->position.index &&
+             other.end_time >= span.end_time;
+    };
+    const bool has_moved = !span.changes.empty();
+    if (span.end_time > from && std::count_if(spans.begin(), spans.end(), replaces) < (has_moved ? 2 : 1))
+      needed.insert(&span);
+  }
+  for (const Pick& pick : choose_cut(spans, from, /*is_partial=*/false).picks) needed.insert(pick.span);
+  return needed;
+}
+
+}  // namespace
+
+std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& cluster, UnixMs now,
+                                       std::chrono::milliseconds keep) {
+  const std::vector<Span> spans = catalog.spans(cluster);
+  const std::vector<Period> periods = covered_periods(spans);
+  if (periods.empty()) return {};
+  const UnixMs from = std::min(catalog.time_at_clock(cluster, now - keep.count()), periods.back().to);
+  std::set<const Volume*> needed;
+  for (const Span* span : needed_spans(spans, from)) {
+    if (!broken(Bug::kNeededObjectPruned) || span->snapshot->time > from) needed.insert(span->volume);
+    for (const Span::Log& log : span->logs) needed.insert(log.volume);
+  }
+  std::set<std::string> unneeded;
+  for (const auto& volume : catalog.volumes) {
+    if (volume->cluster == cluster && !needed.contains(volume.get()) && now - volume->written_at > kGraceMs)
+      unneeded.insert(volume->name);
+  }
+  return unneeded;
+}
+
+Result<std::size_t> prune(Tasks& tasks, ObjectStore& store, const Id128& cluster,
+                          std::chrono::milliseconds keep) {
+  // Before the indexes: a volume has its index before its folder.
+  const Result<std::vector<std::string>> folders = store.list("data");
+  const Result<Catalog> catalog = folders ? read_catalog(tasks, store) : folders.error();
+  if (!catalog) return catalog.error();
+  if (!catalog->damage.empty()) return catalog->damage.front();
+  const UnixMs now = tasks.wall_ms();
+  const std::set<std::string> unneeded = unneeded_volumes(*catalog, cluster, now, keep);
+  for (const std::string& volume : unneeded) {
+    const auto indexes = catalog->indexes.find(volume);
+    if (indexes == catalog->indexes.end()) continue;
+    for (const std::string& index : indexes->second) {
+      if (const Result<void> removed = store.remove(index); !removed) return removed.error();
+    }
+  }
+  for (const std::string& folder : *folders) {
+    const std::optional<UnixMs> begun = time_of_volume(folder);
+    const bool is_orphan = begun && folder.starts_with(cluster.hex()) && !catalog->indexes.contains(folder) &&
+                           now - *begun > kGraceMs;
+    if (!is_orphan && !unneeded.contains(folder)) continue;
+    if (const Result<void> removed = store.remove_folder("data/" + folder); !removed) return removed.error();
+  }
+  return unneeded.size();
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,302 @@
+#include "transfer/archive/shard_archiver.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/command/command_table.h"
+#include "transfer/archive/objects.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// What is fetched already should not wait for a shard that is down.
+constexpr auto kCallPatience = std::chrono::seconds(1);
+// A snapshot of a shard that has failed to give one is a burden on it.
+constexpr auto kSnapshotRetryPause = std::chrono::seconds(30);
+
+constexpr auto kRenewalInterval = std::chrono::minutes(1);
+
+// Counts itself, also if its task is cancelled.
+class RunningCopy {
+ public:
+  explicit RunningCopy(std::size_t& count) : count_(++count) {}
+  ~RunningCopy() { --count_; }
+  RunningCopy(const RunningCopy&) = delete;
+  RunningCopy& operator=(const RunningCopy&) = delete;
+
+ private:
+  std::size_t& count_;
+};
+
+}  // namespace
+
+Result<CopiedSnapshot> ArchiveRun::copy(const ShardName& shard, const ShardInfo& info, bool is_new) {
+  // A snapshot has about half the bytes that its keys take in memory.
+  copied[shard.id] = {0, info.used_bytes / 2};
+  cluster.tasks().wait([this] { return copies < limits::kSnapshotsAtOnce; });
+  const RunningCopy running(copies);
+  const auto on_progress = [&counts = copied[shard.id]](std::uint64_t bytes, std::uint64_t total) {
+    counts = {bytes, total != 0 ? total : std::max(bytes, counts.second)};
+  };
+  bool is_store_error = false;
+  Result<CopiedSnapshot> snapshot =
+      copy_snapshot(cluster, writer, {shard, info, claim.archive.hex(), is_new, on_progress}, is_store_error);
+  if (snapshot) on_progress(snapshot->record.objects.bytes, snapshot->record.objects.bytes);
+  if (is_store_error && !claim.follows) fatal = snapshot.error();
+  return snapshot;
+}
+
+ShardArchiver::ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
+                             bool is_late)
+    : run_(run),
+      tasks_(run.cluster.tasks()),
+      link_(run.cluster, std::move(shard)),
+      info_(info),
+      is_late_(is_late) {
+  history_begin_ = run.no_snapshot || is_late ? 0 : info.applied.value;
+  if (last != nullptr && !last->logs.empty()) {
+    const Span::Log& log = last->logs.back();
+    last_ = {log.volume->state_name(log.record->objects, log.record->state),
+             {.history = log.record->history, .last = log.record->last, .last_time = log.record->last_time}};
+    history_begin_ = last->last.index.value;
+    snapshot_time_ = last->snapshot->time != 0 ? last->snapshot->time : last->logs.front().record->last_time;
+    snapshot_bytes_ = last->snapshot->objects.bytes;
+    for (const Span::Log& one : last->logs) log_bytes_ += one.record->objects.bytes;
+  }
+  task_ = tasks_.spawn([this] { this->run(); });
+}
+
+void ShardArchiver::run() {
+  while (!is_gone_ || !entries_.empty()) {
+    const Result<void> done = step();
+    if (done || is_gone_) trouble_.reset();
+    if (done) continue;
+    if (!trouble_) trouble_since_ = tasks_.now();
+    if (!is_gone_) trouble_ = done.error();
+    // A history that cannot go on still counts up to where it has come.
+    if (scanner_ && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
+      uploaded_round_ = run_.upload_round;
+    if (is_gone_ && scanner_ && scanner_->is_within_payload()) return;
+    tasks_.sleep(scanner_ ? limits::kTransferRetryPause : limits::kArchivePullInterval);
+  }
+}
+
+Result<void> ShardArchiver::step() {
+  if (!scanner_) {
+    if (Result<void> claimed = acknowledge(); !claimed) return claimed;
+    if (Result<void> begun = last_ ? go_on_with(*last_) : begin_history(); !begun || !scanner_) return begun;
+  } else {
+    tasks_.wait([this] { return run_.round > round_; });
+  }
+  const std::uint64_t round = run_.round;
+  if (Result<void> acknowledged = acknowledge(); !acknowledged) return acknowledged;
+  if (Result<void> fetched = fetch(); !fetched || !scanner_) return fetched;
+  if (uploaded_round_ < run_.upload_round && run_.upload_round <= round) {
+    if (Result<void> uploaded = upload(); !uploaded) return uploaded;
+    uploaded_round_ = round;
+  }
+  round_ = round;
+  if (run_.claim.follows) take_snapshot_if_due();
+  return {};
+}
+
+Result<ReplyValue> ShardArchiver::call(std::initializer_list<std::string_view> words) {
+  Result<ReplyValue> reply = link_.call(Words(words.begin(), words.size()), kCallPatience);
+  if (!reply || !reply->is_error() || has_code(*reply, kArchiveGap)) return reply;
+  if (has_code(*reply, kArchiveDisplaced)) run_.fatal = explain(*reply, link_.shard());
+  is_gone_ = has_code(*reply, "NOSHARD");
+  return explain(*reply, link_.shard());
+}
+
+Result<void> ShardArchiver::acknowledge() {
+  ArchiveAck ack = run_.claim;
+  ack.time += 1;
+  ack.kind = has_claimed_ ? ArchiveAck::Kind::kRenew : ArchiveAck::Kind::kClaim;
+  ack.stored = std::max(history_begin_, run_.writer.published(history_));
+  const Result<ReplyValue> reply = call({"ARCHIVE", "ACK", link_.shard().id, encode_payload(ack)});
+  if (!reply) return reply.error();
+  has_claimed_ = true;
+  return {};
+}
+
+// Without its state, a new history follows.
+Result<void> ShardArchiver::go_on_with(const LastLog& last) {
+  Result<std::optional<std::string>> object = run_.writer.store().get(last.state_name);
+  if (!object) return object.error();
+  const Result<std::string> bytes =
+      object->has_value() ? unframe_object(last.state_name, std::move(**object)) : Error{};
+  if (std::optional<LogScanner::State> state =
+          bytes ? LogScanner::decode_state(*bytes, last.record) : std::nullopt) {
+    snapshot_level_ = state->level;
+    scanner_.emplace(info_.shard, link_.shard().id == kOnlyShard, std::move(*state));
+    history_ = last.record.history;
+    scanned_ = {.last = last.record.last, .last_time = last.record.last_time};
+  }
+  last_.reset();
+  return {};
+}
+
+Result<void> ShardArchiver::begin_history() {
+  const Result<ShardInfo> info = link_.info();
+  if (!info) return info.error();
+  info_ = *info;
+  const bool wants_past = run_.no_snapshot || is_late_;
+  const bool is_alone = link_.shard().id == kOnlyShard;
+  CopiedSnapshot start{&run_.writer.volume(),
+                       {.shard = info_.shard, .shard_name = link_.shard().name, .precision = info_.precision},
+                       {}};
+  if (wants_past && info_.first_entry.value <= 1) {
+    start.record.units = LogScanner(info_.shard, is_alone, {}).units();
+  } else {
+    // The claim must not lapse while a large snapshot is copied.
+    const auto renewal = tasks_.spawn([this] { renew_for_ever(); });
+    Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot);
+    if (!copied) return copied.error();
+    start = std::move(*copied);
+  }
+  is_late_ = false;
+  history_ = tasks_.world().rng.next();
+  history_begin_ = start.record.position.index.value;
+  scanned_ = {.last = start.record.position, .last_time = start.record.time};
+  scanner_.emplace(info_.shard, is_alone, start.state);
+  add_snapshot(std::move(start));
+  return {};
+}
+
+void ShardArchiver::renew_for_ever() {
+  for (;;) {
+    tasks_.sleep(kRenewalInterval);
+    static_cast<void>(acknowledge());
+  }
+}
+
+void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
+  const bool is_empty = copied.record.objects.count == 0;
+  snapshot_time_ = is_empty ? info_.time : copied.record.time;
+  snapshot_bytes_ = copied.record.objects.bytes;
+  snapshot_level_ = is_empty ? info_.level : copied.state.level;
+  log_bytes_ = 0;
+  copied.record.history = history_;
+  run_.claim.time = std::max(run_.claim.time, copied.record.time);
+  copied.volume->snapshots.push_back(std::move(copied.record));
+  run_.writer.touch(*copied.volume);
+}
+
+// Up to the entry that was the last when it began.
+Result<void> ShardArchiver::fetch() {
+  for (std::optional<raft::LogIndex> end; !end || scanned_.last.index < *end;) {
+    if (entries_.size() >= run_.buffer_bytes) {
+      if (Result<void> uploaded = upload(); !uploaded) return uploaded;
+    }
+    const Result<ReplyValue> reply =
+        call({"ARCHIVE", "LOG", link_.shard().id, std::to_string(scanned_.last.index.value),
+              std::to_string(scanned_.last.term.value)});
+    if (!reply) return reply.error();
+    if (reply->is_error()) return end_history();
+    const std::optional<LogRange> range = decode_log_range(reply->text);
+    if (!range) return Error{fmt::format("the log of shard '{}' cannot be read", link_.shard().name)};
+    if (range->entries.empty()) break;
+    end = end.value_or(range->applied);
+    WireWriter out(entries_);
+    for (const raft::Entry& entry : range->entries) {
+      if (entries_.empty()) scanned_.first = entry.position.index.value;
+      write_log_entry(out, entry);
+      scanner_->scan(entry, scanned_);
+    }
+    run_.claim.time = std::max(run_.claim.time, scanner_->time());
+  }
+  return {};
+}
+
+Result<void> ShardArchiver::end_history() {
+  if (Result<void> uploaded = upload(); !uploaded) return uploaded;
+  if (broken(Bug::kGapUnnoticed)) {
+    const Result<ShardInfo> info = link_.info();
+    for (std::uint64_t term = 1; info && term < 100; ++term) {
+      const Result<ReplyValue> reply = call(
+          {"ARCHIVE", "LOG", link_.shard().id, std::to_string(info->applied.value), std::to_string(term)});
+      if (!reply || reply->is_error()) continue;
+      scanned_.last = {info->applied, {term}};
+      return {};
+    }
+  }
+  if (run_.claim.follows)
+    run_.progress.warn(fmt::format(
+        "shard '{}' no longer has the log that the archive lacks: there is a gap up to a new snapshot",
+        link_.shard().name));
+  snapshot_task_.reset();
+  scanner_.reset();
+  entries_.clear();
+  record_ = nullptr;
+  history_begin_ = std::max(history_begin_, scanned_.last.index.value);
+  return {};
+}
+
+// An index ends only behind whole payloads, so that the next archiver can go on from there.
+Result<void> ShardArchiver::upload() {
+  if (entries_.empty() || scanner_->is_within_payload()) return {};
+  ArchiveWriter& writer = run_.writer;
+  if (volume_ != &writer.volume()) record_ = nullptr;
+  Volume& volume = writer.volume();
+  LogRecord next =
+      record_ != nullptr
+          ? *record_
+          : LogRecord{.history = history_, .first = scanned_.first, .objects = writer.new_objects()};
+  for (WireReader in(entries_.view()); in.left() > 0;) {
+    const std::string_view rest = in.rest();
+    while (in.left() > 0 && rest.size() - in.left() < limits::kObjectBytes)
+      static_cast<void>(read_log_entry(in));
+    const Result<void> stored =
+        writer.put(volume, next.objects, rest.substr(0, rest.size() - in.left()), /*is_log=*/true);
+    if (!stored) return store_failed(stored.error());
+  }
+  if (std::string state = scanner_->encode_state(); record_ == nullptr || state != stored_state_) {
+    next.state = next.objects.count - 1;
+    const Result<std::size_t> stored =
+        put_object(writer.store(), volume.state_name(next.objects, next.state), state, {.compresses = true});
+    if (!stored) return store_failed(stored.error());
+    stored_state_ = std::move(state);
+  }
+  next.last = scanned_.last;
+  next.last_time = scanned_.last_time;
+  next.changes.insert(next.changes.end(), scanned_.changes.begin(), scanned_.changes.end());
+  next.flushes.insert(next.flushes.end(), scanned_.flushes.begin(), scanned_.flushes.end());
+  if (record_ == nullptr) record_ = &volume.logs.emplace_back();
+  *record_ = std::move(next);
+  volume_ = &volume;
+  writer.touch(volume);
+  log_bytes_ += entries_.size();
+  entries_.clear();
+  scanned_ = {.last = scanned_.last, .last_time = scanned_.last_time};
+  return {};
+}
+
+Error ShardArchiver::store_failed(const Error& why) {
+  if (!run_.claim.follows) run_.fatal = why;
+  return why;
+}
+
+// A restore replays at most about as much log as the snapshot has, and none of an earlier level than it must.
+void ShardArchiver::take_snapshot_if_due() {
+  const bool is_due = scanner_->time() - snapshot_time_ >= run_.snapshot_interval.count() ||
+                      log_bytes_ > std::max(snapshot_bytes_, limits::kSnapshotLogBytes) ||
+                      scanner_->level() > snapshot_level_;
+  const bool is_running = snapshot_task_ != nullptr && !snapshot_task_->has_ended();
+  // The log behind it begins a record, so that a replay need not read what came before.
+  if (!is_due || is_running || !entries_.empty() || tasks_.now() < next_snapshot_attempt_) return;
+  record_ = nullptr;
+  run_.writer.renew_volume(
+      std::min<std::chrono::milliseconds>(run_.snapshot_interval / 2, std::chrono::minutes(10)));
+  snapshot_task_ = tasks_.spawn([this] {
+    Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/true);
+    if (copied) return add_snapshot(std::move(*copied));
+    run_.progress.warn(copied.error().message);
+    next_snapshot_attempt_ = tasks_.now() + kSnapshotRetryPause;
+  });
+}
+
+}  // namespace ringhold::transfer

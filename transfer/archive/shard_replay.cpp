@@ -1,0 +1,112 @@
+#include "transfer/archive/shard_replay.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "cluster/raft_io/snapshot_files.h"
+#include "common/base/bug.h"
+#include "dataserver/backup/restore.h"
+#include "dataserver/replica/replica.h"
+
+namespace ringhold::transfer {
+
+ShardReplay::ShardReplay(const World& world, const Id128& shard)
+    : shard_(shard),
+      store_({.seed = broken(Bug::kReplayByOwnSeed) ? 1 : Replica::store_seed(shard)}),
+      machine_(world, state_, *this) {}
+
+Result<void> ShardReplay::load_header(const BackupHeader& header) {
+  if (!ShardState::is_cache_state(header.snapshot)) {
+    const Result<std::string> about = machine_.restore_state(header);
+    if (!about) return about.error();
+    const std::optional<raft::SnapshotMeta> meta = raft_io::decode_meta(*about);
+    if (!meta) return Error{"it does not say which log entries it contains"};
+    position_ = meta->position;
+    return {};
+  }
+  if (!state_.decode_cache_state(header.snapshot)) return Error{"its state is invalid"};
+  if (header.topology.empty()) return {};
+  Result<Topology> topology = decode_topology(header.topology);
+  if (!topology) return Error{"its topology is invalid: " + topology.error().message};
+  cache_topology_ = std::make_shared<const Topology>(std::move(*topology));
+  return {};
+}
+
+UnixMs ShardReplay::time_of(const raft::Entry& entry) const {
+  std::string joined;
+  return std::max(machine_.archive_time(), time_brought_by(machine_.joiner().peek(entry, joined)));
+}
+
+Result<void> ShardReplay::apply(const raft::Entry& entry) {
+  machine_.apply(entry);
+  if (is_stopped_)
+    return Error{fmt::format("entry {} of a log was written by a newer release: upgrade this program",
+                             entry.position.index.value)};
+  position_ = entry.position;
+  store_.free_slice(limits::kFreeSliceEntries);
+  return {};
+}
+
+LogScanner::State ShardReplay::scanner_state() const {
+  const SlotMoves& moves = state_.moves();
+  return {cache_topology_ != nullptr ? cache_topology_ : moves.topology(), moves.fence(), machine_.joiner(),
+          machine_.archive_time(), machine_.log_level()};
+}
+
+SlotSet ShardReplay::units() const {
+  const SlotMoves& moves = state_.moves();
+  const SlotSet unplaced = moves.topology() == nullptr ? SlotSet() : ~SlotSet() << moves.topology()->units();
+  return moves.served() | (moves.fence() ? moves.fence()->slots : SlotSet()) | unplaced;
+}
+
+Result<void> ShardKeys::take(const Record& record) {
+  const Database database =
+      record.database == kOneRedisSource ? kOneRedis : Database{static_cast<std::uint8_t>(record.database)};
+  if (!units_[unit_of(slot_of(record.key, database))]) return {};
+  if (job_ && !job_->open_values.empty() && job_->open_values.contains({database, std::string(record.key)}))
+    return {};
+  return sink_.take(record);
+}
+
+void ShardKeys::advance(std::uint64_t done, std::uint64_t total) {
+  const double part = total == 0 ? 0 : static_cast<double>(done) / static_cast<double>(total);
+  sink_.advance(scale_.done + static_cast<std::uint64_t>(part * static_cast<double>(scale_.share)),
+                scale_.total);
+}
+
+Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string& name, RecordSink& sink) {
+  std::vector<std::string_view> items;
+  Result<void> taken;
+  const TakeRecord take = [&](const BackupRecord& record, bool first, bool last) {
+    items.assign(record.items.begin(), record.items.end());
+    const UnixMs deadline = record.deadline == 0 ? kLongAgo : record.deadline;
+    taken = sink.take({source_database(record.database), record.key, record.type, deadline, record.idle_s,
+                       items, first, last});
+    return taken;
+  };
+  const auto summary = read_backup(
+      std::move(file), take, [&sink](std::uint64_t done, std::uint64_t total) { sink.advance(done, total); });
+  if (!taken || summary) return taken;
+  return Error{fmt::format("{} cannot be used: {}", name, summary.error().message)};
+}
+
+Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name) {
+  Result<BackupHeader> header = read_backup_header(std::move(file));
+  if (!header) return Error{fmt::format("{} cannot be used: {}", name, header.error().message)};
+  return header;
+}
+
+Result<void> check_not_half_loaded(const std::optional<LoadJob>& job, DatabaseSet databases) {
+  if (!job || !job->closes() || job->phase != LoadPhase::kLoading || !job->spec.databases.meets(databases) ||
+      broken(Bug::kHalfLoadRestored))
+    return {};
+  return Error{fmt::format(
+      "`ringhold {}` was under way at that moment, so a part of the keys is missing: choose another "
+      "time (--to), or other databases (--database)",
+      job->spec.title)};
+}
+
+}  // namespace ringhold::transfer

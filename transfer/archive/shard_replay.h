@@ -1,0 +1,95 @@
+// ShardReplay: one shard's state in this process. It is loaded from a snapshot or a cache's backup, and
+// applies the shard's log by the code of a replica. For code in a task.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "dataserver/replica/replicated_store.h"
+#include "transfer/archive/log_scanner.h"
+#include "transfer/base/records.h"
+
+namespace ringhold::transfer {
+
+class ShardReplay final : private ReplyTaker {
+ public:
+  // The state before the log's first entry.
+  ShardReplay(const World& world, const Id128& shard);
+
+  // Takes the state beside the keys.
+  Result<void> load_header(const BackupHeader& header);
+  // Then the keys, from the same file.
+  Result<void> load_keys(std::unique_ptr<ReadableFile> file) {
+    return machine_.restore_keys(std::move(file));
+  }
+  // Of the last entry that the state contains.
+  raft::Position position() const { return position_; }
+
+  // The archive time that the next entry has.
+  UnixMs time_of(const raft::Entry& entry) const;
+  // An error if this release does not know what it says.
+  Result<void> apply(const raft::Entry& entry);
+
+  LogScanner::State scanner_state() const;
+  const Store& store() const { return store_; }
+  // Keys that are due by then are gone.
+  UnixMs log_time() const { return machine_.log_time(); }
+  const std::optional<LoadJob>& job() { return state_.loader().job(); }
+  const FunctionLibraries::Codes& libraries() { return state_.functions().all(); }
+  // Those that it has the keys of: served or fenced.
+  SlotSet units() const;
+
+ private:
+  bool is_own(const BatchHead& /*head*/) override { return false; }
+  void take(ReplyStatus /*status*/, std::string_view /*reply*/) override {}
+  void on_topology(std::string_view /*encoded*/) override {}
+  Id128 own_shard() const override { return shard_; }
+  void on_log_level(ReleaseLevel /*level*/) override {}
+  void on_unknown(const std::string& /*why*/) override { is_stopped_ = true; }
+
+  Id128 shard_;
+  Store store_;
+  ShardState state_{store_};
+  ReplicatedStore machine_;
+  raft::Position position_;
+  TopologyPtr cache_topology_;
+  bool is_stopped_ = false;
+};
+
+// Passes on the keys of some units, without the halves of large values that a load had open.
+class ShardKeys final : public RecordSink {
+ public:
+  // Its progress is the range from `done` to `done` + `share`, of `total`.
+  struct Scale {
+    std::uint64_t done = 0;
+    std::uint64_t share = 0;
+    std::uint64_t total = 0;
+  };
+  ShardKeys(RecordSink& sink, const SlotSet& units, const std::optional<LoadJob>& job, Scale scale)
+      : sink_(sink), units_(units), job_(job), scale_(scale) {}
+
+  Result<void> take(const Record& record) override;
+  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                           std::string_view detail) override {
+    return sink_.take_misfit(database, key, reason, detail);
+  }
+  void advance(std::uint64_t done, std::uint64_t total) override;
+
+ private:
+  RecordSink& sink_;
+  SlotSet units_;
+  const std::optional<LoadJob>& job_;
+  Scale scale_;
+};
+
+// Yields the keys of a backup file as they stand in it. An error of the file begins with `name`.
+Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string& name, RecordSink& sink);
+// Reads its first chunk.
+Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name);
+
+// The error if a load was filling one of these databases: they have a part of its keys.
+Result<void> check_not_half_loaded(const std::optional<LoadJob>& job, DatabaseSet databases);
+
+}  // namespace ringhold::transfer

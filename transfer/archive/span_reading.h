@@ -1,0 +1,38 @@
+// Reads the objects of a span: its snapshot as one file, and its entries in order. For code in a task.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "transfer/archive/catalog.h"
+#include "transfer/archive/shard_replay.h"
+
+namespace ringhold::transfer {
+
+class SpanReading {
+ public:
+  // Gets the number of bytes that have just been read.
+  using OnBytes = std::function<void(std::uint64_t bytes)>;
+  SpanReading(Tasks& tasks, ObjectStore& store, const Span& span, OnBytes on_bytes)
+      : tasks_(tasks), store_(store), span_(span), on_bytes_(std::move(on_bytes)) {}
+
+  // For messages.
+  std::string snapshot_name() const;
+  // Precondition: the snapshot has objects.
+  std::unique_ptr<ReadableFile> open_snapshot();
+  // The state at the snapshot, without its keys, and then with them.
+  Result<std::unique_ptr<ShardReplay>> load_header();
+  Result<void> load_keys(ShardReplay& replay);
+
+  // Calls `visit` for each entry after the snapshot, until it returns false.
+  Result<void> visit_entries(const std::function<Result<bool>(const raft::Entry&)>& visit);
+
+ private:
+  Tasks& tasks_;
+  ObjectStore& store_;
+  const Span& span_;
+  OnBytes on_bytes_;
+};
+
+}  // namespace ringhold::transfer

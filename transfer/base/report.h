@@ -1,0 +1,41 @@
+// Report: the outcome of a command, for people and as the fields of a JSON object.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/ids.h"
+
+namespace ringhold::transfer {
+
+class JsonObject {
+ public:
+  JsonObject& text(std::string_view name, std::string_view value);
+  JsonObject& number(std::string_view name, std::uint64_t value);
+  JsonObject& flag(std::string_view name, bool value);
+  // As format_time() writes it; null for 0.
+  JsonObject& time(std::string_view name, UnixMs value);
+  JsonObject& list(std::string_view name, const std::vector<JsonObject>& values);
+  std::string encode() const { return "{" + fields_ + "}"; }
+
+ private:
+  JsonObject& raw(std::string_view name, std::string_view json);
+
+  std::string fields_;
+};
+
+struct Report {
+  std::vector<std::string> lines;
+  JsonObject fields;
+  // Why the command counts as failed although it has something to report, as `verify` with its differences.
+  std::string failure;
+};
+
+// "1 key", "2,000,000 keys"
+std::string counted(std::uint64_t count, std::string_view noun);
+// "512 B", "1.5 GB"
+std::string format_bytes(std::uint64_t bytes);
+
+}  // namespace ringhold::transfer

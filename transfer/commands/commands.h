@@ -1,0 +1,16 @@
+// The commands of ringhold-transfer. Each has a file of its name. Within a task.
+#pragma once
+
+#include "transfer/commands/context.h"
+
+namespace ringhold::transfer {
+
+Result<Report> run_backup(const Context& context);
+Result<Report> run_backup_list(const Context& context);
+Result<Report> run_backup_check(const Context& context);
+Result<Report> run_restore(const Context& context);
+Result<Report> run_import(const Context& context);
+Result<Report> run_verify(const Context& context);
+Result<Report> run_export(const Context& context);
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,33 @@
+// Context: what each command works with, within its task.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "transfer/archive/archive_source.h"
+#include "transfer/cluster/cluster.h"
+#include "transfer/commands/program.h"
+
+namespace ringhold::transfer {
+
+struct Context {
+  Result<std::unique_ptr<ObjectStore>> open_store(const std::string& location) const {
+    return surroundings.open_store(tasks, location);
+  }
+  // The cut that the request names.
+  CutRequest cut() const {
+    CutRequest cut{.to = request.to, .is_partial = request.partial, .cluster = request.cluster_id};
+    cut.databases = request.load.selection.sources();
+    return cut;
+  }
+
+  Tasks& tasks;
+  Cluster& cluster;
+  Progress& progress;
+  const Request& request;
+  const Surroundings& surroundings;
+  std::function<bool()> is_stopping;
+};
+
+}  // namespace ringhold::transfer

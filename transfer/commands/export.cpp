@@ -1,0 +1,174 @@
+// ringhold export: a cut of an archive as an RDB file. A running cluster is first backed up into the work
+// directory.
+#include <fmt/core.h>
+
+#include <optional>
+#include <utility>
+
+#include "common/base/database_name.h"
+#include "transfer/archive/archiver.h"
+#include "transfer/base/times.h"
+#include "transfer/commands/commands.h"
+#include "transfer/files/rdb_export.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Passes on what is selected, in the databases that it has in the file.
+class ExportFilter final : public RecordSink {
+ public:
+  ExportFilter(const Context& context, RecordSink& out) : context_(context), out_(out) {}
+
+  Result<void> take(const Record& record) override {
+    if (!selection().takes(record.database, record.key)) return {};
+    const Result<Database> place = place_of(record.database);
+    if (!place) return place.error();
+    Record placed = record;
+    placed.database = place->number;
+    keys_ += record.is_last ? 1 : 0;
+    return out_.take(placed);
+  }
+  Result<void> take_library(std::string_view code) override {
+    if (selection().is_partial()) return {};
+    ++libraries_;
+    return out_.take_library(code);
+  }
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                           std::string_view detail) override {
+    return out_.take_misfit(database, key, reason, detail);
+  }
+  void warn(std::string_view text) override { context_.progress.warn(text); }
+  void advance(std::uint64_t done, std::uint64_t total) override {
+    context_.progress.advance(done, total);
+    context_.tasks.yield_if_due();
+  }
+
+  std::uint64_t keys() const { return keys_; }
+  std::uint64_t libraries() const { return libraries_; }
+
+ private:
+  const Selection& selection() const { return context_.request.load.selection; }
+
+  Result<Database> place_of(SourceDatabase source) {
+    const std::optional<Database> target = selection().target_of(source);
+    if (!target)
+      return Error{fmt::format("database {} has keys, and --database gives its number to another one",
+                               source_database_name(source))};
+    filled_.add(*target);
+    const Database one_redis{static_cast<std::uint8_t>(context_.request.one_redis_as.value_or(0))};
+    if (filled_.has(kOneRedis) && filled_.has(one_redis))
+      return Error{fmt::format(
+          "the keys behind --one-redis need a database of their own in the file, and database {} has keys: "
+          "name an empty one with --one-redis-as N, or choose with --database",
+          name_of(one_redis))};
+    return *target == kOneRedis ? one_redis : *target;
+  }
+
+  const Context& context_;
+  RecordSink& out_;
+  DatabaseSet filled_;
+  std::uint64_t keys_ = 0;
+  std::uint64_t libraries_ = 0;
+};
+
+// Appends one piece while the next is made.
+class FileWriter {
+ public:
+  FileWriter(Tasks& tasks, std::unique_ptr<WritableFile> file) : tasks_(tasks), file_(std::move(file)) {}
+
+  Result<void> append(std::string bytes) {
+    if (Result<void> written = settle(); !written) return written;
+    bytes_ += bytes.size();
+    outcome_.reset();
+    file_->append(std::move(bytes), [this](Result<void> outcome) {
+      outcome_ = std::move(outcome);
+      tasks_.wake();
+    });
+    return {};
+  }
+  Result<void> sync() {
+    if (Result<void> written = settle(); !written) return written;
+    return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
+  }
+  std::uint64_t bytes() const { return bytes_; }
+
+ private:
+  Result<void> settle() {
+    tasks_.wait([this] { return outcome_.has_value(); });
+    return *outcome_;
+  }
+
+  Tasks& tasks_;
+  std::unique_ptr<WritableFile> file_;
+  std::optional<Result<void>> outcome_{std::in_place};  // of the last append; none while it runs
+  std::uint64_t bytes_ = 0;
+};
+
+Result<void> check_destination(const Context& context, const std::string& path) {
+  const Result<PathInfo> found = context.tasks.world().disk.inspect_path(path);
+  if (!found) return found.error();
+  if (found->kind == PathInfo::Kind::kDirectory)
+    return Error{fmt::format("{} is a directory; name a file, such as dump.rdb in it", path)};
+  if (found->kind == PathInfo::Kind::kFile && context.request.load.existing != Existing::kReplace)
+    return Error{fmt::format("{} exists; to overwrite it, say --replace", path)};
+  return {};
+}
+
+Result<Report> write_export(const Context& context, FileWriter& file) {
+  const Request& request = context.request;
+  const Result<std::unique_ptr<ObjectStore>> store =
+      context.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
+  if (!store) return store.error();
+  if (request.from.empty()) {
+    const Result<Archived> archived = archive(context.cluster, **store, context.progress,
+                                              {.is_temporary = true, .is_stopping = [] { return false; }});
+    if (!archived) return archived.error();
+  }
+  const auto source = ArchiveSource::open(context.tasks, **store, context.progress, context.cut());
+  if (!source) return source.error();
+  const UnixMs time = (*source)->time_by_clock();
+  const std::unique_ptr<RdbExport> rdb =
+      RdbExport::make([&file](std::string bytes) { return file.append(std::move(bytes)); }, time);
+  ExportFilter filter(context, *rdb);
+  context.progress.begin("writing");
+  Result<void> written = (*source)->read(filter);
+  if (written) written = rdb->finish();
+  if (written) written = file.sync();
+  if (!written) return written.error();
+  Report report;
+  report.lines.push_back(fmt::format("wrote {} and {} to {} ({}), as of {}", counted(filter.keys(), "key"),
+                                     counted(filter.libraries(), "library"), request.places.front(),
+                                     format_bytes(file.bytes()), format_time(time)));
+  report.fields.time("time", time).number("keys", filter.keys()).number("libraries", filter.libraries());
+  report.fields.number("bytes", file.bytes());
+  return report;
+}
+
+}  // namespace
+
+Result<Report> run_export(const Context& context) {
+  Tasks& tasks = context.tasks;
+  Disk& disk = tasks.world().disk;
+  const std::string path = disk.follow_links(context.request.places.front());
+  const std::string unfinished = path + ".unfinished";
+  if (const Result<void> free = check_destination(context, path); !free) return free.error();
+  auto created = tasks.await<Result<std::unique_ptr<WritableFile>>>(
+      [&](auto done) { disk.create_file(unfinished, std::move(done)); });
+  if (!created) return created.error();
+  FileWriter file(tasks, std::move(*created));
+  Result<Report> report = write_export(context, file);
+  // Somebody may have made the file meanwhile.
+  Result<void> placed = report ? check_destination(context, path) : report.error();
+  if (placed) {
+    if (disk.file_exists(path)) disk.copy_access(path, unfinished);
+    placed =
+        tasks.await<Result<void>>([&](auto done) { disk.rename_file(unfinished, path, std::move(done)); });
+  }
+  if (placed) return report;
+  static_cast<void>(
+      tasks.await<Result<void>>([&](auto done) { disk.remove_file(unfinished, std::move(done)); }));
+  return placed.error();
+}
+
+}  // namespace ringhold::transfer

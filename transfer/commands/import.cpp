@@ -1,0 +1,64 @@
+// ringhold import and ringhold verify.
+#include <utility>
+
+#include "transfer/commands/commands.h"
+#include "transfer/files/redis_files.h"
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+Result<RedisSourceOptions> redis_source(const Context& context) {
+  const Request& request = context.request;
+  Result<RedisUrl> url = parse_redis_url(request.places.front());
+  if (!url) return url.error();
+  if (!request.source_user.empty()) url->user = request.source_user;
+  if (request.source_password) url->password = request.source_password;
+  const Result<Network*> network = context.surroundings.redis_network(url->with_tls);
+  if (!network) return network.error();
+  return RedisSourceOptions{.url = std::move(*url),
+                            .sentinel_password = request.sentinel_password,
+                            .network = *network,
+                            .work_dir = request.work_dir,
+                            .follow = request.follow,
+                            .scan = request.scan,
+                            .is_stopping = context.is_stopping};
+}
+
+Result<Report> import_files(const Context& context) {
+  const Request& request = context.request;
+  const std::string& path = request.places.front();
+  LoadRequest load = request.load;
+  load.title = "import " + path;
+  const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
+    Result<std::unique_ptr<Source>> source =
+        open_redis_files(context.tasks, path, {request.work_dir, request.allows_cut_end});
+    if (!source) return source.error();
+    return OpenedSource{.source = std::move(*source), .is_foreign = true};
+  };
+  return load_source(context.cluster, context.progress, load, open);
+}
+
+}  // namespace
+
+Result<Report> run_import(const Context& context) {
+  const Request& request = context.request;
+  if (request.abort) return abort_load(context.cluster);
+  if (request.finish) return finish_import(context.cluster, context.progress, request.force);
+  if (!is_redis_url(request.places.front())) return import_files(context);
+  const Result<RedisSourceOptions> source = redis_source(context);
+  if (!source) return source.error();
+  LoadRequest load = request.load;
+  load.title = "import " + source->url.text;
+  load.words = request.follow ? "follow" : request.scan ? "scan" : "";
+  return import_redis(context.cluster, context.progress, load, *source);
+}
+
+Result<Report> run_verify(const Context& context) {
+  const Result<RedisSourceOptions> source = redis_source(context);
+  if (!source) return source.error();
+  return verify_redis(context.cluster, context.progress, context.request.load.selection, *source);
+}
+
+}  // namespace ringhold::transfer

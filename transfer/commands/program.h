@@ -1,0 +1,41 @@
+// Program: carries out one Request on a World. ringhold-transfer adds the process; the simulator runs it
+// without.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "transfer/base/progress.h"
+#include "transfer/base/report.h"
+#include "transfer/commands/request.h"
+#include "transfer/storage/object_store.h"
+
+namespace ringhold::transfer {
+
+// What a World does not have. All of it outlives the program.
+struct Surroundings {
+  Progress* progress = nullptr;
+  std::function<Result<std::unique_ptr<ObjectStore>>(Tasks& tasks, const std::string& location)> open_store;
+  // For connections to a Redis.
+  std::function<Result<Network*>(bool with_tls)> redis_network;
+};
+
+class Program {
+ public:
+  // `done` is called once, from a later callback, in which the program may be destroyed.
+  Program(const World& world, Request request, Surroundings surroundings,
+          std::function<void(Result<Report>)> done);
+  ~Program();  // like a kill
+  Program(const Program&) = delete;
+  Program& operator=(const Program&) = delete;
+
+  // SIGTERM. True if the command follows, and ends in order soon; any other can simply be destroyed.
+  bool stop();
+
+ private:
+  struct Impl;
+  std::unique_ptr<Impl> impl_;
+};
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,51 @@
+// Request: one command of ringhold-transfer, as its command line gives it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "transfer/cluster/resp_connection.h"
+#include "transfer/load/load_source.h"
+
+namespace ringhold::transfer {
+
+enum class Verb : std::uint8_t { kBackup, kBackupList, kBackupCheck, kRestore, kImport, kVerify, kExport };
+
+struct Request {
+  Verb verb = Verb::kBackup;
+  Endpoint cluster;
+  // An archive; files; a Redis's URL, without its password; the file of an export.
+  std::vector<std::string> places;
+  std::string work_dir;  // exists, and is this process's alone
+  bool follow = false;
+  bool abort = false;
+
+  // backup
+  bool no_snapshot = false;
+  std::optional<std::chrono::milliseconds> keep;
+  std::optional<std::chrono::milliseconds> snapshot_interval;
+
+  // restore, import, verify, export. Its title and words are not set.
+  LoadRequest load;
+
+  // restore, export, backup check
+  std::string to;  // a time, or before-flush; empty: the newest cut
+  bool partial = false;
+  std::string cluster_id;  // or its beginning: of an archive that has several clusters
+  std::string from;        // export: an archive, in place of the running cluster
+  std::optional<std::uint32_t> one_redis_as;
+
+  // import, verify
+  bool allows_cut_end = false;
+  bool scan = false;
+  bool finish = false;
+  bool force = false;
+  std::string source_user;
+  std::optional<std::string> source_password;
+  std::optional<std::string> sentinel_password;
+};
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,102 @@
+// ringhold restore: from an archive, or from the files of data servers.
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "common/base/text.h"
+#include "transfer/archive/server_files.h"
+#include "transfer/base/times.h"
+#include "transfer/commands/commands.h"
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+Result<bool> is_archive(Disk& disk, const std::string& place) {
+  if (place.find("://") != std::string::npos) return true;
+  const Result<PathInfo> path = disk.inspect_path(place);
+  if (!path) return path.error();
+  if (path->kind == PathInfo::Kind::kMissing) return Error{fmt::format("{} does not exist", place)};
+  return path->kind == PathInfo::Kind::kDirectory && !is_data_directory(disk, place);
+}
+
+bool is_same_cluster(const Target& target, const Id128& cluster) {
+  return target.layout.topology != nullptr ? target.layout.topology->cluster == cluster
+                                           : target.shards.front().info.shard == cluster;
+}
+
+Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target,
+                              UnixMs moment) {
+  CutRequest cut = context.cut();
+  cut.time = moment;
+  auto source = ArchiveSource::open(context.tasks, store, context.progress, cut);
+  if (!source) return source.error();
+  OpenedSource opened{.moment = (*source)->cut().time,
+                      .moment_by_clock = (*source)->time_by_clock(),
+                      .moves_with_time = is_relative_time(cut.to)};
+  Selection selection = context.request.load.selection;
+  // To undo a FLUSHDB must not take back what clients have written to the other databases since.
+  if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster())) {
+    const DatabaseSet flushed = (*source)->flushed();
+    if (flushed.any() && flushed != cut.databases) {
+      context.progress.say(fmt::format("restoring only what was flushed: {}", describe(flushed)));
+      selection.take_only(flushed);
+      (*source)->want_only(flushed);
+    }
+  }
+  opened.complete = selection.targets(/*with_one_redis=*/true);
+  opened.selection = std::move(selection);
+  opened.source = std::move(*source);
+  return opened;
+}
+
+Result<Report> restore_archive(const Context& context) {
+  const Request& request = context.request;
+  const Result<std::unique_ptr<ObjectStore>> store = context.open_store(request.places.front());
+  if (!store) return store.error();
+  LoadRequest load = request.load;
+  load.title = "restore " + (*store)->location();
+  load.words = fmt::format("{}\n{}\n{}", request.to, request.partial, request.cluster_id);
+  return load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
+    return open_cut(context, **store, target, moment);
+  });
+}
+
+Result<Report> restore_server_files(const Context& context) {
+  const Request& request = context.request;
+  if (!request.to.empty())
+    return Error{"--to needs an archive; a file or a data directory shows only one moment"};
+  LoadRequest load = request.load;
+  load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
+  load.words = request.partial ? "partial" : "";
+  for (const std::string& place : request.places) load.words += "\n" + place;
+  const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
+    Result<ServerFiles> files =
+        open_server_files(context.tasks, request.places, request.partial, load.selection.sources());
+    if (!files) return files.error();
+    if (load.ttl_remaining && files->time == 0)
+      return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
+    return OpenedSource{
+        .source = std::move(files->source), .moment = files->time, .moment_by_clock = files->time};
+  };
+  return load_source(context.cluster, context.progress, load, open);
+}
+
+}  // namespace
+
+Result<Report> run_restore(const Context& context) {
+  const Request& request = context.request;
+  if (request.abort) return abort_load(context.cluster);
+  for (const std::string& place : request.places) {
+    if (is_redis_url(place)) return Error{"for a running Redis, use `ringhold import`"};
+    const Result<bool> archive = is_archive(context.tasks.world().disk, place);
+    if (!archive) return archive.error();
+    if (!*archive) continue;
+    if (request.places.size() == 1) return restore_archive(context);
+    return Error{fmt::format("{} is no data directory; an archive is restored by itself", place)};
+  }
+  return restore_server_files(context);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,200 @@
+#include "transfer/load/fit_check.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "common/base/text.h"
+#include "dataserver/backup/restorer.h"
+#include "dataserver/backup/value_items.h"
+#include "dataserver/scripts/script_engine.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// What the store needs beside the bytes, roughly: dataserver/store/README.md.
+constexpr std::size_t kKeyOverheadBytes = 28;
+constexpr std::size_t kPackedItemOverheadBytes = 2;
+constexpr std::size_t kTableItemOverheadBytes = 16;
+constexpr std::size_t kPackedItemsMax = 256;
+// The estimate is never so much too high: integers take less than their digits.
+constexpr std::uint64_t kSureFactor = 4;
+
+std::string name_misfit(const NamedMisfit& misfit) {
+  if (misfit.reason == Misfit::kFunction)
+    return fmt::format("library '{}' does not fit: {}", printable(misfit.key), misfit.detail);
+  return fmt::format("key '{}' of database {} does not fit: {}", printable(misfit.key, 200),
+                     source_database_name(misfit.database), misfit.detail);
+}
+
+Result<void> judge_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
+                          Progress& progress, Report& report) {
+  Result<void> verdict;
+  std::vector<JsonObject> shards;
+  for (std::size_t index = 0; index < target.shards.size(); ++index) {
+    const TargetShard& shard = target.shards[index];
+    const std::uint64_t added = contents.bytes[index];
+    const std::uint64_t most = shard.info.memory_bytes_max;
+    shards.push_back(
+        JsonObject().text("name", shard.name.name).number("bytes", added).number("max_bytes", most));
+    std::uint64_t staying = shard.info.used_bytes;
+    replaced.for_each(
+        [&](Database database) { staying -= std::min(staying, shard.status.bytes[database.number]); });
+    if (most == 0 || staying + added <= most) continue;
+    const std::string text = fmt::format("shard '{}' needs about {} and has --max-memory {}", shard.name.name,
+                                         format_bytes(staying + added), format_bytes(most));
+    progress.warn(text);
+    if (added / kSureFactor > most) verdict = Error{text + ": raise it, or add shards"};
+  }
+  report.fields.list("shards", shards);
+  return verdict;
+}
+
+}  // namespace
+
+FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection, const Target& target,
+                   const Options& options)
+    : tasks_(tasks), progress_(progress), selection_(selection), target_(target), options_(options) {
+  contents_.bytes.resize(target.shards.size());
+}
+
+FitCheck::~FitCheck() = default;
+
+void FitCheck::advance(std::uint64_t done, std::uint64_t total) {
+  progress_.advance(done, total);
+  tasks_.yield_if_due();
+}
+
+void FitCheck::add_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                          std::string_view detail) {
+  ++contents_.misfits[reason];
+  if (contents_.named.size() < limits::kMisfitsNamedMax || contents_.misfits[reason] == 1)
+    contents_.named.push_back({database, std::string(key), reason, std::string(detail)});
+  if (reason == Misfit::kFunction || reason == Misfit::kDatabase) return;
+  if (reason == Misfit::kTooLarge || contents_.left_out.size() < limits::kMisfitsKeptMax) {
+    contents_.left_out.emplace(database, key);
+  } else {
+    contents_.has_all_left_out = false;
+  }
+}
+
+Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                                   std::string_view detail) {
+  if (selection_.takes(database, key)) add_misfit(database, key, reason, detail);
+  return {};
+}
+
+// `bytes`: of this record's items.
+bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard) {
+  if (record.type == ValueType::kString) {
+    if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
+    return (open_[{record.database, std::string(record.key)}] += bytes) > shard.value_bytes_max;
+  }
+  if (shard.is_durable && bytes + record.key.size() > limits::kReplicaCommandBytesMax + limits::kMiB / 2)
+    return true;
+  return bytes > shard.value_bytes_max && record.type != ValueType::kStream &&
+         std::any_of(record.items.begin(), record.items.end(),
+                     [&shard](std::string_view item) { return item.size() > shard.value_bytes_max; });
+}
+
+Result<void> FitCheck::take(const Record& record) {
+  if (!selection_.takes(record.database, record.key)) return {};
+  const std::optional<Database> database = selection_.target_of(record.database);
+  if (!database || !target_.layout.has_owner(*database)) {
+    if (record.is_first)
+      add_misfit(record.database, record.key, Misfit::kDatabase,
+                 fmt::format("its database has no place here; give it one, as in --database {}=5",
+                             source_database_name(record.database)));
+    return {};
+  }
+  if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
+  std::size_t bytes = 0;
+  for (const std::string_view item : record.items) bytes += item.size();
+  const std::size_t shard = target_.layout.owner(record.key, *database);
+  const ShardInfo& info = target_.shards[shard].info;
+  const bool is_misfit = is_too_large(record, bytes, info);
+  const bool is_whole = record.is_first && record.is_last;
+  if (!is_whole && (is_misfit || record.is_last)) open_.erase({record.database, std::string(record.key)});
+  if (is_misfit) {
+    add_misfit(
+        record.database, record.key, Misfit::kTooLarge,
+        fmt::format("a string or element may have {} at its shard", format_bytes(info.value_bytes_max)));
+    return {};
+  }
+  const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
+  const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
+  if (!is_expired) {
+    contents_.bytes[shard] +=
+        bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
+        record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes
+                                                                            : kTableItemOverheadBytes);
+  }
+  if (record.is_last) {
+    contents_.databases.add(*database);
+    ++contents_.keys;
+    contents_.expired += is_expired ? 1 : 0;
+  }
+  return options_.builds_values && record.type != ValueType::kString ? build(record) : Result<void>();
+}
+
+Result<void> FitCheck::build(const Record& record) {
+  if (scratch_ == nullptr)
+    scratch_ = std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax});
+  const HashedKey key = scratch_->hash(record.key);
+  if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_, key);
+  items_.assign(record.items.begin(), record.items.end());
+  if (const Result<void> added = add_items(*scratch_, record.type, record.key, items_, 0); !added) {
+    return Error{fmt::format("the source is damaged at key '{}' of database {}: {}", printable(record.key),
+                             source_database_name(record.database), added.error().message)};
+  }
+  if (const Place place = scratch_->find(key, 0, Use::kWrite); place && record.is_last)
+    scratch_->erase(key, place);
+  scratch_->free_slice(std::numeric_limits<std::size_t>::max());
+  return {};
+}
+
+Result<void> FitCheck::take_library(std::string_view code) {
+  if (selection_.is_partial()) return {};
+  if (scripts_ == nullptr) scripts_ = std::make_unique<ScriptEngine>(ScriptEngine::Options{});
+  const Result<std::string> name = FunctionLibraries::name_of(code);
+  const auto functions = name ? scripts_->functions_of(code) : name.error();
+  if (functions) {
+    contents_.libraries.insert_or_assign(*name, code);
+  } else {
+    add_misfit(0, name ? *name : code.substr(0, code.find('\n')), Misfit::kFunction,
+               functions.error().message);
+  }
+  return {};
+}
+
+Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
+                       DatabaseSet replaced, Progress& progress, Report& report) {
+  Result<void> verdict = judge_memory(contents, target, replaced, progress, report);
+  std::vector<JsonObject> named;
+  for (const NamedMisfit& misfit : contents.named) {
+    report.lines.push_back(name_misfit(misfit));
+    named.push_back(JsonObject()
+                        .text("database", source_database_name(misfit.database))
+                        .text("key", misfit.key)
+                        .text("reason", misfit_name(misfit.reason))
+                        .text("detail", misfit.detail));
+  }
+  std::uint64_t all = 0;
+  std::string unskipped;
+  for (const auto& [reason, count] : contents.misfits) {
+    all += count;
+    if (!selection.skips(reason)) unskipped.append(unskipped.empty() ? "" : ",").append(misfit_name(reason));
+  }
+  if (all > named.size()) report.lines.push_back(fmt::format("and {} more", all - named.size()));
+  report.fields.number("misfit_count", all).list("misfits", named);
+  if (unskipped.empty()) return verdict;
+  const auto first =
+      std::find_if(contents.named.begin(), contents.named.end(),
+                   [&selection](const NamedMisfit& misfit) { return !selection.skips(misfit.reason); });
+  return Error{fmt::format("{}{}; to load the rest, say --skip {}", name_misfit(*first),
+                           all > 1 ? fmt::format(" (one of {})", all) : "", unskipped)};
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,124 @@
+#include "transfer/load/key_sender.h"
+
+#include <fmt/core.h>
+
+#include <limits>
+#include <utility>
+
+#include "common/base/text.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr char kCountOfPieces = 'k';
+
+// Any two bytes at the end of a name lead to every slot.
+std::string temporary_name(Slot slot, std::uint64_t number) {
+  for (std::string front = fmt::format("ringhold:loading:{}:", number);; front += '.') {
+    const std::uint16_t crc = crc16(front);
+    std::string name = front + "..";
+    for (unsigned end = 0; end <= std::numeric_limits<std::uint16_t>::max(); ++end) {
+      // The CRC is linear: what is in front only shifts these two bytes.
+      const char tail[] = {static_cast<char>(end >> 8U), static_cast<char>(end)};
+      if (crc16({tail, sizeof tail}) % kSlotCount != slot.value) continue;
+      name[front.size()] = static_cast<char>((end ^ crc) >> 8U);
+      name[front.size() + 1] = static_cast<char>(end ^ crc);
+      if (slot_of(name) == slot) return name;
+    }
+  }
+}
+
+UnixMs later_by(UnixMs deadline, UnixMs by) {
+  if (deadline == kNoDeadline || by == 0) return deadline;
+  return by > 0 && deadline > std::numeric_limits<UnixMs>::max() - by ? deadline
+                                                                      : std::max(deadline + by, kLongAgo);
+}
+
+}  // namespace
+
+KeySender::KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selection& selection,
+                     const std::set<SourceKey>& left_out, Options options)
+    : tasks_(tasks),
+      progress_(progress),
+      run_(run),
+      selection_(selection),
+      left_out_(left_out),
+      options_(std::move(options)) {
+  for (std::size_t shard = 0; shard < run.shards(); ++shard) {
+    const std::string_view stored = run.position(shard);
+    const bool counts = !options_.position && stored.starts_with(kCountOfPieces);
+    applied_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max()
+                       : counts           ? parse_uint64(stored.substr(1)).value_or(0)
+                                          : 0);
+  }
+}
+
+std::string KeySender::position() const {
+  return kCountOfPieces + std::to_string(pieces_);
+}
+
+void KeySender::advance(std::uint64_t done, std::uint64_t total) {
+  progress_.advance(done, total);
+  tasks_.yield_if_due();
+}
+
+Result<void> KeySender::take(const Record& record) {
+  if (!selection_.takes(record.database, record.key)) return {};
+  const std::optional<Database> database = selection_.target_of(record.database);
+  if (!database || !run_.target().layout.has_owner(*database)) return {};
+  if (!left_out_.empty() && left_out_.contains({record.database, std::string(record.key)})) return {};
+  const BackupKey about{record.type, later_by(record.deadline, options_.deadlines_later_by), record.idle_s,
+                        *database};
+  const bool is_small = record.items.size() == 1 && record.items.front().size() <= limits::kRecordBytes;
+  return record.type == ValueType::kString && !is_small ? take_string(record, about)
+                                                        : take_piece(record, about);
+}
+
+Result<void> KeySender::take_string(const Record& record, const BackupKey& about) {
+  std::vector<std::string_view> cuts;
+  for (std::string_view rest : record.items) {
+    for (; rest.size() > limits::kRecordBytes; rest.remove_prefix(limits::kRecordBytes))
+      cuts.push_back(rest.substr(0, limits::kRecordBytes));
+    cuts.push_back(rest);
+  }
+  if (cuts.empty()) cuts.emplace_back();
+  for (std::size_t i = 0; i < cuts.size(); ++i) {
+    Record piece = record;
+    piece.items = std::span(cuts).subspan(i, 1);
+    piece.is_first = record.is_first && i == 0;
+    piece.is_last = record.is_last && i + 1 == cuts.size();
+    if (Result<void> taken = take_piece(piece, about); !taken) return taken;
+  }
+  return {};
+}
+
+Result<void> KeySender::take_piece(const Record& piece, const BackupKey& about) {
+  const std::size_t shard = run_.target().layout.owner(piece.key, about.database);
+  const bool is_wanted = pieces_ >= applied_[shard];
+  StepWriter& writer = run_.writer(shard);
+  if (is_wanted && writer.bytes() > 0) {
+    std::size_t bytes = writer.bytes() + piece.key.size();
+    for (const std::string_view item : piece.items) bytes += item.size();
+    if (bytes > run_.step_bytes()) {
+      if (Result<void> sent = run_.send(shard, options_.position ? options_.position(shard) : position());
+          !sent)
+        return sent;
+    }
+  }
+  const std::uint64_t number = pieces_++;
+  if (piece.is_first && piece.is_last) {
+    if (is_wanted) writer.add_key(about, piece.key, piece.items);
+    return {};
+  }
+  const auto open = open_.try_emplace({piece.database, std::string(piece.key)}).first;
+  OpenValue& value = open->second;
+  if (piece.is_first) value = {temporary_name(slot_of(piece.key), number), 0};
+  if (is_wanted)
+    writer.add_part(about, piece.key, {value.temporary_name, value.items, piece.is_last}, piece.items);
+  value.items += piece.items.size();
+  if (piece.is_last) open_.erase(open);
+  return {};
+}
+
+}  // namespace ringhold::transfer

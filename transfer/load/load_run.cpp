@@ -1,0 +1,308 @@
+#include "transfer/load/load_run.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "transfer/load/selection.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+bool has_run(const TargetShard& shard, std::uint64_t run) {
+  return shard.status.job && shard.status.job->spec.run == run;
+}
+
+// Its keys in these databases are those of an earlier run.
+DatabaseSet cleared_by_job(const TargetShard& shard) {
+  const std::optional<LoadJob>& job = shard.status.job;
+  return job && job->closes() && job->phase != LoadPhase::kBegun ? job->spec.databases : DatabaseSet();
+}
+
+LoadMode mode_of(Existing existing) {
+  return existing == Existing::kKeep        ? LoadMode::kKeep
+         : existing == Existing::kOverwrite ? LoadMode::kOverwrite
+                                            : LoadMode::kClose;
+}
+
+std::uint64_t draw_token(Cluster& cluster) {
+  return cluster.tasks().world().rng.next() | 1U;
+}
+
+// False if a shard says that slots are moving.
+Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const LoadSpec& spec,
+                              std::uint64_t token) {
+  bool is_moving = false;
+  const Result<void> begun =
+      cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {
+        const TargetShard& shard = target.shards[index];
+        const std::optional<LoadJob>& job = shard.status.job;
+        if (has_run(shard, spec.run) && !job->is_open()) return Result<void>();
+        ShardLink link(cluster, shard.name);
+        const Result<ReplyValue> reply =
+            link.call({"LOAD", "BEGIN", shard.name.id, std::to_string(token),
+                       encode_load_begin({spec, job ? job->token : 0, target.layout.version()})});
+        if (!reply) return Result<void>(reply.error());
+        if (broken(Bug::kClearedBeforeAllBegan) && spec.mode == LoadMode::kClose &&
+            !has_run(shard, spec.run)) {
+          StepWriter clear;
+          clear.add_phase(LoadPhase::kLoading);
+          spec.databases.for_each([&clear](Database database) { clear.add_clear(database, nullptr); });
+          static_cast<void>(link.call({"LOAD", "CLEAR", shard.name.id, clear.take({token, 0, {}})}));
+        }
+        const bool moves = has_code(*reply, kLoadMoving) || has_code(*reply, "NOSHARD");
+        is_moving = is_moving || moves;
+        return reply->is_error() && !moves ? Result<void>(explain(*reply, shard.name)) : Result<void>();
+      });
+  if (!begun) return begun.error();
+  return !is_moving;
+}
+
+// Opens the shards at which a job of this name has changed nothing yet.
+Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
+  const Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  for (const TargetShard& shard : target->shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || job->spec.name != name || job->phase != LoadPhase::kBegun) continue;
+    if (Result<void> ended = end_run(cluster, {target->layout, {shard}}, job->spec.run, /*is_done=*/false);
+        !ended)
+      return ended;
+  }
+  return {};
+}
+
+std::uint32_t units_to_move(const Target& target, const LoadSpec& spec) {
+  const TopologyPtr& topology = target.layout.topology;
+  if (topology == nullptr) return 0;
+  const SlotSet moving = units_where(topology->units(), [&topology](std::uint32_t unit) {
+    return topology->wanted_of_unit(unit) != topology->owner_of_unit(unit);
+  });
+  return static_cast<std::uint32_t>(
+      (spec.has_functions ? moving : moving & units_of(spec.databases)).count());
+}
+
+// Returns the target as it is once all shards have begun.
+Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
+                             LoadSpec& spec, std::uint64_t token) {
+  constexpr auto kLookAgain = std::chrono::milliseconds(250);
+  Tasks& tasks = cluster.tasks();
+  std::uint32_t left = 0;
+  for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardPatience;
+       tasks.sleep(kLookAgain)) {
+    const Result<Target> target = survey(cluster);
+    if (!target) return target.error();
+    if (Result<void> free = LoadRun::check_no_other_job(*target, spec.name); !free) return free.error();
+    if (const Result<void> allowed = LoadRun::check_existing(*target, options); !allowed) {
+      static_cast<void>(withdraw(cluster, spec.name));
+      return allowed.error();
+    }
+    const std::uint32_t moving = units_to_move(*target, spec);
+    if (moving > 0 && left == 0) progress.say("waiting until the slots of a resize have moved");
+    if (std::exchange(left, moving) != moving) changed_at = tasks.now();
+    if (moving > 0 && target->open_job() == nullptr) continue;
+    spec.run = draw_token(cluster);
+    const Result<bool> begun = begin_everywhere(cluster, *target, spec, token);
+    Result<Target> now = begun && *begun ? survey(cluster) : Error{};
+    // Shards that were added since have none of the job's units.
+    if (now) {
+      std::vector<TargetShard> shards;
+      for (const TargetShard& before : target->shards) {
+        const auto is_it = [&before](const TargetShard& shard) { return shard.name.id == before.name.id; };
+        const auto found = std::find_if(now->shards.begin(), now->shards.end(), is_it);
+        if (found != now->shards.end() && has_run(*found, spec.run)) shards.push_back(*found);
+      }
+      if (shards.size() == target->shards.size()) return Target{target->layout, std::move(shards)};
+    }
+    const Result<void> withdrawn = withdraw(cluster, spec.name);
+    if (!begun) return begun.error();
+    if (!withdrawn) return withdrawn.error();
+  }
+  return Error{"a resize is not getting on, and a load cannot begin during one: see `ringhold status`"};
+}
+
+}  // namespace
+
+bool is_partly_done(const Target& target) {
+  const LoadJob* open = target.open_job();
+  return open != nullptr &&
+         std::any_of(target.shards.begin(), target.shards.end(), [open](const TargetShard& shard) {
+           return has_run(shard, open->spec.run) && shard.status.job->phase == LoadPhase::kDone;
+         });
+}
+
+LoadCounts counts_of(const Target& target, std::uint64_t run) {
+  LoadCounts sum;
+  for (const TargetShard& shard : target.shards) {
+    if (!has_run(shard, run)) continue;
+    const LoadCounts& counts = shard.status.job->counts;
+    sum = {sum.keys + counts.keys, sum.kept + counts.kept, sum.expired + counts.expired,
+           sum.commands + counts.commands};
+  }
+  return sum;
+}
+
+Result<void> LoadRun::check_no_other_job(const Target& target, std::uint64_t name) {
+  for (const TargetShard& shard : target.shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || !job->is_open() || job->spec.name == name) continue;
+    return Error{
+        fmt::format("`ringhold {}` has not ended: repeat that command with the same options, or give it up "
+                    "with `ringhold {} --abort`",
+                    job->spec.title, job->spec.title.substr(0, job->spec.title.find(' ')))};
+  }
+  return {};
+}
+
+Result<void> LoadRun::check_existing(const Target& target, const Options& options) {
+  DatabaseSet unowned;
+  DatabaseSet filled;
+  options.spec.databases.for_each([&](Database database) {
+    if (!target.layout.has_owner(database)) unowned.add(database);
+    for (const TargetShard& shard : target.shards) {
+      if (shard.status.keys[database.number] > 0 && !cleared_by_job(shard).has(database))
+        filled.add(database);
+    }
+  });
+  if (unowned.any())
+    return Error{"databases 1 to 15 are not available yet: upgrade all servers and proxies first"};
+  if (options.existing != Existing::kRefuse || !filled.any()) return {};
+  return Error{
+      fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
+                  "--merge keep or --merge overwrite to add to them",
+                  describe(filled))};
+}
+
+const LoadJob* LoadRun::resumable(const Target& target, std::uint64_t name) {
+  const LoadJob* open = target.open_job();
+  if (open == nullptr || open->spec.name != name) return nullptr;
+  const SlotSet units = units_of(open->spec.databases);
+  for (std::size_t index = 0; index < target.shards.size(); ++index) {
+    const TargetShard& shard = target.shards[index];
+    if (!has_run(shard, open->spec.run)) {
+      const bool is_in_other_run = shard.status.job && shard.status.job->is_open();
+      if (is_in_other_run || (target.layout.units_of(index) & units).any()) return nullptr;
+      continue;
+    }
+    const LoadJob& job = *shard.status.job;
+    if (job.phase == LoadPhase::kAborted || job.next_step == 0 || !job.error.empty()) return nullptr;
+  }
+  return open;
+}
+
+Result<std::unique_ptr<LoadRun>> LoadRun::begin(Cluster& cluster, Progress& progress,
+                                                const Options& options) {
+  LoadSpec spec = options.spec;
+  spec.mode = mode_of(options.existing);
+  const std::uint64_t token = draw_token(cluster);
+  Result<Target> target = begin_at_rest(cluster, progress, options, spec, token);
+  if (!target) return target.error();
+  // A client may have written just before the databases were closed.
+  if (const Result<void> allowed = check_existing(*target, options); !allowed) {
+    static_cast<void>(withdraw(cluster, spec.name));
+    return allowed.error();
+  }
+  std::unique_ptr<LoadRun> run(new LoadRun(cluster, std::move(*target), std::move(spec), options, token));
+  run->clear();
+  return run;
+}
+
+Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target, const Options& options) {
+  const LoadSpec spec = resumable(target, options.spec.name)->spec;
+  const std::uint64_t token = draw_token(cluster);
+  Target members = target;
+  std::erase_if(members.shards, [&spec](const TargetShard& shard) { return !has_run(shard, spec.run); });
+  if (const Result<bool> begun = begin_everywhere(cluster, members, spec, token); !begun)
+    return begun.error();
+  // The last loader's steps may have come in until now.
+  for (TargetShard& shard : target.shards) {
+    if (!has_run(shard, spec.run)) continue;
+    ShardLink link(cluster, shard.name);
+    Result<LoadStatus> status = load_status(link);
+    if (!status) return status.error();
+    shard.status = std::move(*status);
+    if (!has_run(shard, spec.run) || shard.status.job->next_step == 0)
+      return Error{fmt::format("shard '{}' has just restarted: repeat the command", shard.name.name)};
+  }
+  return std::unique_ptr<LoadRun>(new LoadRun(cluster, std::move(target), spec, options, token));
+}
+
+LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token)
+    : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)) {
+  const std::size_t share = limits::kStepWindowsBytes / target_.shards.size();
+  const bool merges = spec_.mode != LoadMode::kClose;
+  step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepShare : 1), share / 2);
+  window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::kStepWindowBytes, share);
+  for (std::size_t index = 0; index < target_.shards.size(); ++index) {
+    const TargetShard& shard = target_.shards[index];
+    ShardFeed::Options feed{.token = token, .life = shard.info.life, .patience = options.patience};
+    feed.may_leave = (target_.layout.units_of(index) & units_of(spec_.databases)).none();
+    if (has_run(shard, spec_.run)) {
+      feed.next_step = shard.status.job->next_step;
+      feed.position = shard.status.job->position;
+    }
+    feeds_.push_back(std::make_unique<ShardFeed>(cluster, shard.name, std::move(feed)));
+  }
+}
+
+bool LoadRun::is_done(std::size_t shard) const {
+  return !has_run(target_.shards[shard], spec_.run) || !target_.shards[shard].status.job->is_open();
+}
+
+void LoadRun::clear() {
+  for (std::size_t shard = 0; shard < shards(); ++shard) {
+    writer(shard).add_phase(LoadPhase::kLoading);
+    // Also what an earlier run has filled.
+    if (spec_.mode == LoadMode::kClose) {
+      target_.shards[shard].status.job->spec.databases.for_each(
+          [&](Database database) { writer(shard).add_clear(database, nullptr); });
+    }
+    feeds_[shard]->seal({});
+  }
+}
+
+Result<void> LoadRun::send(std::size_t shard, std::string position) {
+  ShardFeed& feed = *feeds_[shard];
+  feed.seal(std::move(position));
+  cluster_.tasks().yield();
+  cluster_.tasks().wait([&] { return feed.unacknowledged_bytes() <= window_bytes_ || feed.error(); });
+  return check();
+}
+
+Result<void> LoadRun::check() const {
+  for (const auto& feed : feeds_) {
+    if (feed->error()) return *feed->error();
+  }
+  return {};
+}
+
+bool LoadRun::has_lost_steps() const {
+  return std::any_of(feeds_.begin(), feeds_.end(), [](const auto& feed) { return feed->has_lost_steps(); });
+}
+
+Result<void> LoadRun::drain() {
+  cluster_.tasks().wait([this] {
+    return !check() || std::all_of(feeds_.begin(), feeds_.end(),
+                                   [](const auto& feed) { return feed->unacknowledged_bytes() == 0; });
+  });
+  return check();
+}
+
+Result<LoadCounts> LoadRun::end(const std::string& position) {
+  for (std::size_t shard = 0; shard < shards(); ++shard) {
+    if (is_done(shard)) continue;
+    writer(shard).add_complete();
+    feeds_[shard]->seal(position);
+  }
+  if (const Result<void> drained = drain(); !drained) return drained.error();
+  if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
+    return ended.error();
+  // The load is done, whatever becomes of its figures.
+  const Result<Target> after = survey(cluster_);
+  return after ? counts_of(*after, spec_.run) : LoadCounts();
+}
+
+}  // namespace ringhold::transfer

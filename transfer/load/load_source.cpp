@@ -1,0 +1,266 @@
+#include "transfer/load/load_source.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/checksum.h"
+#include "transfer/base/times.h"
+#include "transfer/load/function_plan.h"
+#include "transfer/load/key_sender.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// LoadSpec::note
+struct LoadNote {
+  static LoadNote of(const LoadJob& job) {
+    WireReader in(job.spec.note);
+    LoadNote note;
+    note.fingerprint = in.u64();
+    note.moment = static_cast<UnixMs>(in.u64());
+    note.deadlines_later_by = static_cast<UnixMs>(in.u64());
+    return note;
+  }
+  std::string encode() const {
+    ByteBuffer bytes;
+    WireWriter out(bytes);
+    for (const std::uint64_t number :
+         {fingerprint, static_cast<std::uint64_t>(moment), static_cast<std::uint64_t>(deadlines_later_by)})
+      out.u64(number);
+    return std::string(bytes.view());
+  }
+
+  std::uint64_t fingerprint = 0;
+  UnixMs moment = 0;
+  UnixMs deadlines_later_by = 0;
+};
+
+void report_counts(const LoadCounts& counts, Report& report) {
+  std::string line = "loaded " + counted(counts.keys, "key");
+  if (counts.kept > 0) line += fmt::format("; {} existed and stayed", counts.kept);
+  if (counts.expired > 0) line += fmt::format("; {} had expired", counts.expired);
+  report.lines.push_back(line);
+  report.fields.flag("loaded", true)
+      .number("keys", counts.keys)
+      .number("kept", counts.kept)
+      .number("expired", counts.expired);
+}
+
+// One attempt.
+class SourceLoad {
+ public:
+  SourceLoad(Cluster& cluster, Progress& progress, const LoadRequest& request, Target target)
+      : cluster_(cluster), progress_(progress), request_(request), target_(std::move(target)) {}
+
+  Result<Report> run(const OpenSource& open) {
+    const LoadJob* job = target_.open_job();
+    if (is_partly_done(target_) && all_are_complete() && !request_.is_dry_run)
+      return end_the_rest(job->spec.run);
+    // A job that has to begin anew still loads the moment that was meant when it was first asked for.
+    Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
+    if (!opened) return opened.error();
+    opened_ = std::move(*opened);
+    if (const Result<void> read = check(); !read) return read.error();
+    if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
+    if (const Result<void> fits = judge(); !fits) {
+      report_.failure = fits.error().message;
+      return std::move(report_);
+    }
+    return request_.is_dry_run ? report_dry_run() : load();
+  }
+
+  bool may_try_again() const { return run_ != nullptr && run_->has_lost_steps(); }
+
+ private:
+  const Selection& selection() const { return opened_.selection ? *opened_.selection : request_.selection; }
+
+  bool all_are_complete() const {
+    return std::all_of(target_.shards.begin(), target_.shards.end(), [](const TargetShard& shard) {
+      return !shard.status.job || !shard.status.job->is_open() || shard.status.job->is_complete;
+    });
+  }
+
+  Result<Report> end_the_rest(std::uint64_t run) {
+    if (const Result<void> ended = end_run(cluster_, target_, run, /*is_done=*/true); !ended)
+      return ended.error();
+    report_counts(counts_of(target_, run), report_);
+    return std::move(report_);
+  }
+
+  Result<void> check() {
+    const UnixMs now = cluster_.tasks().wall_ms();
+    const UnixMs later = request_.ttl_remaining ? now - opened_.moment_by_clock : 0;
+    progress_.begin("checking");
+    FitCheck fit(cluster_.tasks(), progress_, selection(), target_, {now - later, opened_.is_foreign});
+    if (Result<void> read = opened_.source->read(fit); !read) return read;
+    contents_ = std::move(fit.contents());
+    note_ = {opened_.source->fingerprint(), opened_.moment, later};
+    options_.existing = request_.existing;
+    options_.spec = {.name = request_.name(), .databases = contents_.databases, .title = request_.title};
+    if (opened_.complete && request_.existing == Existing::kReplace)
+      options_.spec.databases.add(*opened_.complete);
+    report_.fields.time("time", opened_.moment_by_clock).number("source_keys", contents_.keys);
+    report_.fields.number("libraries", contents_.libraries.size());
+    return {};
+  }
+
+  // Clients may have written since, and a script that repeats the command after a kill must not undo that.
+  const LoadJob* completed_job() const {
+    if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
+      return nullptr;
+    for (const TargetShard& shard : target_.shards) {
+      const std::optional<LoadJob>& job = shard.status.job;
+      if (job && job->phase == LoadPhase::kDone && job->spec.name == options_.spec.name &&
+          (opened_.moves_with_time || LoadNote::of(*job).fingerprint == note_.fingerprint))
+        return &*job;
+    }
+    return nullptr;
+  }
+
+  Report report_completed(const LoadJob& job) {
+    report_.lines.push_back(fmt::format(
+        "nothing was loaded now: this command was completed at {}. To load once more, say --again",
+        format_time(job.changed_at)));
+    report_.fields.flag("loaded", false).time("completed", job.changed_at);
+    return std::move(report_);
+  }
+
+  Result<void> judge() {
+    const bool merges = request_.existing == Existing::kKeep || request_.existing == Existing::kOverwrite;
+    if (Result<void> fits = judge_fit(contents_, selection(), target_,
+                                      merges ? DatabaseSet() : options_.spec.databases, progress_, report_);
+        !fits)
+      return fits;
+    // A job that is open may have written keys itself.
+    if (target_.open_job() == nullptr) {
+      if (Result<void> allowed = LoadRun::check_existing(target_, options_); !allowed) return allowed;
+    }
+    Result<FunctionPlan> plan = plan_functions(cluster_, contents_.libraries, request_.existing,
+                                               opened_.complete && !request_.selection.is_partial());
+    if (!plan) return plan.error();
+    functions_ = std::move(*plan);
+    options_.spec.has_functions = !functions_.is_empty();
+    return {};
+  }
+
+  Report report_dry_run() {
+    report_.lines.push_back(fmt::format(
+        "would load {} ({} of them expired) into {}, and {}", counted(contents_.keys, "key"),
+        contents_.expired, describe(contents_.databases), counted(functions_.codes.size(), "library")));
+    const DatabaseSet deleted =
+        request_.existing == Existing::kReplace ? target_.filled(options_.spec.databases) : DatabaseSet();
+    if (deleted.any()) report_.lines.push_back("would first delete the keys of " + describe(deleted));
+    for (std::size_t shard = 0; shard < target_.shards.size(); ++shard)
+      report_.lines.push_back(fmt::format("shard '{}' would get about {}", target_.shards[shard].name.name,
+                                          format_bytes(contents_.bytes[shard])));
+    report_.fields.flag("loaded", false).number("expired", contents_.expired);
+    return std::move(report_);
+  }
+
+  Result<std::unique_ptr<LoadRun>> begin_or_resume() {
+    const LoadJob* job = LoadRun::resumable(target_, options_.spec.name);
+    if (job != nullptr && !opened_.is_live && LoadNote::of(*job).fingerprint == note_.fingerprint &&
+        job->spec.has_functions == options_.spec.has_functions) {
+      progress_.say("going on where this command was interrupted");
+      note_ = LoadNote::of(*job);
+      return LoadRun::resume(cluster_, target_, options_);
+    }
+    if (is_partly_done(target_))
+      return Error{
+          "some shards have ended this load and serve clients, and it cannot be completed at the others: "
+          "give "
+          "it up with --abort, then repeat it with --again and --replace or --merge"};
+    options_.spec.note = note_.encode();
+    return LoadRun::begin(cluster_, progress_, options_);
+  }
+
+  Result<Report> load() {
+    Result<std::unique_ptr<LoadRun>> run = begin_or_resume();
+    if (!run) return run.error();
+    run_ = std::move(*run);
+    progress_.begin("loading");
+    KeySender sender(cluster_.tasks(), progress_, *run_, selection(), contents_.left_out,
+                     {note_.deadlines_later_by, {}});
+    Result<void> sent = opened_.source->read(sender);
+    if (sent && !opened_.is_live && opened_.source->fingerprint() != note_.fingerprint)
+      sent = Error{"the source has changed while it was read: repeat the command"};
+    if (sent) sent = send_functions(*run_, functions_, sender.position());
+    const Result<LoadCounts> counts = sent ? run_->end(sender.position()) : sent.error();
+    if (!counts) {
+      return Error{
+          fmt::format("{}. The job stays open: repeat the command to go on, or give it up with --abort",
+                      counts.error().message)};
+    }
+    report_counts(*counts, report_);
+    if (opened_.moment_by_clock != 0)
+      report_.lines.back() += ", as of " + format_time(opened_.moment_by_clock);
+    return std::move(report_);
+  }
+
+  Cluster& cluster_;
+  Progress& progress_;
+  const LoadRequest& request_;
+  Target target_;
+  OpenedSource opened_;
+  Contents contents_;
+  LoadNote note_;
+  LoadRun::Options options_;
+  FunctionPlan functions_;
+  std::unique_ptr<LoadRun> run_;
+  Report report_;
+};
+
+}  // namespace
+
+std::uint64_t LoadRequest::name() const {
+  return checksum(fmt::format("{}\n{}\n{}\n{}\n{}", title, words, selection.text(),
+                              static_cast<int>(existing), ttl_remaining));
+}
+
+Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                           const OpenSource& open) {
+  for (int attempt = 1;; ++attempt) {
+    Result<Target> target = survey(cluster);
+    if (!target) return target.error();
+    if (const Result<void> free = LoadRun::check_no_other_job(*target, request.name()); !free)
+      return free.error();
+    SourceLoad load(cluster, progress, request, std::move(*target));
+    Result<Report> report = load.run(open);
+    if (report || !load.may_try_again() || attempt == limits::kLoadAttempts) return report;
+    progress.warn("a shard has lost a part of what it was sent: beginning again");
+  }
+}
+
+Result<Report> abort_load(Cluster& cluster) {
+  const Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  const LoadJob* open = target->open_job();
+  Report report;
+  report.fields.flag("aborted", open != nullptr);
+  if (open == nullptr) {
+    report.lines.emplace_back("no restore or import is open");
+    return report;
+  }
+  // Shards that serve clients again keep their keys, so the others keep theirs if they have all.
+  const bool is_ending = is_partly_done(*target);
+  DatabaseSet emptied;
+  for (const TargetShard& shard : target->shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || !job->is_open()) continue;
+    const bool is_done = is_ending && job->is_complete && job->error.empty();
+    if (!is_done && job->closes() && job->phase != LoadPhase::kBegun) emptied.add(job->spec.databases);
+    if (const Result<void> ended = end_run(cluster, {target->layout, {shard}}, job->spec.run, is_done);
+        !ended)
+      return ended.error();
+  }
+  report.lines.push_back(fmt::format("gave up `ringhold {}`", open->spec.title));
+  if (emptied.any())
+    report.lines.back() +=
+        fmt::format("; {}emptied {}", is_ending ? "some shards have " : "", describe(emptied));
+  return report;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,59 @@
+// The whole course of a restore, or of an import that does not follow its source:
+//
+//   look at the target ─▶ read the source and check it ─▶ begin the job, or go on with it ─▶ read and send ─▶
+//   end
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "transfer/base/report.h"
+#include "transfer/load/load_run.h"
+#include "transfer/load/selection.h"
+
+namespace ringhold::transfer {
+
+struct LoadRequest {
+  std::string title;  // "restore /backups"
+  std::string words;  // what else tells this command from others, beside the fields below
+  Selection selection;
+  Existing existing = Existing::kRefuse;
+  bool ttl_remaining = false;
+  bool is_dry_run = false;
+  bool again = false;
+
+  // LoadSpec::name
+  std::uint64_t name() const;
+};
+
+struct OpenedSource {
+  std::unique_ptr<Source> source;
+  // The moment that it shows, if that is known. A repeated command gets it back, and must open the same.
+  UnixMs moment = 0;
+  UnixMs moment_by_clock = 0;  // the same for people, and for --ttl remaining
+  bool is_foreign = false;     // see FitCheck::Options::builds_values
+  // The source changes while it is read, so a repeated command cannot go on where the last one was.
+  bool is_live = false;
+  // A repeated command that opens another moment still counts as the same: --to '5 minutes ago'.
+  bool moves_with_time = false;
+  // These are replaced even if the source has no key in them, and so are all functions unless the selection
+  // is partial.
+  std::optional<DatabaseSet> complete;
+  // In place of the request's.
+  std::optional<Selection> selection;
+};
+
+// `moment`: of the job that is gone on with; 0 for a new one.
+using OpenSource = std::function<Result<OpenedSource>(const Target& target, UnixMs moment)>;
+
+// What cannot be loaded is a Report::failure, with the lines that name it.
+Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                           const OpenSource& open);
+
+// --abort: gives up the open job, whichever command has begun it.
+Result<Report> abort_load(Cluster& cluster);
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,134 @@
+#include "transfer/load/selection.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/base/database_name.h"
+#include "common/base/text.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+std::vector<std::string_view> split_at_commas(std::string_view text) {
+  std::vector<std::string_view> words;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(", "), text.size());
+    if (end > 0) words.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return words;
+}
+
+std::optional<SourceDatabase> parse_source_database(std::string_view word) {
+  if (equals_ignore_case(word, "one-redis")) return kOneRedisSource;
+  const std::optional<std::uint64_t> number = parse_uint64(word);
+  return number && *number < kOneRedisSource ? std::optional(static_cast<SourceDatabase>(*number))
+                                             : std::nullopt;
+}
+
+std::optional<Database> same_database(SourceDatabase database) {
+  if (database == kOneRedisSource) return kOneRedis;
+  return database < kSelectableDatabases ? std::optional(Database{static_cast<std::uint8_t>(database)})
+                                         : std::nullopt;
+}
+
+}  // namespace
+
+Result<void> Selection::add_databases(std::string_view text) {
+  for (const std::string_view word : split_at_commas(text)) {
+    const std::size_t equals = word.find('=');
+    const std::optional<SourceDatabase> from = parse_source_database(word.substr(0, equals));
+    const std::optional<SourceDatabase> to = parse_source_database(word.substr(equals + 1));
+    const std::optional<Database> target = to ? same_database(*to) : std::nullopt;
+    if (!from || (equals != std::string_view::npos && !target))
+      return Error{fmt::format(
+          "'{}' is neither a database (3) nor a renaming (20=3, 0=one-redis); Ringhold has 0 to 15 "
+          "and one-redis",
+          printable(word))};
+    if (equals == std::string_view::npos) {
+      only_.insert(*from);
+      continue;
+    }
+    const auto clashes = [&](const auto& other) {
+      return (other.first == *from) != (other.second == *target);
+    };
+    if (std::any_of(renamed_.begin(), renamed_.end(), clashes))
+      return Error{fmt::format("'{}' contradicts another renaming", printable(word))};
+    renamed_[*from] = *target;
+  }
+  return {};
+}
+
+Result<void> Selection::set_match(const std::string& pattern) {
+  Result<Glob> glob = Glob::parse(pattern);
+  if (!glob) return glob.error();
+  match_ = std::move(*glob);
+  pattern_ = pattern;
+  return {};
+}
+
+Result<void> Selection::add_skipped(std::string_view text) {
+  for (const std::string_view word : split_at_commas(text)) {
+    const std::optional<Misfit> reason = parse_misfit(word);
+    if (!reason) return Error{fmt::format("'{}' is not one of {}", printable(word), all_misfit_names())};
+    skipped_.insert(*reason);
+  }
+  return {};
+}
+
+void Selection::take_only(DatabaseSet databases) {
+  only_.clear();
+  databases.for_each([this](Database database) { only_.insert(source_database(database)); });
+  std::erase_if(renamed_, [this](const auto& renaming) { return !only_.contains(renaming.first); });
+}
+
+std::optional<Database> Selection::target_of(SourceDatabase database) const {
+  if (const auto found = renamed_.find(database); found != renamed_.end()) return found->second;
+  const std::optional<Database> same = same_database(database);
+  const bool is_taken =
+      std::any_of(renamed_.begin(), renamed_.end(), [&](const auto& other) { return other.second == same; });
+  return is_taken ? std::nullopt : same;
+}
+
+DatabaseSet Selection::sources() const {
+  DatabaseSet sources;
+  DatabaseSet::all().for_each([&](Database database) {
+    if (takes(source_database(database))) sources.add(database);
+  });
+  return sources;
+}
+
+DatabaseSet Selection::targets(bool with_one_redis) const {
+  DatabaseSet targets;
+  for (const auto& [from, to] : renamed_) targets.add(to);
+  DatabaseSet::all().for_each([&](Database database) {
+    const SourceDatabase source = source_database(database);
+    if (takes(source) && target_of(source) == database && (with_one_redis || database != kOneRedis))
+      targets.add(database);
+  });
+  return targets;
+}
+
+std::string Selection::text() const {
+  std::string text;
+  for (const SourceDatabase database : only_) text += fmt::format("{},", database);
+  for (const auto& [from, to] : renamed_) text += fmt::format("{}={},", from, to.number);
+  return match_ ? text + "match " + pattern_ : text;
+}
+
+std::string describe(DatabaseSet databases) {
+  if (databases == DatabaseSet::all()) return "all databases";
+  std::vector<std::string> names;
+  databases.for_each([&names](Database database) { names.push_back(name_of(database)); });
+  if (names.empty()) return "no database";
+  std::string text = names.size() == 1 ? "database" : "databases";
+  for (std::size_t i = 0; i < names.size(); ++i)
+    text.append(i == 0 ? " " : i + 1 == names.size() ? " and " : ", ").append(names[i]);
+  return text;
+}
+
+}  // namespace ringhold::transfer

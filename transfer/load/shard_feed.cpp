@@ -1,0 +1,92 @@
+#include "transfer/load/shard_feed.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace ringhold::transfer {
+
+ShardFeed::ShardFeed(Cluster& cluster, ShardName shard, Options options)
+    : cluster_(cluster),
+      shard_(std::move(shard)),
+      options_(std::move(options)),
+      task_(cluster.tasks().spawn([this] { run(); })) {}
+
+void ShardFeed::seal(std::string position) {
+  const bool needs_memory = writer_.needs_memory();
+  std::string bytes = writer_.take({options_.token, options_.next_step++, position});
+  if (has_left_) return;
+  bytes_ += bytes.size();
+  steps_.push_back({std::move(bytes), needs_memory, std::move(position)});
+  cluster_.tasks().wake();
+}
+
+void ShardFeed::run() {
+  Tasks& tasks = cluster_.tasks();
+  while (!error_ && !has_left_) {
+    tasks.wait([this] { return !steps_.empty(); });
+    const Result<std::unique_ptr<RespConnection>> connection = cluster_.connect();
+    const Error why = connection ? send_on(**connection) : connection.error();
+    if (steps_.empty() || error_) continue;
+    failing_since_ = failing_since_.value_or(tasks.now());
+    if (tasks.now() - *failing_since_ >= options_.patience) error_ = why;
+    tasks.sleep(limits::kTransferRetryPause);
+  }
+}
+
+Error ShardFeed::send_on(RespConnection& connection) {
+  Tasks& tasks = cluster_.tasks();
+  std::size_t sent = 0;
+  acknowledged_at_ = tasks.now();
+  for (bool is_first = true;;) {
+    for (; sent < steps_.size(); ++sent)
+      connection.send({"LOAD", steps_[sent].needs_memory ? "STEP" : "CLEAR", shard_.id, steps_[sent].bytes});
+    const auto has_work = [&] { return sent < steps_.size() || connection.can_receive(); };
+    // A new step need not wait for a reply; after a while without one, only the reply counts.
+    sent == 0 ? tasks.wait(has_work) : void(tasks.wait_for(has_work, limits::kReplySilenceMax / 2));
+    if (sent < steps_.size() && !connection.can_receive() &&
+        (sent == 0 || tasks.now() - acknowledged_at_ < limits::kReplySilenceMax)) {
+      if (sent == 0) acknowledged_at_ = tasks.now();
+      continue;
+    }
+    const Result<ReplyValue> reply = connection.receive(limits::kReplySilenceMax);
+    if (!reply) return reply.error();
+    if (reply->is_error() || sent == 0) return on_error(*reply, is_first);
+    is_first = false;
+    failing_since_.reset();
+    acknowledged_at_ = tasks.now();
+    bytes_ -= steps_.front().bytes.size();
+    options_.position = std::move(steps_.front().position);
+    steps_.pop_front();
+    --sent;
+  }
+}
+
+// `is_first`: no earlier step was sent on this connection, so none can have been overtaken.
+Error ShardFeed::on_error(const ReplyValue& reply, bool is_first) {
+  Error why = explain(reply, shard_);
+  if (is_temporary(reply) || (has_code(reply, kLoadOutOfOrder) && !is_first)) return why;
+  if (has_code(reply, "NOSHARD") && options_.may_leave) {
+    has_left_ = true;
+    steps_.clear();
+    bytes_ = 0;
+    return why;
+  }
+  if (has_code(reply, "OOM")) {
+    if (!failing_since_ || cluster_.tasks().now() - *failing_since_ < limits::kLoadMemoryPatience) return why;
+    why = Error{fmt::format(
+        "the memory of shard '{}' is full: raise it (CONFIG SET maxmemory) and repeat the command, "
+        "or give up with --abort",
+        shard_.name)};
+  }
+  has_lost_steps_ = has_code(reply, kLoadOutOfOrder) || reply.text.ends_with(kLoadValueLost);
+  if (has_code(reply, kLoadDisplaced)) {
+    ShardLink link(cluster_, shard_);
+    const Result<ShardInfo> info = link.info();
+    has_lost_steps_ = info && info->life != options_.life;
+  }
+  error_ = why;
+  return why;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,85 @@
+#include "transfer/load/target.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+namespace ringhold::transfer {
+
+const LoadJob* Target::open_job() const {
+  for (const TargetShard& shard : shards) {
+    if (shard.status.job && shard.status.job->is_open()) return &*shard.status.job;
+  }
+  return nullptr;
+}
+
+DatabaseSet Target::filled(DatabaseSet databases) const {
+  DatabaseSet filled;
+  databases.for_each([&](Database database) {
+    for (const TargetShard& shard : shards) {
+      if (shard.status.keys[database.number] > 0) filled.add(database);
+    }
+  });
+  return filled;
+}
+
+Result<LoadStatus> load_status(ShardLink& link) {
+  const Result<std::string> bytes = link.call_for_text({"LOAD", "STATUS", link.shard().id});
+  if (!bytes) return bytes.error();
+  std::optional<LoadStatus> status = decode_load_status(*bytes);
+  if (!status)
+    return Error{
+        fmt::format("the job of shard '{}' cannot be read: upgrade this program", link.shard().name)};
+  return std::move(*status);
+}
+
+namespace {
+
+Result<void> survey_shards(Cluster& cluster, Target& target) {
+  target.shards.assign(target.layout.shards.size(), {});
+  return cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce,
+                                 [&](std::size_t index) -> Result<void> {
+                                   ShardLink link(cluster, target.layout.shards[index]);
+                                   const Result<ShardInfo> info = link.info();
+                                   if (!info) return info.error();
+                                   Result<LoadStatus> status = load_status(link);
+                                   if (!status) return status.error();
+                                   target.shards[index] = {link.shard(), *info, std::move(*status)};
+                                   return {};
+                                 });
+}
+
+}  // namespace
+
+// A shard may leave while it is being asked.
+Result<Target> survey(Cluster& cluster) {
+  Result<Layout> layout = cluster.layout();
+  while (layout) {
+    Target target{std::move(*layout), {}};
+    const Result<void> asked = survey_shards(cluster, target);
+    if (asked) return target;
+    layout = cluster.layout();
+    if (layout && layout->version() == target.layout.version()) return asked.error();
+  }
+  return layout.error();
+}
+
+Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done) {
+  // One shard's failure must not keep the others closed.
+  Result<void> outcome;
+  const Result<void> all =
+      cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {
+        const TargetShard& shard = target.shards[index];
+        if (!shard.status.job || !shard.status.job->is_open() || shard.status.job->spec.run != run)
+          return Result<void>();
+        const Result<ReplyValue> reply =
+            ShardLink(cluster, shard.name)
+                .call({"LOAD", "END", shard.name.id, std::to_string(run), is_done ? "DONE" : "ABORT"});
+        if (!reply) outcome = reply.error();
+        if (reply && reply->is_error() && !has_code(*reply, "NOSHARD")) outcome = explain(*reply, shard.name);
+        return Result<void>();
+      });
+  return all ? outcome : all;
+}
+
+}  // namespace ringhold::transfer

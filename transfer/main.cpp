@@ -1,0 +1,87 @@
+// ringhold-transfer: carries out `ringhold backup`, `restore`, `import`, `verify` and `export`.
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "common/loop/process.h"
+#include "common/net/reactor.h"
+#include "transfer/commands/program.h"
+#include "transfer/process/options.h"
+#include "transfer/process/progress_lines.h"
+#include "transfer/process/work_dir.h"
+
+namespace ringhold::transfer {
+namespace {
+
+Result<Report> run_on(Reactor& reactor, const Options& options) {
+  ProgressLines progress(reactor.loop(), stderr, isatty(STDERR_FILENO) == 1);
+  std::unique_ptr<Network> redis;
+  const Surroundings surroundings{
+      .progress = &progress,
+      .open_store = [&](Tasks& tasks,
+                        const std::string& place) { return open_store(tasks, place, options.s3); },
+      .redis_network = [&](bool with_tls) -> Result<Network*> {
+        auto made =
+            make_redis_network(reactor.loop(), with_tls ? std::optional(options.source_tls) : std::nullopt);
+        if (!made) return made.error();
+        redis = std::move(*made);
+        return redis.get();
+      }};
+  Result<Report> outcome = Error{"interrupted; repeat the command to go on"};
+  Program program(reactor.world(), options.request, surroundings, [&](Result<Report> report) {
+    outcome = std::move(report);
+    reactor.loop().stop();
+  });
+  // The second signal does not wait for a command that follows.
+  bool was_signalled = false;
+  SignalWatch signals(reactor.loop());
+  for (const int signal : {SIGTERM, SIGINT}) {
+    signals.on(signal, [&] {
+      if (std::exchange(was_signalled, true) || !program.stop()) reactor.loop().stop();
+    });
+  }
+  reactor.loop().run();
+  progress.clear();
+  return outcome;
+}
+
+Result<Report> carry_out(Options options) {
+  prepare_process();
+  const Result<TlsContextPtr> tls = options.needs_cluster() ? TlsContext::load(options.tls) : TlsContextPtr();
+  if (!tls) return tls.error();
+  const auto work_dir =
+      options.needs_work_dir() ? WorkDir::make(options.work_root) : std::unique_ptr<WorkDir>();
+  if (!work_dir) return work_dir.error();
+  if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
+  Reactor reactor(std::make_shared<ProcessResources>(), *tls);
+  return run_on(reactor, options);
+}
+
+int print_outcome(const Options& options, Result<Report> outcome) {
+  Report report = outcome ? std::move(*outcome) : Report{.failure = outcome.error().message};
+  const bool is_ok = report.failure.empty();
+  if (options.json) {
+    report.fields.flag("ok", is_ok);
+    if (!is_ok) report.fields.text("error", report.failure);
+    report.lines = {report.fields.encode()};
+  }
+  for (const std::string& line : report.lines) std::puts(line.c_str());
+  const bool is_printed = std::fflush(stdout) == 0;
+  if (!is_ok) std::fputs(fmt::format("{}: {}\n", options.program, report.failure).c_str(), stderr);
+  return is_ok && is_printed ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace ringhold::transfer
+
+int main(int argc, char** argv) {
+  using namespace ringhold::transfer;
+  const std::variant<Options, int> parsed = parse_options(argc, argv);
+  const Options* options = std::get_if<Options>(&parsed);
+  return options != nullptr ? print_outcome(*options, carry_out(*options)) : *std::get_if<int>(&parsed);
+}

@@ -1,0 +1,332 @@
+#include "transfer/process/options.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <limits>
+#include <utility>
+#include <vector>
+
+#include "common/base/text.h"
+#include "common/cli/command_line.h"
+#include "common/cli/password.h"
+#include "transfer/archive/archive_source.h"
+#include "transfer/base/times.h"
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+struct VerbHelp {
+  std::string_view word;
+  Verb verb;
+  const char* summary;
+  const char* places;
+  const char* places_help;
+};
+
+constexpr VerbHelp kVerbs[] = {
+    {"backup", Verb::kBackup,
+     "Backs up the whole cluster while it serves. `backup list DEST` shows what can be restored, and `backup "
+     "check DEST` is a trial restore.",
+     "DEST", "A directory, or s3://BUCKET/PREFIX"},
+    {"restore", Verb::kRestore, "Loads a backup into a cluster of any shape.", "SOURCE",
+     "An archive; or one file (.rh) or data directory for each shard"},
+    {"import", Verb::kImport, "Loads the keys of a Redis or Valkey.", "SOURCE",
+     "An RDB or append-only file, a data directory, redis://HOST:PORT, rediss://HOST:PORT or "
+     "redis+sentinel://HOST:PORT,.../NAME"},
+    {"verify", Verb::kVerify, "Compares the cluster with a running Redis or Valkey.", "URL",
+     "The source, as for import"},
+    {"export", Verb::kExport, "Writes an RDB file that Redis 7.0 and later, and Valkey, load.", "FILE",
+     "The file to write"},
+};
+
+std::optional<std::string> variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr && *value != '\0' ? std::optional<std::string>(value) : std::nullopt;
+}
+
+void hide_password(char* word) {
+  const std::string_view text = word;
+  const std::size_t scheme = text.find("://");
+  const std::size_t at = text.rfind('@');
+  if (scheme != std::string_view::npos && at != std::string_view::npos && at > scheme)
+    std::fill(word + scheme + 3, word + at, '*');
+}
+
+class Parser {
+ public:
+  explicit Parser(const VerbHelp& help)
+      : options_{.program = fmt::format("ringhold {}", help.word)},
+        help_(help),
+        line_(options_.program, help.summary) {
+    request_.verb = help.verb;
+    line_.arguments(help.places, request_.places, help.places_help);
+    if (help.verb == Verb::kBackup) declare_backup();
+    if (help.verb == Verb::kRestore) declare_restore();
+    if (help.verb == Verb::kImport) declare_import();
+    if (help.verb == Verb::kVerify) declare_verify();
+    if (help.verb == Verb::kExport) declare_export();
+    declare_common();
+  }
+
+  std::variant<Options, int> parse(const std::vector<std::string>& words) {
+    std::vector<const char*> arguments;
+    arguments.reserve(words.size());
+    for (const std::string& word : words) arguments.push_back(word.c_str());
+    if (const auto code = line_.parse(static_cast<int>(arguments.size()), arguments.data())) return *code;
+    take_second_verb();
+    Result<void> good = check_places();
+    if (good) good = check_combinations();
+    if (good) good = take_passwords();
+    if (!good) return line_.usage_error(good.error().message);
+    if (replace_) request_.load.existing = Existing::kReplace;
+    return std::move(options_);
+  }
+
+ private:
+  void declare_common() {
+    line_.flag("json", options_.json, "Print the outcome as one JSON object");
+    options_.work_root = variable("TMPDIR").value_or("/var/tmp");
+    line_.text("work-dir", options_.work_root, "Where to keep what does not fit into memory");
+    request_.cluster.address = {"127.0.0.1", 9443};
+    line_.address("addr", request_.cluster.address, "HOST:PORT of a proxy, or of a server without one");
+    line_.text("ca", options_.tls.ca_file, "The cluster's CA certificate");
+    line_.text("cert", options_.tls.cert_file, "A certificate with the role admin");
+    line_.text("key", options_.tls.key_file, "Its private key");
+    line_.text("user", request_.cluster.user, "The user; its password is in RINGHOLD_PASSWORD");
+  }
+
+  void declare_period(const std::string& name, std::optional<std::chrono::milliseconds>& target,
+                      const std::string& help) {
+    line_.each(name, help, [&target](const std::string& text) -> Result<void> {
+      const Result<std::chrono::milliseconds> period = parse_period(text);
+      if (!period) return period.error();
+      if (period->count() == 0) return Error{"must be longer than 0"};
+      target = *period;
+      return {};
+    });
+  }
+
+  void declare_archive() {
+    line_.each("to", "A moment: '5 minutes ago', '2026-03-01 14:05:00' (UTC), before-flush; else the newest",
+               [this](const std::string& text) -> Result<void> {
+                 request_.to = text;
+                 if (equals_ignore_case(text, kBeforeFlush)) return {};
+                 const Result<UnixMs> time = parse_time(text, std::numeric_limits<UnixMs>::max() / 2);
+                 return time ? Result<void>() : time.error();
+               });
+    line_.flag("partial", request_.partial, "Take each shard as far as it can be read");
+    line_.text("cluster", request_.cluster_id, "The id of the cluster, if the archive has several");
+    line_.text("s3-endpoint", options_.s3.endpoint, "https://HOST[:PORT] of another service than AWS");
+    line_.text("s3-region", options_.s3.region, "The bucket's region; else AWS_REGION");
+    line_.text("s3-credentials", options_.s3.credentials_file,
+               "A file like ~/.aws/credentials; else the AWS_* variables");
+    line_.text("s3-ca", options_.s3.ca_file, "The service's CA certificate; else the system's");
+  }
+
+  void declare_selection() {
+    Selection& selection = request_.load.selection;
+    line_.each("database", "Only these databases, and renamings: 3,20=4,0=one-redis",
+               [&selection](const std::string& text) { return selection.add_databases(text); });
+    line_.each("match", "Only keys that match this pattern", [&selection](const std::string& text) {
+      return selection.has_match() ? Error{"there can be only one pattern"} : selection.set_match(text);
+    });
+  }
+
+  void declare_skip() {
+    line_.each("skip", "Leave out what does not fit: " + all_misfit_names(),
+               [this](const std::string& text) { return request_.load.selection.add_skipped(text); });
+  }
+
+  void declare_load() {
+    LoadRequest& load = request_.load;
+    line_.flag("replace", replace_, "First delete the keys of the databases that are loaded");
+    line_.choice("merge", load.existing, {{"keep", Existing::kKeep}, {"overwrite", Existing::kOverwrite}},
+                 "Add to the keys that are there, while clients go on; what happens to a key that exists");
+    declare_selection();
+    declare_skip();
+    line_.flag("dry-run", load.is_dry_run, "Read the source, say what would happen, and change nothing");
+    line_.flag("again", load.again, "Load even if the same command was completed before");
+    line_.flag("abort", request_.abort, "Give up the restore or import that is open");
+  }
+
+  void declare_source() {
+    line_.text("source-user", request_.source_user, "The user at the source");
+    line_.text("source-password-file", source_password_file_,
+               "A file with its password; else RINGHOLD_SOURCE_PASSWORD");
+    line_.text("sentinel-password-file", sentinel_password_file_,
+               "A file with the password of the sentinels; else RINGHOLD_SENTINEL_PASSWORD");
+    line_.text("source-ca", options_.source_tls.ca_file, "The source's CA certificate; else the system's");
+    line_.text("source-cert", options_.source_tls.cert_file, "A certificate to show to the source");
+    line_.text("source-key", options_.source_tls.key_file, "Its private key");
+  }
+
+  void declare_backup() {
+    line_.flag("follow", request_.follow, "Also archive every write from now on, until stopped");
+    declare_period("keep", request_.keep, "Delete what no moment of this period needs: 7d");
+    declare_period("snapshot-every", request_.snapshot_interval,
+                   "How often --follow takes new snapshots (24h)");
+    line_.flag("no-snapshot", request_.no_snapshot,
+               "Copy the snapshots and logs that the shards have, which reach into the past");
+    line_.flag("abort", request_.abort, "Tell the shards that this archive needs no more of their logs");
+    declare_archive();
+  }
+
+  void declare_restore() {
+    declare_load();
+    line_.choice("ttl", request_.load.ttl_remaining, {{"absolute", false}, {"remaining", true}},
+                 "Whether keys keep their deadlines, or the time to live that they had left");
+    declare_archive();
+  }
+
+  void declare_import() {
+    line_.flag("follow", request_.follow, "After the first copy, take every write of the source");
+    line_.flag("finish", request_.finish, "End an import that follows, once it has all; allow writes");
+    line_.flag("force", request_.force, "With --finish: end with what has arrived");
+    line_.flag("scan", request_.scan, "Read with SCAN and DUMP, from a source that refuses PSYNC");
+    line_.flag("allow-cut-end", request_.allows_cut_end,
+               "Take an append-only file that ends within a command");
+    declare_load();
+    declare_source();
+  }
+
+  void declare_verify() {
+    declare_selection();
+    declare_skip();
+    declare_source();
+  }
+
+  void declare_export() {
+    line_.text("from", request_.from, "An archive, in place of the running cluster");
+    line_.flag("replace", replace_, "Overwrite the file if it exists");
+    declare_selection();
+    line_.each("one-redis-as", "The database in the file for the keys behind --one-redis (0)",
+               [this](const std::string& text) -> Result<void> {
+                 const std::optional<std::uint64_t> number = parse_uint64(text);
+                 if (!number || *number >= kSelectableDatabases)
+                   return Error{fmt::format("'{}' is not a number from 0 to 15", printable(text))};
+                 request_.one_redis_as = static_cast<std::uint32_t>(*number);
+                 return {};
+               });
+    declare_archive();
+  }
+
+  void take_second_verb() {
+    std::vector<std::string>& places = request_.places;
+    if (request_.verb != Verb::kBackup || places.empty() || (places[0] != "list" && places[0] != "check"))
+      return;
+    request_.verb = places[0] == "list" ? Verb::kBackupList : Verb::kBackupCheck;
+    places.erase(places.begin());
+  }
+
+  bool ends_a_load() const { return request_.verb != Verb::kBackup && (request_.abort || request_.finish); }
+  bool has_url() const { return !request_.places.empty() && is_redis_url(request_.places.front()); }
+
+  Result<void> check_places() const {
+    const std::vector<std::string>& places = request_.places;
+    if (ends_a_load() && (request_.verb == Verb::kRestore || request_.verb == Verb::kImport)) return {};
+    if (places.empty() || places.front().empty()) return Error{fmt::format("{} is missing", help_.places)};
+    if (places.size() > 1 && request_.verb != Verb::kRestore)
+      return Error{fmt::format("there can be only one {}", help_.places)};
+    if (request_.verb == Verb::kVerify && !has_url())
+      return Error{"verify compares with a running Redis: name it as redis://HOST:PORT"};
+    return {};
+  }
+
+  Result<void> check_combinations() const {
+    const Request& r = request_;
+    const bool merges = r.load.existing != Existing::kRefuse;
+    const bool names_cut = !r.to.empty() || r.partial || !r.cluster_id.empty();
+    const bool only_reads = r.verb == Verb::kBackupList || r.verb == Verb::kBackupCheck;
+    const bool is_import = r.verb == Verb::kImport;
+    const std::pair<bool, const char*> mistakes[] = {
+        {replace_ && merges, "say --replace or --merge, not both"},
+        {replace_ && r.load.selection.has_match() && r.verb != Verb::kExport,
+         "--replace would also delete the keys that do not match: say --merge overwrite"},
+        {r.abort && (r.follow || r.finish), "--abort goes neither with --follow nor with --finish"},
+        {ends_a_load() && r.load.is_dry_run, "--dry-run goes neither with --abort nor with --finish"},
+        {r.finish && r.follow, "say --follow or --finish, not both"},
+        {r.force && !r.finish, "--force belongs to --finish"},
+        {r.follow && r.scan, "--scan cannot follow: say one of them"},
+        {is_import && !ends_a_load() && !has_url() && (r.follow || r.scan),
+         "--follow and --scan need a running Redis: name it as redis://HOST:PORT"},
+        {only_reads && (r.follow || r.keep || r.snapshot_interval || r.no_snapshot || r.abort),
+         "list and check take none of --follow, --keep, --snapshot-every, --no-snapshot and --abort"},
+        {(r.verb == Verb::kBackup || r.verb == Verb::kBackupList) && names_cut,
+         "--to, --partial and --cluster belong to `backup check`"},
+        {r.snapshot_interval && !r.follow, "--snapshot-every belongs to --follow"},
+        {r.verb == Verb::kExport && r.from.empty() && names_cut,
+         "--to, --partial and --cluster need an archive: name it with --from"},
+        {options_.source_tls.cert_file.empty() != options_.source_tls.key_file.empty(),
+         "--source-cert and --source-key go together"},
+    };
+    for (const auto& [is_made, text] : mistakes) {
+      if (is_made) return Error{text};
+    }
+    return {};
+  }
+
+  static Result<void> take_password(const std::string& file, const char* name,
+                                    std::optional<std::string>& target) {
+    if (!target) target = variable(name);
+    if (file.empty()) return {};
+    Result<std::string> password = read_password_file(file);
+    if (!password) return password.error();
+    target = std::move(*password);
+    return {};
+  }
+
+  Result<void> take_passwords() {
+    request_.cluster.password = variable("RINGHOLD_PASSWORD");
+    if (has_url()) {
+      Result<RedisUrl> url = parse_redis_url(request_.places.front());
+      if (!url) return url.error();
+      if (request_.source_user.empty()) request_.source_user = url->user;
+      request_.source_password = std::move(url->password);
+      request_.places.front() = url->text;
+    }
+    const Result<void> taken =
+        take_password(source_password_file_, "RINGHOLD_SOURCE_PASSWORD", request_.source_password);
+    return taken ? take_password(sentinel_password_file_, "RINGHOLD_SENTINEL_PASSWORD",
+                                 request_.sentinel_password)
+                 : taken;
+  }
+
+  Options options_;
+  Request& request_ = options_.request;
+  const VerbHelp& help_;
+  CommandLine line_;
+  bool replace_ = false;
+  std::string source_password_file_;
+  std::string sentinel_password_file_;
+};
+
+}  // namespace
+
+bool Options::needs_cluster() const {
+  return request.verb != Verb::kBackupList && request.verb != Verb::kBackupCheck && request.from.empty();
+}
+
+bool Options::needs_work_dir() const {
+  return (request.verb == Verb::kImport && !request.abort && !request.finish) ||
+         (request.verb == Verb::kExport && request.from.empty());
+}
+
+std::variant<Options, int> parse_options(int argc, char** argv) {
+  const std::vector<std::string> words(argv + 1, argv + argc);
+  std::for_each(argv + 1, argv + argc, hide_password);
+  for (const VerbHelp& help : kVerbs) {
+    if (!words.empty() && words.front() == help.word) return Parser(help).parse(words);
+  }
+  CommandLine line(
+      "ringhold-transfer",
+      "Carries out `ringhold backup`, `restore`, `import`, `verify` and `export`. Each has a --help.");
+  if (const auto code = line.parse(argc, argv)) return *code;
+  return line.usage_error("name one of backup, restore, import, verify and export");
+}
+
+}  // namespace ringhold::transfer

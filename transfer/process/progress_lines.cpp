@@ -1,0 +1,83 @@
+#include "transfer/process/progress_lines.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "transfer/base/times.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds kTerminalInterval{200};
+constexpr milliseconds kLogInterval = std::chrono::seconds(2);
+constexpr milliseconds kLogStateInterval = std::chrono::minutes(1);
+constexpr milliseconds kWarningsKeptTime = std::chrono::minutes(10);
+constexpr std::size_t kWarningsKeptMax = 1000;
+
+// The work goes on if nobody reads this any more.
+void put(std::FILE* out, std::string_view text) {
+  static_cast<void>(std::fwrite(text.data(), 1, text.size(), out));
+}
+
+}  // namespace
+
+void ProgressLines::begin(std::string_view stage) {
+  stage_ = stage;
+  began_ = clock_.now();
+  shown_ = began_;
+  shows_state_ = false;
+  put_state(stage_ + " ...");
+}
+
+void ProgressLines::advance(std::uint64_t done, std::uint64_t total) {
+  const auto spent = std::chrono::duration_cast<milliseconds>(clock_.now() - began_);
+  // An hour of work makes some dozens of lines.
+  if (!is_due(std::clamp(spent / 10, kLogInterval, kLogStateInterval))) return;
+  if (total == 0 || done == 0) return put_state(fmt::format("{}: for {}", stage_, format_period(spent)));
+  const double share = std::min(1.0, static_cast<double>(done) / static_cast<double>(total));
+  const auto left = std::chrono::duration_cast<milliseconds>(spent * ((1 - share) / share));
+  put_state(fmt::format("{}: {}%, about {} left", stage_, static_cast<int>(share * 100),
+                        format_period(std::max<milliseconds>(left, std::chrono::seconds(1)))));
+}
+
+void ProgressLines::show(std::string_view state) {
+  if (!shows_state_) shown_.reset();
+  shows_state_ = true;
+  if (is_due(kLogStateInterval)) put_state(state);
+}
+
+void ProgressLines::say(std::string_view text) {
+  clear();
+  put(out_, fmt::format("{}\n", text));
+}
+
+void ProgressLines::warn(std::string_view text) {
+  if (warned_.size() >= kWarningsKeptMax || clock_.now() - first_warned_ > kWarningsKeptTime) warned_.clear();
+  if (warned_.empty()) first_warned_ = clock_.now();
+  if (warned_.emplace(text).second) say(fmt::format("warning: {}", text));
+}
+
+void ProgressLines::clear() {
+  if (has_line_) put(out_, "\r\x1b[K");
+  has_line_ = false;
+}
+
+bool ProgressLines::is_due(milliseconds log_interval) {
+  const MonoTime now = clock_.now();
+  if (shown_ && now - *shown_ < (is_terminal_ ? kTerminalInterval : log_interval)) return false;
+  shown_ = now;
+  return true;
+}
+
+void ProgressLines::put_state(std::string_view text) {
+  if (!is_terminal_) return say(text);
+  // Without wrapping, so that the next one covers it.
+  put(out_, fmt::format("\r\x1b[?7l{}\x1b[?7h\x1b[K", text));
+  has_line_ = true;
+}
+
+}  // namespace ringhold::transfer

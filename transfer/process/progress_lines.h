@@ -1,0 +1,45 @@
+// ProgressLines: shows progress as text. A terminal gets one line that changes; a log gets a line now and
+// then.
+#pragma once
+
+#include <cstdio>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "common/reactor/clock.h"
+#include "transfer/base/progress.h"
+
+namespace ringhold::transfer {
+
+class ProgressLines final : public Progress {
+ public:
+  ProgressLines(Clock& clock, std::FILE* out, bool is_terminal)
+      : clock_(clock), out_(out), is_terminal_(is_terminal) {}
+
+  void begin(std::string_view stage) override;
+  void advance(std::uint64_t done, std::uint64_t total) override;
+  void show(std::string_view state) override;
+  void say(std::string_view text) override;
+  // A source is read twice, so a warning that is repeated right away is shown once.
+  void warn(std::string_view text) override;
+  // Takes the changing line away.
+  void clear();
+
+ private:
+  bool is_due(std::chrono::milliseconds log_interval);
+  void put_state(std::string_view text);
+
+  Clock& clock_;
+  std::FILE* out_;
+  bool is_terminal_;
+  bool has_line_ = false;
+  std::string stage_;
+  MonoTime began_{};
+  std::optional<MonoTime> shown_;
+  bool shows_state_ = false;
+  std::set<std::string, std::less<>> warned_;
+  MonoTime first_warned_{};
+};
+
+}  // namespace ringhold::transfer
