@@ -3,9 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <string_view>
-
-#include "tests/sim/world/random.h"
 
 namespace ringhold::sim {
 
@@ -13,19 +10,6 @@ namespace {
 
 using limits::kKiB;
 using limits::kMiB;
-
-enum class Bounds : std::uint8_t {
-  kCount,
-  kPiece,   // the size of the pieces in which a large value is handled
-  kMemory,  // what a server needs beside its keys
-};
-
-struct KnobRow {
-  std::string_view name;
-  limits::Knob& knob;
-  std::size_t least;  // it is drawn from this to four times as much
-  Bounds bounds = Bounds::kCount;
-};
 
 #define KNOB(name) #name, limits::name
 const KnobRow kKnobs[] = {
@@ -79,10 +63,21 @@ ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
     SimRng rng(seed, row.name);
     const bool goes_by_values = has_large_values && row.bounds != Bounds::kCount;
     if (goes_by_values ? row.bounds == Bounds::kPiece : !rng.one_in(3)) continue;
-    usual_.emplace_back(&row.knob, row.knob);
-    row.knob = std::min(row.knob, row.least + rng.below(3 * row.least + 1));
-    text_ += fmt::format("{}{} {}", text_.empty() ? "" : ", ", row.name, row.knob);
+    shrink(row, rng);
   }
+}
+
+ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows) {
+  for (const KnobRow& row : rows) {
+    SimRng rng(seed, row.name);
+    if (!rng.one_in(4)) shrink(row, rng);
+  }
+}
+
+void ShrunkKnobs::shrink(const KnobRow& row, SimRng& rng) {
+  usual_.emplace_back(&row.knob, row.knob);
+  row.knob = std::min(row.knob, row.least + rng.below(3 * row.least + 1));
+  text_ += fmt::format("{}{} {}", text_.empty() ? "" : ", ", row.name, row.knob);
 }
 
 ShrunkKnobs::~ShrunkKnobs() {

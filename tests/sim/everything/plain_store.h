@@ -37,6 +37,7 @@ class PlainStore {
   KeyContent content_of(const NamedKey& key, UnixMs now) const;
   KeyContents contents(UnixMs now) const { return key_contents(store_, now); }
   UnixMs deadline_of(const NamedKey& key) const;
+  const Store& store() const { return store_; }
 
  private:
   Store store_;

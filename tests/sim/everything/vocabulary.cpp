@@ -29,6 +29,19 @@ std::string number_between(SimRng& rng, std::int64_t low, std::int64_t high) {
 
 constexpr std::int64_t kDayMs = 86'400'000;
 
+// One entry, which is pending in a group.
+std::string stream_payload(std::string_view value) {
+  const rdb::EntryId id{1, 1};
+  rdb::StreamWriter nodes;
+  nodes.add(id, std::array<std::string_view, 2>{"m0", value});
+  const rdb::Group group{
+      .name = "g0", .last = id, .read = 1, .consumers = {{"c0", 1}}, .pending = {{id, 0, 1, 1}}};
+  dumps::Writer writer;
+  writer.begin(dumps::Type::kStream, 0);
+  nodes.finish({.last = id, .max_deleted = {}, .added = 1, .groups = {group}}, writer);
+  return std::move(writer).finish();
+}
+
 }  // namespace
 
 void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
@@ -153,6 +166,7 @@ std::string Vocabulary::pattern(const Spot& spot) {
 }
 
 std::string Vocabulary::payload(std::string_view type) {
+  if (type == "stream") return stream_payload(value());
   const dumps::Type kind = type == "list"         ? dumps::Type::kList
                            : type == "set"        ? dumps::Type::kSet
                            : type == "hash"       ? dumps::Type::kHash

@@ -103,6 +103,7 @@ void SimCluster::start(SimServer& server) {
         options.join = server.join;
         options.bootstrap = server.bootstrap;
         options.snapshot_log_bytes = plan_.snapshot_log_bytes;
+        options.archive_log_bytes_max = plan_.archive_log_bytes_max;
         options.level = server.level;
       } else if (!plan_.moves_slots) {
         // Caches of earlier releases lose the keys of slots that move, which these histories allow for.

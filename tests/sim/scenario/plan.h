@@ -49,11 +49,12 @@ struct Plan {
   std::uint32_t replica_spares = 0;      // more of each shard, which an edit may add
   std::uint32_t shard_spares = 0;        // more shards, which an edit may add
   std::uint64_t snapshot_log_bytes = 0;  // of replicas: how often they take snapshots
-  std::uint32_t spares = 1;              // more that an edit may add
-  std::uint32_t proxies = 1;             // none: one shard that no topology governs
-  std::uint32_t workers = 1;             // of each proxy
-  std::uint32_t conns = 3;               // connections per data server, of each proxy
-  bool delays_spare_links = false;       // as a proxy does by default; else all connect at once
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
+  std::uint32_t spares = 1;         // more that an edit may add
+  std::uint32_t proxies = 1;        // none: one shard that no topology governs
+  std::uint32_t workers = 1;        // of each proxy
+  std::uint32_t conns = 3;          // connections per data server, of each proxy
+  bool delays_spare_links = false;  // as a proxy does by default; else all connect at once
   std::uint32_t clients = 4;
   std::uint64_t direct_percent = 20;  // clients that use data servers directly
   bool short_form = false;

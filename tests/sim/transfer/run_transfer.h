@@ -1,0 +1,10 @@
+// The scenario `transfer`: backups, restores and imports by the real program.
+#pragma once
+
+#include "tests/sim/scenario/run.h"
+
+namespace ringhold::sim {
+
+RunResult run_transfer_seed(const RunOptions& options);
+
+}  // namespace ringhold::sim
