@@ -1,0 +1,1 @@
+ringhold_unit_test(transfer_redis LINKS rh_transfer_redis net_test_support)

@@ -1,0 +1,103 @@
+#include "transfer/redis/write_translator.h"
+
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+
+#include "common/resp/split_arguments.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+struct TranslatorFixture : Progress {
+  TranslatorFixture() { target.shards.push_back({.info = {.value_bytes_max = 20}}); }
+  void begin(std::string_view /*stage*/) override {}
+  void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) override {}
+  void show(std::string_view /*state*/) override {}
+  void say(std::string_view /*text*/) override {}
+  void warn(std::string_view text) override { warnings += text; }
+
+  // Commands are separated by semicolons. Returns the operations with their databases, or the error.
+  std::string translate(std::string_view commands, const SlotSet* slots = nullptr) {
+    WriteTranslator translator({&selection, &target, this, selection.targets(false), slots, false}, 0, {});
+    for (std::size_t at = 0; at < commands.size();) {
+      const std::size_t end = std::min(commands.find(';', at), commands.size());
+      std::string storage;
+      std::vector<std::string_view> words;
+      REQUIRE(split_arguments(commands.substr(at, end - at), storage, words));
+      if (const Result<void> taken = translator.take(words, 1000); !taken) return taken.error().message;
+      at = end + 1;
+    }
+    has_written = translator.has_written();
+    StepWriter writer;
+    for (const auto& operation : translator.batch().operations()) translator.batch().write(operation, writer);
+    const std::string step = writer.take({});
+    StepReader reader(step);
+    std::string text;
+    for (StepOperation operation; reader.next(operation); operation = {}) {
+      text += fmt::format("{}{}:", text.empty() ? "" : "; ", operation.about.database.number);
+      if (operation.kind == StepOperation::Kind::kClear) text += " clear";
+      for (const std::string_view word : operation.items) text.append(" ").append(word);
+    }
+    return text;
+  }
+  bool stops(std::string_view commands, std::string_view words, const SlotSet* slots = nullptr) {
+    return translate(commands, slots).find(words) != std::string::npos;
+  }
+
+  Selection selection;
+  Target target;
+  std::string warnings;
+  bool has_written = false;
+};
+
+}  // namespace
+
+TEST_CASE_FIXTURE(TranslatorFixture, "what is only for replicas or subscribers is dropped") {
+  CHECK(translate("PING; REPLCONF GETACK *; PUBLISH __sentinel__:hello x; SCRIPT FLUSH").empty());
+  CHECK(translate("DEL a b; UNLINK c") == "0: DEL a; 0: DEL b; 0: UNLINK c");
+  CHECK(!has_written);
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "SELECT counts inside MULTI, and deadlines from the receipt") {
+  CHECK(translate("MULTI; MSET a 1 b 2; SELECT 3; EXPIRE a 5; EXEC; FLUSHDB") ==
+        "0: MSET a 1; 0: MSET b 2; 3: PEXPIREAT a 6000; 3: clear");
+  CHECK(has_written);
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "commands that cannot be followed stop the import") {
+  CHECK(stops("MOVE a 1", "MOVE a, which takes keys from one database to another"));
+  CHECK(stops("COPY a b DB 1", "COPY a, which takes"));
+  CHECK(stops("SWAPDB 0 1", "SWAPDB 0, which takes"));
+  CHECK(stops("EVAL x 0", "is a script"));
+  CHECK(stops("XNACK s g", "does not have"));
+  CHECK(stops("JSON.SET a $ 1", "--skip module"));
+  CHECK(stops("HPEXPIREAT h 5 FIELDS 1 f", "--skip field-deadlines"));
+  CHECK(stops("SET a 123456789012345678901", "--skip too-large"));
+  CHECK(stops("SELECT 20; SET a 1", "--database 20=5"));
+  SlotSet slots;
+  slots.set(slot_of("a").value);
+  CHECK(translate("SET a 1", &slots) == "0: SET a 1");
+  CHECK(stops("RESTORE-ASKING b 0 x", "resharding", &slots));
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {
+  REQUIRE(selection.add_databases("0,20=4").ok());
+  REQUIRE(selection.set_match("a*").ok());
+  CHECK(translate(
+            "MSET a 1 b 2; SUNIONSTORE b a1 a2; SELECT 1; SET a 2; MOVE a 2; SELECT 20; INCR a; FLUSHALL") ==
+        "0: MSET a 1; 4: INCR a; 0: clear; 4: clear");
+  CHECK(stops("SUNIONSTORE a b", "leaves out"));
+  CHECK(stops("RENAME a b", "leaves out"));
+  CHECK(stops("SORT a BY w* STORE a2", "leaves out"));
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "a key that ceases to fit is left out until it is deleted") {
+  REQUIRE(selection.add_skipped("field-deadlines").ok());
+  CHECK(translate("HPEXPIREAT h 5 FIELDS 1 f; HSET h g 1; DEL h; HSET h g 2") ==
+        "0: DEL h; 0: DEL h; 0: HSET h g 2");
+  CHECK(warnings.find("key 'h'") != std::string::npos);
+  CHECK(stops("HPEXPIREAT h 5 FIELDS 1 f; COPY h i", "leaves out"));
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,348 @@
+#include "transfer/redis/applier.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "transfer/load/key_sender.h"
+#include "transfer/redis/copies.h"
+#include "transfer/redis/limits.h"
+
+namespace ringhold::transfer {
+
+std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t masters) {
+  std::vector<ShardPosition> positions;
+  for (std::size_t shard = 0; shard < run.shards(); ++shard) {
+    if (!run.is_done(shard)) positions.push_back(decode_position(run.position(shard), masters));
+  }
+  return positions;
+}
+
+Target survey_patiently(Cluster& cluster, Progress& progress) {
+  for (;; cluster.tasks().sleep(limits::kFollowBeat)) {
+    Result<Target> target = survey(cluster);
+    if (target) return std::move(*target);
+    progress.warn(target.error().message + "; waiting for the cluster");
+  }
+}
+
+bool is_readable_everywhere(const Target& target) {
+  return std::all_of(target.shards.begin(), target.shards.end(), [](const TargetShard& shard) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    return !job || !job->is_open() || job->phase == LoadPhase::kReadable;
+  });
+}
+
+Applier::Applier(const Following& following, LoadRun& run)
+    : following_(following),
+      tasks_(following.cluster.tasks()),
+      run_(run),
+      masters_(following.source.masters()),
+      is_readable_(is_readable_everywhere(run.target())) {
+  for (std::size_t shard = 0; shard < run.shards(); ++shard) {
+    if (!run.is_done(shard)) shards_.push_back(shard);
+    stored_.push_back(decode_position(run.position(shard), masters_.size()));
+  }
+  const std::vector<ShardPosition> positions = stored_positions(run, masters_.size());
+  for (std::size_t index = 0; index < masters_.size(); ++index) {
+    const std::optional<Resumption> resumption = find_resumption(positions, index);
+    if (!resumption) continue;
+    masters_[index].replication = following.links[index]->newest();
+    begin_stream(index, resumption->from, {});
+  }
+}
+
+void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set<SourceKey> skipped) {
+  Master& master = masters_[index];
+  master.at = at;
+  master.at.has_skipped_keys = !skipped.empty();
+  // The source has accepted these commands, whatever a client of Ringhold may send.
+  master.parser =
+      RequestParser({.bulk_bytes_max = limits::kRequestBytesMax, .arguments_max = limits::kRequestBytesMax});
+  master.translator.emplace(
+      WriteTranslator::Options{&following_.selection, &run_.target(), &following_.progress,
+                               run_.spec().databases, following_.source.slots(index),
+                               run_.spec().has_functions && index == 0},
+      at.database, std::move(skipped));
+}
+
+// --- the course of work ---
+
+bool Applier::has_unread(const Master& master) const {
+  return master.replication != nullptr &&
+         master.parsed + master.input.size() < master.replication->writes.size();
+}
+
+bool Applier::has_work() const {
+  for (std::size_t index = 0; index < masters_.size(); ++index) {
+    if (has_unread(masters_[index]) || masters_[index].replication != following_.links[index]->newest())
+      return true;
+  }
+  return false;
+}
+
+Result<void> Applier::work_until(const Tasks::Condition& is_done) {
+  while (true) {
+    if (Result<void> worked = work_once(); !worked) {
+      Result<void> sent = run_.check();
+      if (sent) sent = send(1);
+      if (sent) sent = run_.drain();
+      return sent ? worked : sent;
+    }
+    if (is_done()) return {};
+    if (has_work()) {
+      tasks_.yield_if_due();
+      continue;
+    }
+    tasks_.sleep(limits::kFollowBatchTime);
+    tasks_.wait_for([&] { return has_work() || is_done(); }, limits::kFinishPollInterval);
+  }
+}
+
+Result<void> Applier::work_once() {
+  Result<void> worked = run_.check();
+  if (worked) worked = check_source();
+  for (std::size_t index = 0; index < masters_.size() && worked; ++index) {
+    if (has_unread(masters_[index])) {
+      worked = apply_writes(index);
+    } else if (masters_[index].replication != following_.links[index]->newest()) {
+      worked = replace_copy(index);
+    }
+  }
+  if (worked) worked = send(1);
+  if (worked && !is_readable_) worked = open_for_reading();
+  return worked ? renew_positions() : worked;
+}
+
+Result<void> Applier::check_source() const {
+  if (const std::optional<Error>& resharding = following_.source.resharding()) return *resharding;
+  for (std::size_t index = 0; index < masters_.size(); ++index) {
+    const std::optional<Error>& error = following_.links[index]->error();
+    if (error && !has_unread(masters_[index])) return *error;
+  }
+  return {};
+}
+
+// --- copies ---
+
+Result<void> Applier::replace_copy(std::size_t master) {
+  Progress& progress = following_.progress;
+  std::shared_ptr<Replication> replication = following_.links[master]->newest();
+  Result<void> good = send(1);
+  if (good) good = run_.drain();
+  if (!good) return good;
+  const Target target = survey_patiently(following_.cluster, progress);
+  progress.begin("checking");
+  FitCheck fit(tasks_, progress, following_.selection, target, {});
+  MastersSink sink(following_.source, fit, replication->copy->size());
+  if (const Result<RdbSummary> read = sink.read_copy(master, *replication->copy); !read) return read.error();
+  Report report;
+  good = check_not_emptied(following_.cluster, target, following_.source.slots(master), fit.contents().keys);
+  if (good)
+    good = judge_fit(fit.contents(), following_.selection, target, run_.spec().databases, progress, report);
+  if (!good) return good;
+  for (const std::string& line : report.lines) progress.warn(line);
+  return load_copy(master, std::move(replication), fit.contents());
+}
+
+Result<void> Applier::load_copy(std::size_t master, std::shared_ptr<Replication> replication,
+                                const Contents& contents) {
+  if (!contents.has_all_left_out)
+    return Error{
+        fmt::format("an import that follows can leave out at most {}: narrow it with --match or --database",
+                    counted(limits::kMisfitsKeptMax, "key"))};
+  const SlotSet* slots = following_.source.slots(master);
+  masters_[master] = Master();
+  masters_[master].replication = replication;
+  is_readable_ = false;
+  ++copies_;
+  for (const std::size_t shard : shards_) {
+    stored_[shard][master] = {};
+    run_.writer(shard).add_phase(LoadPhase::kLoading);
+    run_.spec().databases.for_each([&](Database database) { run_.writer(shard).add_clear(database, slots); });
+  }
+  if (Result<void> sent = send(1); !sent) return sent;
+  following_.progress.begin("loading");
+  KeySender sender(tasks_, following_.progress, run_, following_.selection, contents.left_out,
+                   {.position = [this](std::size_t shard) { return position(shard); }});
+  const Result<RdbSummary> summary =
+      MastersSink(following_.source, sender, replication->copy->size()).read_copy(master, *replication->copy);
+  if (!summary) return summary.error();
+  if (Result<void> sent = master == 0 ? send_libraries(contents.libraries) : Result<void>(); !sent)
+    return sent;
+  replication->copy.reset();
+  std::set<SourceKey> skipped = contents.left_out;
+  std::erase_if(skipped, [slots](const SourceKey& key) {
+    return slots != nullptr && !(*slots)[slot_of(key.second).value];
+  });
+  begin_stream(master, {tasks_.world().rng.next() | 1U, replication->start, summary->stream_database},
+               std::move(skipped));
+  return send(0);
+}
+
+Result<void> Applier::send_libraries(const FunctionLibraries::Codes& libraries) {
+  if (!run_.spec().has_functions) return {};
+  const auto add = [this](std::initializer_list<std::string_view> words) {
+    for (const std::size_t shard : shards_)
+      run_.writer(shard).add_command({}, Items(words.begin(), words.size()));
+    return send(run_.step_bytes());
+  };
+  Result<void> sent = add({"FUNCTION", "FLUSH"});
+  for (const auto& [name, code] : libraries) {
+    if (sent) sent = add({"FUNCTION", "LOAD", "REPLACE", code});
+  }
+  return sent;
+}
+
+Result<void> Applier::open_for_reading() {
+  if (std::any_of(masters_.begin(), masters_.end(), [](const Master& master) { return master.at.copy == 0; }))
+    return {};
+  if (Result<void> drained = run_.drain(); !drained) return drained;
+  for (const std::size_t shard : shards_) run_.writer(shard).add_phase(LoadPhase::kReadable);
+  Result<void> sent = send(1);
+  if (sent) sent = run_.drain();
+  is_readable_ = sent.ok();
+  return sent;
+}
+
+// --- writes ---
+
+Result<void> Applier::apply_writes(std::size_t index) {
+  Master& master = masters_[index];
+  Replication& replication = *master.replication;
+  const Result<std::string> bytes = replication.writes.read(master.parsed + master.input.size());
+  if (!bytes) return bytes.error();
+  master.input.append(*bytes);
+  replication.writes.release(master.parsed + master.input.size());
+  std::string_view rest = master.input.view();
+  RequestParser::Status status = RequestParser::Status::kNeedMore;
+  while ((status = master.parser.next(rest)) == RequestParser::Status::kRequest) {
+    Result<void> taken =
+        master.translator->take(master.parser.args(), replication.received_at(master.parsed));
+    rest.remove_prefix(master.parser.consumed());
+    master.parsed += master.parser.consumed();
+    if (taken) taken = check_size(master.translator->batch());
+    if (taken && !master.translator->is_in_transaction()) taken = commit(index);
+    if (!taken) return taken;
+  }
+  master.input.consume(master.input.size() - rest.size());
+  if (master.input.capacity() > limits::kMiB) master.input.release_if_empty();
+  if (status == RequestParser::Status::kNeedMore) return {};
+  return Error{fmt::format("the stream of {} cannot be read at offset {}: {}",
+                           following_.source.address(index).text(), replication.start.offset + master.parsed,
+                           master.parser.error())};
+}
+
+Result<void> Applier::check_size(const WriteBatch& batch) const {
+  if (batch.bytes() <= limits::kBulkBytesMax + limits::kMiB) return {};
+  return Error{fmt::format("the source has executed a transaction of more than {}, which no shard can take",
+                           format_bytes(limits::kBulkBytesMax))};
+}
+
+bool Applier::lacks(std::size_t shard, std::size_t master) const {
+  return masters_[master].at.mark.offset > stored_[shard][master].mark.offset;
+}
+
+Result<void> Applier::commit(std::size_t index) {
+  Master& master = masters_[index];
+  WriteTranslator& translator = *master.translator;
+  WriteBatch& batch = translator.batch();
+  const bool stands_alone = batch.has_clear() || batch.bytes() >= run_.step_bytes();
+  if (stands_alone) {
+    for (const std::size_t shard : shards_) {
+      const TargetShard& to = run_.target().shards[shard];
+      if (!to.info.is_durable || batch.bytes_for(shard) <= limits::kReplicaCommandBytesMax + limits::kMiB / 2)
+        continue;
+      return Error{fmt::format(
+          "the source has executed a command or transaction with {} for shard '{}', which takes {}",
+          format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(limits::kReplicaCommandBytesMax))};
+    }
+    if (Result<void> sent = send(1); !sent) return sent;
+  }
+  master.at.mark.offset = master.replication->start.offset + master.parsed;
+  master.at.database = translator.database();
+  master.at.has_skipped_keys = translator.has_skipped_keys();
+  if (translator.has_written()) master.last_write = master.at.mark.offset;
+  bool is_full = false;
+  const auto write = [&](const WriteBatch::Operation& operation, std::size_t shard) {
+    if (lacks(shard, index)) batch.write(operation, run_.writer(shard));
+    is_full = is_full || run_.writer(shard).bytes() >= run_.step_bytes();
+  };
+  for (const WriteBatch::Operation& operation : batch.operations()) {
+    if (operation.shard != WriteBatch::kEveryShard) {
+      write(operation, operation.shard);
+      continue;
+    }
+    for (const std::size_t shard : shards_) write(operation, shard);
+  }
+  translator.begin_batch();
+  return stands_alone ? send(1) : is_full ? send(run_.step_bytes()) : Result<void>();
+}
+
+// --- steps ---
+
+std::string Applier::position(std::size_t shard) const {
+  ShardPosition position = stored_[shard];
+  for (std::size_t index = 0; index < masters_.size(); ++index) {
+    const Master& master = masters_[index];
+    if (master.at.copy != 0) {
+      if (lacks(shard, index) || position[index].copy == 0) position[index] = master.at;
+      position[index].mark.id = master.replication->start.id;
+    }
+    position[index].address = following_.source.address(index);
+  }
+  return encode_position(position);
+}
+
+Result<void> Applier::send(std::size_t bytes_min) {
+  for (const std::size_t shard : shards_) {
+    if (run_.writer(shard).bytes() < bytes_min) continue;
+    if (Result<void> sent = run_.send(shard, position(shard)); !sent) return sent;
+  }
+  return {};
+}
+
+// An idle shard's position must stay within the master's backlog. These steps also find a cache that has
+// restarted, and show `--finish` that the importer lives.
+Result<void> Applier::renew_positions() {
+  if (tasks_.now() - renewed_at_ < limits::kFollowBeat) return {};
+  renewed_at_ = tasks_.now();
+  for (const std::size_t shard : shards_) {
+    if (run_.unacknowledged_bytes(shard) > 0) continue;
+    if (Result<void> sent = run_.send(shard, position(shard)); !sent) return sent;
+  }
+  return {};
+}
+
+Result<void> Applier::answer(std::size_t shard, std::uint64_t request, std::string_view refusal) {
+  run_.writer(shard).add_answer(request, refusal);
+  return send(1);
+}
+
+// The last step has one position for all shards. They differ if the master was lost just after a restart.
+Result<LoadCounts> Applier::end() {
+  const std::string last = position(shards_.front());
+  const bool is_common =
+      std::all_of(shards_.begin(), shards_.end(), [&](std::size_t shard) { return position(shard) == last; });
+  return run_.end(is_common ? last : std::string());
+}
+
+std::optional<StreamMark> Applier::sent(std::size_t master) const {
+  const Master& state = masters_[master];
+  if (state.at.copy == 0 || state.replication != following_.links[master]->newest()) return std::nullopt;
+  return StreamMark{state.replication->start.id, state.at.mark.offset};
+}
+
+std::uint64_t Applier::acknowledged(std::size_t master) const {
+  const MasterPosition& at = masters_[master].at;
+  std::uint64_t offset = at.mark.offset;
+  for (const std::size_t shard : shards_) {
+    if (run_.unacknowledged_bytes(shard) == 0 && run_.writer(shard).bytes() == 0) continue;
+    const MasterPosition has = decode_position(run_.position(shard), masters_.size())[master];
+    offset = std::min(offset, has.copy == at.copy ? has.mark.offset : 0);
+  }
+  return offset;
+}
+
+}  // namespace ringhold::transfer

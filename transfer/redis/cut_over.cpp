@@ -1,0 +1,132 @@
+#include "transfer/redis/cut_over.h"
+
+#include <fmt/core.h>
+
+#include <limits>
+#include <utility>
+
+#include "transfer/redis/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+constexpr const char* kForceAdvice = "; repeat the command, or say --force if the source is lost for good";
+// Of a master whose stream is not the one that is being applied.
+constexpr std::uint64_t kBytesOfAnotherStream = std::uint64_t{1} << 48U;
+
+}  // namespace
+
+std::size_t finish_shard(const Target& target, const LoadSpec& spec) {
+  std::size_t shard = 0;
+  spec.databases.for_each([&](Database database) {
+    if (target.layout.has_owner(database)) shard = target.layout.owner("", database);
+  });
+  return shard;
+}
+
+CutOver::CutOver(const Following& following, const LoadRun& run, Applier& applier)
+    : following_(following),
+      tasks_(following.cluster.tasks()),
+      run_(run),
+      applier_(applier),
+      shard_(finish_shard(run.target(), run.spec())) {
+  task_ = tasks_.spawn([this] {
+    for (ShardLink link(following_.cluster, run_.target().shards[shard_].name);;
+         tasks_.sleep(limits::kFinishPollInterval)) {
+      if (Result<FinishRequest> request = read_request(link)) request_ = std::move(*request);
+    }
+  });
+}
+
+Result<FinishRequest> CutOver::read_request(ShardLink& link) const {
+  const Result<LoadStatus> status = load_status(link);
+  if (!status) return status.error();
+  return status->job && status->job->spec.run == run_.spec().run ? status->job->finish : FinishRequest();
+}
+
+Result<void> CutOver::run_beside(const std::function<void()>& work) {
+  const std::unique_ptr<Task> task = tasks_.spawn(work);
+  return applier_.work_until([&task] { return task->has_ended(); });
+}
+
+Result<bool> CutOver::serve() {
+  const FinishRequest request = request_;
+  served_ = request.number;
+  if (const Result<void> answered = applier_.answer(shard_, served_, ""); !answered) return answered.error();
+  const Result<Refusal> refusal = decide(request.is_forced);
+  if (!refusal) return refusal.error();
+  if (!refusal->empty()) {
+    following_.progress.say("not finishing: " + *refusal);
+    if (const Result<void> answered = applier_.answer(shard_, served_, *refusal); !answered)
+      return answered.error();
+    return false;
+  }
+  // `--finish` may have given up meanwhile, and told its user so.
+  ShardLink link(following_.cluster, run_.target().shards[shard_].name);
+  const Result<FinishRequest> standing = read_request(link);
+  if (!standing) served_ = 0;
+  if (!standing || standing->number != request.number) return false;
+  for (const std::unique_ptr<MasterLink>& master : following_.links) master->disconnect();
+  if (const Result<void> rest = applier_.work_until([this] { return !applier_.has_work(); }); !rest)
+    return rest.error();
+  return true;
+}
+
+Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
+  if (!applier_.is_readable())
+    return Refusal("the copy of the source is not complete yet: wait until the import is in step");
+  std::vector<StreamMark> first;
+  Result<Refusal> refusal = catch_up(first);
+  if (refusal && !refusal->empty() && is_forced)
+    following_.progress.warn(*refusal + "; ending with what has been received");
+  if (!refusal || is_forced) return refusal ? Refusal() : refusal;
+  if (!refusal->empty()) return *refusal + kForceAdvice;
+  const std::uint64_t copies = applier_.copies();
+  const auto is_written_to = [&] {
+    for (std::size_t master = 0; master < first.size(); ++master) {
+      if (applier_.last_write(master) > first[master].offset) return true;
+    }
+    return applier_.copies() != copies;
+  };
+  const MonoTime until = tasks_.now() + limits::kFinishQuietTime;
+  if (const auto quiet = applier_.work_until([&] { return is_written_to() || tasks_.now() >= until; });
+      !quiet)
+    return quiet.error();
+  std::vector<StreamMark> second;
+  if (!is_written_to()) refusal = catch_up(second);
+  if (!refusal) return refusal;
+  if (is_written_to())
+    return Refusal(
+        "the source is still being written to: stop the application's writes there, then repeat the command");
+  return refusal->empty() ? Refusal() : *refusal + kForceAdvice;
+}
+
+std::uint64_t CutOver::bytes_missing(const std::vector<StreamMark>& ends) const {
+  std::uint64_t missing = 0;
+  for (std::size_t master = 0; master < ends.size(); ++master) {
+    const std::optional<StreamMark> sent = applier_.sent(master);
+    const StreamMark& end = ends[master];
+    missing +=
+        !sent || sent->id != end.id ? kBytesOfAnotherStream : end.offset - std::min(end.offset, sent->offset);
+  }
+  return missing;
+}
+
+Result<CutOver::Refusal> CutOver::catch_up(std::vector<StreamMark>& ends) {
+  Result<std::vector<StreamMark>> asked = Error{};
+  if (const Result<void> ran = run_beside([&] { asked = following_.source.ends_of_streams(); }); !ran)
+    return ran.error();
+  if (!asked) return "the source cannot say how much it has written: " + asked.error().message;
+  ends = std::move(*asked);
+  for (std::uint64_t missing = bytes_missing(ends); missing > 0;) {
+    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const auto has_ended = [&] { return bytes_missing(ends) < missing || tasks_.now() >= until; };
+    if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
+    if (bytes_missing(ends) >= missing) return Refusal("the source has writes that do not arrive here");
+    missing = bytes_missing(ends);
+  }
+  return Refusal();
+}
+
+}  // namespace ringhold::transfer

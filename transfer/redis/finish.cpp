@@ -1,0 +1,156 @@
+// `ringhold import --finish`: asks the importer through the job, and waits for its answer (cut_over.h).
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "transfer/base/times.h"
+#include "transfer/redis/cut_over.h"
+#include "transfer/redis/limits.h"
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+enum class FinishOutcome : std::uint8_t { kEnded, kNoImporter };
+
+Report finished_report(const LoadSpec& spec) {
+  Report report;
+  report.lines.push_back(fmt::format("`ringhold {}` is finished: the cluster takes writes", spec.title));
+  report.fields.flag("finished", true);
+  return report;
+}
+
+Result<Report> report_no_open_import(const Target& target) {
+  for (const TargetShard& shard : target.shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands) continue;
+    Report report = finished_report(job->spec);
+    report.lines.push_back("it had been finished already, at " + format_time(job->changed_at));
+    return report;
+  }
+  return Error{
+      "no import is following a source, or none has received its first copy yet: see `ringhold status`"};
+}
+
+class FinishCall {
+ public:
+  FinishCall(Cluster& cluster, const Target& target, const LoadSpec& spec, bool is_forced)
+      : tasks_(cluster.tasks()),
+        link_(cluster, target.shards[finish_shard(target, spec)].name),
+        run_(spec.run),
+        is_forced_(is_forced),
+        number_(tasks_.world().rng.next() | 1U) {}
+
+  Result<FinishOutcome> run() {
+    if (const Result<void> asked = ask(number_); !asked) return asked.error();
+    std::uint64_t step = 0;
+    for (MonoTime heard_at = tasks_.now();; tasks_.sleep(limits::kFinishPollInterval / 4)) {
+      const MonoTime asked_at = tasks_.now();
+      const Result<LoadJob> job = read_job();
+      if (!job) return job.error();
+      if (job->phase == LoadPhase::kDone) return FinishOutcome::kEnded;
+      if (job->finish.number != number_)
+        return Error{
+            "the importer has restarted, or another --finish has come meanwhile: repeat the command"};
+      if (!job->finish.refusal.empty()) return Error{"the import goes on: " + job->finish.refusal};
+      // An outage of the shard does not count as the importer's silence.
+      heard_at +=
+          tasks_.now() - asked_at > limits::kFollowBeat ? tasks_.now() - asked_at : MonoTime::duration();
+      if (job->finish.is_answered && std::exchange(step, job->next_step) != job->next_step)
+        heard_at = tasks_.now();
+      if (tasks_.now() - heard_at >=
+          (job->finish.is_answered ? limits::kFinishSilenceMax : limits::kFinishAnswerTime))
+        return withdraw();
+    }
+  }
+
+ private:
+  // The job may have ended just now; read_job() tells how.
+  Result<void> ask(std::uint64_t number) {
+    const Result<ReplyValue> reply = link_.call({"LOAD", "FINISH", link_.shard().id, std::to_string(run_),
+                                                 std::to_string(number), is_forced_ ? "FORCE" : "WAIT"});
+    if (!reply) return reply.error();
+    return reply->is_error() && !has_code(*reply, kLoadDisplaced) ? explain(*reply, link_.shard())
+                                                                  : Result<void>();
+  }
+
+  Result<LoadJob> read_job() {
+    Result<LoadStatus> status = load_status(link_);
+    if (!status) return status.error();
+    if (!status->job || status->job->spec.run != run_ || status->job->phase == LoadPhase::kAborted)
+      return Error{"the import has been given up or begun anew meanwhile: see `ringhold status`"};
+    if (!status->job->error.empty()) return Error{"the import has failed: " + status->job->error};
+    return std::move(*status->job);
+  }
+
+  Result<FinishOutcome> withdraw() {
+    if (const Result<void> withdrawn = ask(0); !withdrawn) return withdrawn.error();
+    const Result<LoadJob> job = read_job();
+    if (!job) return job.error();
+    return job->phase == LoadPhase::kDone ? FinishOutcome::kEnded : FinishOutcome::kNoImporter;
+  }
+
+  Tasks& tasks_;
+  ShardLink link_;
+  std::uint64_t run_;
+  bool is_forced_;
+  std::uint64_t number_;
+};
+
+// An importer that has stopped before an emptied master, or before a command, would stop there again. This is
+// the only way to keep its copy.
+Result<void> end_without_importer(Cluster& cluster, Progress& progress, const LoadSpec& spec) {
+  const Error incomplete{"no importer runs, and not all shards have a whole copy: repeat `ringhold " +
+                         spec.title + "` with its options, or give it up with `ringhold import --abort`"};
+  Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  if (LoadRun::resumable(*target, spec.name) == nullptr || !is_readable_everywhere(*target))
+    return incomplete;
+  const Result<std::unique_ptr<LoadRun>> run = LoadRun::resume(cluster, std::move(*target), {.spec = spec});
+  if (!run) return run.error();
+  if (!is_readable_everywhere((*run)->target())) return incomplete;
+  progress.warn(
+      "no importer runs: ending with what each shard has. The source's later writes are missing, and its "
+      "last transactions may be half done");
+  const Result<LoadCounts> ended = (*run)->end({});
+  return ended ? Result<void>() : ended.error();
+}
+
+Result<void> have_import_ended(Cluster& cluster, Progress& progress, const Target& target,
+                               const LoadSpec& spec, bool is_forced) {
+  if (!is_readable_everywhere(target))
+    return Error{
+        fmt::format("the copy of the source is not complete yet: wait until `ringhold {}` is in step, or "
+                    "repeat that command if it has stopped",
+                    spec.title)};
+  const Result<FinishOutcome> outcome = FinishCall(cluster, target, spec, is_forced).run();
+  if (!outcome) return outcome.error();
+  if (*outcome == FinishOutcome::kEnded) return {};
+  if (is_forced) return end_without_importer(cluster, progress, spec);
+  return Error{
+      fmt::format("no importer answers, so the source's last writes may be missing: repeat `ringhold {}` "
+                  "with its options, wait until it is in step, and finish then",
+                  spec.title)};
+}
+
+}  // namespace
+
+Result<Report> finish_import(Cluster& cluster, Progress& progress, bool is_forced) {
+  const Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  const LoadJob* job = target->open_job();
+  if (job == nullptr) return report_no_open_import(*target);
+  if (!job->spec.has_commands)
+    return Error{
+        fmt::format("`ringhold {}` does not follow a source: it ends by itself, or when it is repeated",
+                    job->spec.title)};
+  Result<void> ended;
+  if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
+  // Once one shard has ended the job, all have had their last step; the importer may not live to end them.
+  if (ended) ended = end_run(cluster, *target, job->spec.run, /*is_done=*/true);
+  if (!ended) return ended.error();
+  return finished_report(job->spec);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,352 @@
+#include "transfer/redis/follow.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "transfer/base/times.h"
+#include "transfer/load/function_plan.h"
+#include "transfer/redis/copies.h"
+#include "transfer/redis/cut_over.h"
+#include "transfer/redis/follow_monitor.h"
+#include "transfer/redis/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// In place of "for ever", which a clock cannot add.
+constexpr auto kFollowPatience = std::chrono::hours(24 * 365 * 20);
+
+Report stopped_report() {
+  Report report;
+  report.lines.emplace_back(
+      "stopped following; the job stays open: repeat the command to go on, or say --abort");
+  report.fields.flag("finished", false);
+  return report;
+}
+
+Report cut_over_report(const LoadCounts& counts) {
+  Report report;
+  report.lines.push_back(fmt::format("finished after {} and {}: the cluster takes writes",
+                                     counted(counts.keys, "key"), counted(counts.commands, "command")));
+  report.fields.flag("finished", true)
+      .flag("loaded", true)
+      .number("keys", counts.keys)
+      .number("commands", counts.commands);
+  return report;
+}
+
+// Clients have written to the cluster since, and a service manager that repeats the command must not undo
+// that.
+std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
+  for (const TargetShard& shard : target.shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands || job->spec.title != request.title)
+      continue;
+    Report report;
+    const std::string text = fmt::format(
+        "nothing was loaded now: this import was finished at {}. To overwrite what the cluster has since, "
+        "say "
+        "--again and --replace",
+        format_time(job->changed_at));
+    report.fields.flag("finished", true).flag("loaded", false).time("completed", job->changed_at);
+    if (job->spec.name == request.name()) report.lines.push_back(text);
+    // Other databases of the same source may well be imported later.
+    if (job->spec.name != request.name() &&
+        !target.filled(request.selection.targets(false)).meets(job->spec.databases))
+      continue;
+    if (job->spec.name != request.name()) report.failure = text;
+    return report;
+  }
+  return std::nullopt;
+}
+
+// Until the job ends, or a shard loses steps.
+class FollowAttempt {
+ public:
+  FollowAttempt(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                const RedisSourceOptions& options, SpoolSpace& space)
+      : cluster_(cluster),
+        tasks_(cluster.tasks()),
+        progress_(progress),
+        request_(request),
+        options_(options),
+        space_(space),
+        source_(tasks_, options),
+        following_{cluster, progress, request.selection, source_, links_} {}
+
+  // `is_first`: a source that is away is a mistake, unless there is a job to go on with.
+  Result<Report> run(const Target& target, bool is_first) {
+    const LoadJob* job = LoadRun::resumable(target, request_.name());
+    const std::optional<SourceShape> known = known_shape(target);
+    Result<void> found = source_.discover(known ? known->nodes : std::vector<Address>());
+    if (!found && known && job != nullptr && !(is_first && source_.is_locked_out())) {
+      source_.assume(*known);
+      found = {};
+    }
+    if (!found) {
+      is_passing_ = !is_first;
+      return found.error();
+    }
+    watcher_ = tasks_.spawn([this] {
+      for (;; tasks_.sleep(limits::kFollowBeat)) source_.look_for_failover();
+    });
+    const bool goes_on = job != nullptr && known && known->has_slots_of(source_.shape().masters);
+    Result<void> begun = goes_on ? resume(target) : begin(target, is_first);
+    if (begun) return follow();
+    if (run_ == nullptr && !report_.lines.empty() && !is_passing_) {
+      report_.failure = begun.error().message;
+      return std::move(report_);
+    }
+    return run_ == nullptr ? begun.error() : with_advice(begun.error());
+  }
+
+  bool has_lost_steps() const { return run_ != nullptr && run_->has_lost_steps(); }
+  // Whether the error may be that of an outage.
+  bool is_passing() const { return is_passing_; }
+  std::uint64_t run_number() const { return run_ == nullptr ? 0 : run_->spec().run; }
+
+ private:
+  static std::optional<SourceShape> known_shape(const Target& target) {
+    const LoadJob* job = target.open_job();
+    std::optional<SourceShape> shape = job == nullptr ? std::nullopt : decode_source_note(job->spec.note);
+    if (!shape) return std::nullopt;
+    const ShardPosition position = decode_position(job->position, shape->masters.size());
+    for (std::size_t master = 0; master < position.size(); ++master) {
+      const Address& address = position[master].address;
+      if (address.port != 0) shape->masters[master].address = address;
+      if (address.port != 0 && shape->is_cluster) shape->nodes.insert(shape->nodes.begin(), address);
+    }
+    return shape;
+  }
+
+  static Error with_advice(const Error& error) {
+    if (error.message.find("--abort") != std::string::npos) return error;
+    return Error{error.message +
+                 ". The job stays open, and the cluster takes no writes: repeat the command to go on, "
+                 "or give it up with `ringhold import --abort` and import anew"};
+  }
+
+  LoadRun::Options run_options() const {
+    return {.spec = {.name = request_.name(),
+                     .databases = source_.targets(request_.selection),
+                     .has_commands = true,
+                     .has_functions = !request_.selection.is_partial(),
+                     .title = request_.title,
+                     .note = encode_source_note(source_.shape())},
+            .existing = request_.existing,
+            .patience = kFollowPatience};
+  }
+
+  Result<void> resume(const Target& target) {
+    Result<std::unique_ptr<LoadRun>> run = LoadRun::resume(cluster_, target, run_options());
+    is_passing_ = !run;
+    if (!run) return run.error();
+    run_ = std::move(*run);
+    progress_.say("going on where this command was interrupted");
+    const std::vector<ShardPosition> positions = stored_positions(*run_, source_.masters());
+    for (std::size_t master = 0; master < source_.masters(); ++master) {
+      MasterLink::Options link{.master = master};
+      if (const std::optional<Resumption> resumption = find_resumption(positions, master))
+        link = {master, resumption->from.mark, resumption->needed};
+      links_.push_back(std::make_unique<MasterLink>(space_, progress_, source_, link));
+    }
+    applier_.emplace(following_, *run_);
+    monitor_.emplace(following_, *run_, *applier_);
+    return {};
+  }
+
+  Result<void> begin(const Target& target, bool is_first) {
+    const LoadRun::Options options = run_options();
+    if (!options.spec.databases.any())
+      return Error{"--database selects no database that the source can have"};
+    if (Result<void> allowed = check_empty(target, options); !allowed) return allowed;
+    Result<void> good = source_.confirm_masters();
+    is_passing_ = !good && !is_first && !source_.resharding();
+    if (good) good = receive_copies();
+    if (!good) return good;
+    std::vector<std::shared_ptr<Replication>> copies;
+    for (const std::unique_ptr<MasterLink>& link : links_) copies.push_back(link->newest());
+    const Result<Contents> contents = check_copies(copies, options.spec.databases);
+    if (!contents) return contents.error();
+    for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
+    Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
+    is_passing_ = !run && !is_first;
+    if (!run) return run.error();
+    run_ = std::move(*run);
+    applier_.emplace(following_, *run_);
+    monitor_.emplace(following_, *run_, *applier_);
+    for (std::size_t master = 0; master < copies.size() && good; ++master)
+      good = applier_->load_copy(master, std::move(copies[master]), *contents);
+    return good;
+  }
+
+  // The usual error offers --merge, which cannot follow.
+  static Result<void> check_empty(const Target& target, LoadRun::Options options) {
+    if (LoadRun::check_existing(target, options)) return {};
+    options.existing = Existing::kReplace;
+    if (Result<void> possible = LoadRun::check_existing(target, options); !possible) return possible;
+    return Error{
+        fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
+                    "follow only other databases with --database",
+                    describe(target.filled(options.spec.databases)))};
+  }
+
+  Result<void> receive_copies() {
+    progress_.begin("receiving");
+    for (std::size_t master = 0; master < source_.masters(); ++master)
+      links_.push_back(
+          std::make_unique<MasterLink>(space_, progress_, source_, MasterLink::Options{.master = master}));
+    const auto have_all = [this] {
+      return std::all_of(links_.begin(), links_.end(),
+                         [](const auto& link) { return link->newest() != nullptr; });
+    };
+    while (!tasks_.wait_for(have_all, limits::kFinishPollInterval)) {
+      std::uint64_t bytes = 0;
+      for (const std::unique_ptr<MasterLink>& link : links_) {
+        if (const std::optional<Error>& error = link->error()) return *error;
+        bytes += link->copy_bytes();
+      }
+      if (const std::optional<Error>& resharding = source_.resharding()) return *resharding;
+      progress_.advance(bytes, links_.size() == 1 ? links_.front()->copy_size() : 0);
+    }
+    return {};
+  }
+
+  Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
+                                DatabaseSet databases) {
+    const Target target = survey_patiently(cluster_, progress_);
+    progress_.begin("checking");
+    std::uint64_t bytes = 0;
+    for (const std::shared_ptr<Replication>& copy : copies) bytes += copy->copy->size();
+    FitCheck fit(tasks_, progress_, request_.selection, target, {});
+    MastersSink sink(source_, fit, bytes);
+    for (std::size_t master = 0; master < copies.size(); ++master) {
+      if (const Result<RdbSummary> read = sink.read_copy(master, *copies[master]->copy); !read)
+        return read.error();
+    }
+    Result<void> good = check_not_emptied(cluster_, target, nullptr, fit.contents().keys);
+    if (good) good = judge_fit(fit.contents(), request_.selection, target, databases, progress_, report_);
+    if (good && target.open_job() == nullptr) good = check_libraries(fit.contents().libraries);
+    if (!good) return good.error();
+    return std::move(fit.contents());
+  }
+
+  // The cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
+  Result<void> check_libraries(const FunctionLibraries::Codes& source) {
+    if (request_.selection.is_partial() || request_.existing == Existing::kReplace) return {};
+    const Result<FunctionLibraries::Codes> present = read_libraries(cluster_);
+    if (!present) return present.error();
+    for (const auto& [name, code] : *present) {
+      if (const auto found = source.find(name); found == source.end() || found->second != code)
+        return Error{
+            fmt::format("the cluster has a library '{}' that the source does not have; nothing was changed. "
+                        "Say --replace to delete it",
+                        name)};
+    }
+    return {};
+  }
+
+  Result<Report> follow() {
+    CutOver cut_over(following_, *run_, *applier_);
+    const auto is_stopping = [this] { return options_.is_stopping && options_.is_stopping(); };
+    for (Result<bool> ends = false; !*ends;) {
+      const Result<void> worked = applier_->work_until([&] { return cut_over.is_asked() || is_stopping(); });
+      if (worked && is_stopping()) {
+        static_cast<void>(run_->drain());
+        return stopped_report();
+      }
+      ends = worked ? cut_over.serve() : worked.error();
+      if (!ends) return with_advice(ends.error());
+    }
+    monitor_.reset();
+    const Result<LoadCounts> counts = applier_->end();
+    if (!counts) return with_advice(counts.error());
+    return cut_over_report(*counts);
+  }
+
+  Cluster& cluster_;
+  Tasks& tasks_;
+  Progress& progress_;
+  const LoadRequest& request_;
+  const RedisSourceOptions& options_;
+  SpoolSpace& space_;
+  RedisSource source_;
+  std::vector<std::unique_ptr<MasterLink>> links_;
+  Following following_;
+  std::unique_ptr<LoadRun> run_;
+  std::optional<Applier> applier_;
+  std::optional<FollowMonitor> monitor_;
+  std::unique_ptr<Task> watcher_;
+  Report report_;  // with what does not fit
+  bool is_passing_ = false;
+};
+
+// Nullopt if there is something to follow. `run`: this process's last one, or 0.
+std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const Target& target,
+                                                        const LoadRequest& request, std::uint64_t run) {
+  if (const Result<void> free = LoadRun::check_no_other_job(target, request.name()); !free)
+    return free.error();
+  if (is_partly_done(target)) {
+    const std::uint64_t ending = target.open_job()->spec.run;
+    if (const Result<void> ended = end_run(cluster, target, ending, /*is_done=*/true); !ended)
+      return ended.error();
+    return cut_over_report(counts_of(target, ending));
+  }
+  for (const TargetShard& shard : target.shards) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    if (!job || job->spec.run != run || job->is_open()) continue;
+    if (job->phase == LoadPhase::kAborted) return Error{"the import has been given up with --abort"};
+    return cut_over_report(counts_of(target, run));
+  }
+  if (request.again || target.open_job() != nullptr) return std::nullopt;
+  std::optional<Report> report = report_if_finished(target, request);
+  if (!report) return std::nullopt;
+  return std::move(*report);
+}
+
+Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                                 const RedisSourceOptions& options) {
+  SpoolSpace space{cluster.tasks(), options.work_dir};
+  Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  std::uint64_t run = 0;
+  std::string warned;
+  for (int attempts = 1;; ++attempts) {
+    if (auto outcome = outcome_without_following(cluster, *target, request, run)) return std::move(*outcome);
+    {
+      FollowAttempt attempt(cluster, progress, request, options, space);
+      Result<Report> report = attempt.run(*target, /*is_first=*/run == 0);
+      run = attempt.run_number() != 0 ? attempt.run_number() : run;
+      const bool tries_again = attempt.is_passing() && (run != 0 || attempts < limits::kLoadAttempts);
+      if (report || !(attempt.has_lost_steps() || tries_again)) return report;
+      if (attempt.has_lost_steps())
+        progress.warn("a shard has lost a part of what it was sent: sending it again");
+      if (tries_again && std::exchange(warned, report.error().message) != report.error().message)
+        progress.warn(warned + "; trying again");
+    }
+    cluster.tasks().sleep(limits::kReconnectPauseMax);
+    target = survey_patiently(cluster, progress);
+  }
+}
+
+}  // namespace
+
+// The work has a task of its own, since it may wait for a shard or a master that never comes back.
+Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                            const RedisSourceOptions& options) {
+  Tasks& tasks = cluster.tasks();
+  Result<Report> outcome = stopped_report();
+  const std::unique_ptr<Task> task =
+      tasks.spawn([&] { outcome = follow_to_the_end(cluster, progress, request, options); });
+  const auto has_ended = [&task] { return task->has_ended(); };
+  while (!tasks.wait_for(has_ended, limits::kFinishPollInterval) &&
+         !(options.is_stopping && options.is_stopping())) {
+  }
+  tasks.wait_for(has_ended, limits::kFollowStopTime);
+  return outcome;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,16 @@
+// `ringhold import --follow`: the whole course.
+//
+//   no job ──▶ receive and check all copies ─▶ begin the job ─▶ load them ─┐
+//   a job ───▶ take it over ─▶ ask each master to continue ────────────────┴─▶ apply ─▶ cut over
+//
+// When a cache has lost steps, it begins at the left again.
+#pragma once
+
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                            const RedisSourceOptions& options);
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,225 @@
+// `ringhold import URL`. Unless it follows, the source is spooled, and then loaded like a file.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/command/command_table.h"
+#include "transfer/redis/copies.h"
+#include "transfer/redis/follow.h"
+#include "transfer/redis/key_reader.h"
+#include "transfer/redis/limits.h"
+#include "transfer/redis/record_spool.h"
+#include "transfer/redis/redis_commands.h"
+#include "transfer/redis/replica_connection.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// What the masters had, by PSYNC or by --scan. It is fetched once, however often the load begins.
+class SpooledRedis {
+ public:
+  SpooledRedis(Tasks& tasks, Progress& progress, const Selection& selection,
+               const RedisSourceOptions& options)
+      : tasks_(tasks),
+        progress_(progress),
+        selection_(selection),
+        scans_(options.scan),
+        space_{tasks, options.work_dir},
+        source_(tasks, options) {}
+
+  RedisSource& source() { return source_; }
+  UnixMs moment() const { return moment_; }
+
+  // Keys that move between two masters meanwhile could be missed.
+  Result<void> fetch() {
+    if (moment_ != 0) return {};
+    Result<void> done = source_.discover();
+    if (done && source_.shape().is_cluster) done = source_.confirm_masters();
+    moment_ = tasks_.wall_ms();
+    if (done) done = scans_ ? scan_masters() : copy_masters();
+    return done && source_.shape().is_cluster ? source_.confirm_masters() : done;
+  }
+
+  Result<void> read(RecordSink& sink) {
+    if (records_) return records_->replay(sink);
+    MastersSink masters(source_, sink, copied_bytes());
+    for (std::size_t master = 0; master < copies_.size(); ++master) {
+      if (const Result<RdbSummary> read = masters.read_copy(master, *copies_[master]); !read)
+        return read.error();
+    }
+    return {};
+  }
+
+ private:
+  std::uint64_t copied_bytes() const {
+    std::uint64_t bytes = 0;
+    for (const std::unique_ptr<Spool>& copy : copies_) bytes += copy == nullptr ? 0 : copy->size();
+    return bytes;
+  }
+
+  Result<void> copy_masters() {
+    progress_.begin("receiving");
+    copies_.resize(source_.masters());
+    return tasks_.run_all(copies_.size(), limits::kShardsAtOnce,
+                          [this](std::size_t master) { return copy_master(master); });
+  }
+
+  Result<void> copy_master(std::size_t master) {
+    const auto advance = [this](std::uint64_t /*bytes*/, std::uint64_t size) {
+      progress_.advance(copied_bytes(), copies_.size() == 1 ? size : 0);
+    };
+    for (int attempt = 1;; ++attempt) {
+      copies_[master] = std::make_unique<Spool>(space_, limits::kSpooledCopyBytesMax);
+      ReplicaConnection connection(tasks_, source_, master);
+      const Result<ReplicaConnection::Answer> answer = connection.open(std::nullopt, 0);
+      Result<void> received = answer ? connection.receive_copy(*copies_[master], advance) : answer.error();
+      if (received || connection.is_hopeless()) return received;
+      if (attempt == limits::kCopyAttempts)
+        return Error{received.error().message + "; see the source's log, or read it key by key with --scan"};
+      progress_.warn(received.error().message + "; asking for the copy again");
+      tasks_.sleep(limits::kReconnectPauseMax);
+    }
+  }
+
+  Result<void> scan_masters() {
+    progress_.begin("scanning");
+    records_.emplace(space_);
+    std::vector<KeyReader> readers;
+    for (std::size_t master = 0; master < source_.masters(); ++master) {
+      Result<KeyReader> reader = KeyReader::open(tasks_, source_, master);
+      if (!reader) return reader.error();
+      for (const auto& [database, keys] : reader->info().databases())
+        keys_ += selection_.takes(database) ? keys : 0;
+      readers.push_back(std::move(*reader));
+    }
+    Result<void> done = selection_.is_partial() ? Result<void>() : keep_libraries(readers.front());
+    for (KeyReader& reader : readers) {
+      for (const auto& [database, keys] : reader.info().databases()) {
+        if (done && selection_.takes(database)) done = scan_database(reader, database);
+      }
+    }
+    return done;
+  }
+
+  Result<void> keep_libraries(KeyReader& reader) {
+    const Result<std::vector<std::string>> codes = reader.libraries(progress_);
+    if (!codes) return codes.error();
+    for (const std::string& code : *codes) {
+      if (Result<void> kept = records_->take_library(code); !kept) return kept;
+    }
+    return {};
+  }
+
+  Result<void> scan_database(KeyReader& reader, SourceDatabase database) {
+    return reader.scan(database, [&](KeyReader::Keys keys) {
+      scanned_ += keys.size();
+      progress_.advance(std::min(scanned_, keys_), keys_);
+      std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
+      return reader.read(database, keys, *records_);
+    });
+  }
+
+  Tasks& tasks_;
+  Progress& progress_;
+  const Selection& selection_;
+  bool scans_;
+  SpoolSpace space_;
+  RedisSource source_;
+  UnixMs moment_ = 0;
+  std::vector<std::unique_ptr<Spool>> copies_;  // by master
+  std::optional<RecordSpool> records_;
+  std::uint64_t keys_ = 0;
+  std::uint64_t scanned_ = 0;
+};
+
+class SpooledRedisSource final : public Source {
+ public:
+  explicit SpooledRedisSource(SpooledRedis& redis) : redis_(redis) {}
+  Result<void> read(RecordSink& sink) override { return redis_.read(sink); }
+  std::uint64_t fingerprint() const override { return static_cast<std::uint64_t>(redis_.moment()); }
+
+ private:
+  SpooledRedis& redis_;
+};
+
+// Ringhold lacks these, but they reach a replica in a form that is followed (redis_writes.h).
+bool is_followed_in_another_form(std::string_view name) {
+  constexpr std::string_view kNames[] = {"delex",   "delifeq",        "hgetdel",    "hpersist",
+                                         "migrate", "msetex",         "pfdebug",    "xcfgset",
+                                         "xdelex",  "restore-asking", "xidmprecord"};
+  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+}
+
+Result<void> add_unfollowed_commands(RedisNode& node, std::set<std::string>& names) {
+  const Result<ReplyValue> stats = node.call({"INFO", "commandstats"});
+  if (!stats) return stats.error();
+  for (const auto& [name, figures] : RedisInfo(stats->text).fields_with("cmdstat_")) {
+    if (figures.starts_with("calls=0,") || is_followed_in_another_form(name)) continue;
+    if (name == "move" || name == "swapdb") names.insert(name);
+    if (find_row(name) != nullptr) continue;
+    const Result<ReplyValue> about = node.call({"COMMAND", "INFO", name});
+    if (!about) return about.error();
+    // Its name, its arity, its flags.
+    if (about->elements.empty() || about->elements.front().elements.size() < 3) continue;
+    for (const ReplyValue& flag : about->elements.front().elements[2].elements) {
+      if (flag.text == "write") names.insert(name);
+    }
+  }
+  return {};
+}
+
+void report_unfollowed_commands(RedisSource& source, Progress& progress, Report& report) {
+  std::set<std::string> names;
+  for (std::size_t master = 0; master < source.masters(); ++master) {
+    Result<RedisNode> node = source.connect(source.address(master));
+    if (const Result<void> added = node ? add_unfollowed_commands(*node, names) : node.error(); !added)
+      progress.warn("the commands that the source has executed are not known: " + added.error().message);
+  }
+  std::string list;
+  std::vector<JsonObject> objects;
+  for (const std::string& name : names) {
+    list.append(list.empty() ? "" : ", ").append(to_upper(printable(name)));
+    objects.push_back(JsonObject().text("name", name));
+  }
+  if (!names.empty())
+    report.lines.push_back("the source has executed commands that can stop --follow: " + list);
+  report.fields.list("unfollowed_commands", objects);
+}
+
+Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                           const RedisSourceOptions& options) {
+  SpooledRedis redis(cluster.tasks(), progress, request.selection, options);
+  Result<Report> report = load_source(
+      cluster, progress, request, [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
+        if (const Result<void> fetched = redis.fetch(); !fetched) return fetched.error();
+        return OpenedSource{.source = std::make_unique<SpooledRedisSource>(redis),
+                            .moment = redis.moment(),
+                            .moment_by_clock = redis.moment(),
+                            .is_live = true,
+                            .moves_with_time = true,
+                            .complete = redis.source().targets(request.selection)};
+      });
+  if (report && request.is_dry_run) report_unfollowed_commands(redis.source(), progress, *report);
+  return report;
+}
+
+}  // namespace
+
+Result<Report> import_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
+                            const RedisSourceOptions& options) {
+  if (options.follow && options.scan)
+    return Error{"--scan cannot follow the source: stop its writes, and import without --follow"};
+  if (options.follow && (request.existing == Existing::kKeep || request.existing == Existing::kOverwrite))
+    return Error{"--follow cannot merge: the source's commands need the keys as the source has them"};
+  if (options.follow && request.ttl_remaining)
+    return Error{"--follow keeps the source's deadlines: leave out --ttl"};
+  LoadRequest selected = request;
+  selected.selection = with_database_of(options.url, request.selection);
+  return options.follow && !request.is_dry_run ? follow_redis(cluster, progress, selected, options)
+                                               : import_once(cluster, progress, selected, options);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,161 @@
+#include "transfer/redis/key_reader.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/formats/dump_payload.h"
+#include "transfer/files/rdb_records.h"
+#include "transfer/redis/limits.h"
+#include "transfer/redis/range_reader.h"
+
+namespace ringhold::transfer {
+
+Result<KeyReader> KeyReader::open(Tasks& tasks, RedisSource& source, std::size_t master) {
+  Result<RedisNode> node = source.connect(Address(source.address(master)));
+  Result<RedisInfo> info = node ? node->info() : node.error();
+  if (!info) return info.error();
+  const Result<ReplyValue> probe = node->try_call({"PEXPIRETIME", "ringhold"});
+  if (!probe) return probe.error();
+  KeyReader reader(tasks, std::move(*node), std::move(*info));
+  reader.has_exact_deadlines_ =
+      !probe->is_error() || has_code(*probe, "MOVED") || has_code(*probe, "CLUSTERDOWN");
+  return reader;
+}
+
+Result<bool> KeyReader::select(SourceDatabase database) {
+  if (database == database_) return true;
+  const Result<ReplyValue> reply = node_.try_call({"SELECT", std::to_string(database)});
+  if (!reply) return reply.error();
+  if (reply->is_error() && info_.databases().contains(database)) return node_.refusal("SELECT", *reply);
+  if (!reply->is_error()) database_ = database;
+  return !reply->is_error();
+}
+
+Result<void> KeyReader::scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit) {
+  std::string cursor = "0";
+  do {
+    const Result<bool> selected = select(database);
+    if (!selected || !*selected) return selected ? Result<void>() : selected.error();
+    Result<ReplyValue> reply = node_.call({"SCAN", cursor, "COUNT", std::to_string(limits::kScanKeys)});
+    if (!reply) return reply.error();
+    if (reply->elements.size() != 2) return node_.refusal("SCAN", *reply);
+    cursor = reply->elements[0].text;
+    Keys keys;
+    for (ReplyValue& key : reply->elements[1].elements) keys.push_back(std::move(key.text));
+    if (Result<void> visited = visit(std::move(keys)); !visited) return visited;
+  } while (cursor != "0");
+  return {};
+}
+
+Result<KeyReader::Keys> KeyReader::absent_ones(SourceDatabase database, Keys keys) {
+  const Result<bool> selected = select(database);
+  if (!selected) return selected.error();
+  if (!*selected) return keys;
+  for (const std::string& key : keys) node_.connection().send({"EXISTS", key});
+  Keys absent;
+  for (std::string& key : keys) {
+    const Result<ReplyValue> reply = node_.receive();
+    if (!reply) return reply.error();
+    if (reply->is_error()) return node_.refusal("EXISTS", *reply);
+    if (reply->integer == 0) absent.push_back(std::move(key));
+  }
+  return absent;
+}
+
+// A node that does not tell them has all its keys dumped.
+Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
+  std::vector<std::uint64_t> sizes(keys.size());
+  if (!tells_sizes_) return sizes;
+  for (const std::string& key : keys) node_.connection().send({"MEMORY", "USAGE", key});
+  for (std::uint64_t& size : sizes) {
+    const Result<ReplyValue> reply = node_.receive();
+    if (!reply) return reply.error();
+    tells_sizes_ = tells_sizes_ && !reply->is_error();
+    size = static_cast<std::uint64_t>(std::max<std::int64_t>(reply->integer, 0));
+  }
+  return sizes;
+}
+
+Result<void> KeyReader::read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink) {
+  const Result<bool> selected = select(database);
+  if (!selected || !*selected) return selected ? Result<void>() : selected.error();
+  const Result<std::vector<std::uint64_t>> sizes = sizes_of(keys);
+  if (!sizes) return sizes.error();
+  for (std::size_t first = 0; first < keys.size();) {
+    std::size_t end = first;
+    for (std::uint64_t bytes = 0; end < keys.size() && (*sizes)[end] <= limits::kDumpedKeyBytesMax &&
+                                  bytes < limits::kDumpPipelineBytes;)
+      bytes += (*sizes)[end++];
+    Result<void> done = end > first ? dump(keys.subspan(first, end - first), sink)
+                                    : read_large(keys[first], (*sizes)[first], sink);
+    if (!done) return done;
+    first = std::max(end, first + 1);
+  }
+  return {};
+}
+
+void KeyReader::ask_for_deadline(std::string_view key) {
+  node_.connection().send({has_exact_deadlines_ ? "PEXPIRETIME" : "PTTL", key});
+}
+
+Result<std::optional<UnixMs>> KeyReader::receive_deadline() {
+  const Result<ReplyValue> reply = node_.receive();
+  if (!reply) return reply.error();
+  if (reply->is_error()) return node_.refusal("to tell a deadline", *reply);
+  if (reply->integer < 0) return reply->integer == -1 ? std::optional(kNoDeadline) : std::nullopt;
+  const UnixMs base = has_exact_deadlines_ ? 0 : tasks_->wall_ms();
+  return std::optional(base +
+                       std::clamp<UnixMs>(reply->integer, 1, std::numeric_limits<UnixMs>::max() - base));
+}
+
+Result<void> KeyReader::dump(std::span<const std::string> keys, RecordSink& sink) {
+  for (const std::string& key : keys) {
+    node_.connection().send({"DUMP", key});
+    ask_for_deadline(key);
+  }
+  for (const std::string& key : keys) {
+    const Result<ReplyValue> payload = node_.connection().receive(limits::kMasterSilenceMax);
+    if (!payload) return payload.error();
+    if (payload->is_error()) return node_.refusal("DUMP", *payload);
+    const Result<std::optional<UnixMs>> deadline = receive_deadline();
+    if (!deadline) return deadline.error();
+    const std::optional<UnixMs>& at = *deadline;
+    if (payload->is_null() || !at) continue;
+    if (const Result<void> read =
+            read_dump(payload->text, {.database = database_, .key = key, .deadline = *at}, sink);
+        !read)
+      return Error{
+          fmt::format("key '{}' of {}: {}", printable(key), node_.address().text(), read.error().message)};
+  }
+  return {};
+}
+
+Result<void> KeyReader::read_large(const std::string& key, std::uint64_t bytes, RecordSink& sink) {
+  const Result<ReplyValue> name = node_.call({"TYPE", key});
+  if (!name) return name.error();
+  const std::optional<ValueType> type = type_with_ranges(name->text);
+  // Only DUMP shows the deadlines of fields.
+  if (!type || (type == ValueType::kHash && info_.has_field_deadlines())) return dump({&key, 1}, sink);
+  ask_for_deadline(key);
+  const Result<std::optional<UnixMs>> deadline = receive_deadline();
+  if (!deadline) return deadline.error();
+  const std::optional<UnixMs>& at = *deadline;
+  return at ? read_in_ranges(node_, {.database = database_, .key = key, .type = *type, .deadline = *at},
+                             bytes, sink)
+            : Result<void>();
+}
+
+Result<std::vector<std::string>> KeyReader::libraries(Progress& progress) {
+  const Result<ReplyValue> reply = node_.try_call({"FUNCTION", "DUMP"});
+  if (!reply) return reply.error();
+  if (!reply->is_error()) return dumps::read_libraries(reply->text);
+  // Functions came with Redis 7.0, like exact deadlines.
+  if (has_exact_deadlines_)
+    progress.warn(node_.refusal("FUNCTION DUMP", *reply).message + "; its functions are left out");
+  return std::vector<std::string>();
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,56 @@
+// KeyReader: reads the keys of one Redis node with ordinary commands, as records. For code in a task.
+//
+// It asks for MEMORY USAGE of some keys, then for DUMP and the deadline of the small ones, each in a
+// pipeline. A large key is read in ranges, which is exact only while nobody writes it.
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "transfer/redis/redis_source.h"
+
+namespace ringhold::transfer {
+
+class KeyReader {
+ public:
+  using Keys = std::vector<std::string>;
+
+  static Result<KeyReader> open(Tasks& tasks, RedisSource& source, std::size_t master);
+
+  // As the node described itself at the beginning.
+  const RedisInfo& info() const { return info_; }
+  // False before Redis 7.0, which only tells the time that is left.
+  bool has_exact_deadlines() const { return has_exact_deadlines_; }
+
+  // SCAN may return a key twice.
+  Result<void> scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit);
+  // The sink gets nothing for a key that does not exist.
+  Result<void> read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink);
+  Result<Keys> absent_ones(SourceDatabase database, Keys keys);
+  // Their code. None if the node has no functions; a warning if it does not show them.
+  Result<std::vector<std::string>> libraries(Progress& progress);
+
+ private:
+  KeyReader(Tasks& tasks, RedisNode node, RedisInfo info)
+      : tasks_(&tasks), node_(std::move(node)), info_(std::move(info)) {}
+
+  // False if the node has no such database.
+  Result<bool> select(SourceDatabase database);
+  Result<std::vector<std::uint64_t>> sizes_of(std::span<const std::string> keys);
+  Result<void> dump(std::span<const std::string> keys, RecordSink& sink);
+  Result<void> read_large(const std::string& key, std::uint64_t bytes, RecordSink& sink);
+  void ask_for_deadline(std::string_view key);
+  // Nullopt if the key does not exist.
+  Result<std::optional<UnixMs>> receive_deadline();
+
+  Tasks* tasks_;
+  RedisNode node_;
+  RedisInfo info_;
+  bool has_exact_deadlines_ = false;
+  bool tells_sizes_ = true;
+  SourceDatabase database_ = 0;
+};
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,114 @@
+#include "transfer/redis/master_link.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "transfer/redis/limits.h"
+
+namespace ringhold::transfer {
+
+Replication::Replication(SpoolSpace& space, StreamMark first, std::unique_ptr<Spool> rdb)
+    : start(std::move(first)), copy(std::move(rdb)), writes(space, limits::kSpooledWritesBytesMax) {}
+
+void Replication::record_receipt(UnixMs now) {
+  if (!receipts_.empty() && now - receipts_.back().second < limits::kReceiptTimeStep.count()) return;
+  if (receipts_.size() == limits::kReceiptTimesMax) receipts_.pop_back();
+  receipts_.emplace_back(writes.size(), now);
+}
+
+UnixMs Replication::received_at(std::uint64_t offset) {
+  while (receipts_.size() > 1 && receipts_[1].first <= offset) receipts_.pop_front();
+  return receipts_.front().second;
+}
+
+MasterLink::MasterLink(SpoolSpace& space, Progress& progress, RedisSource& source, const Options& options)
+    : space_(space), progress_(progress), source_(source), options_(options) {
+  if (options.from) newest_ = std::make_shared<Replication>(space, *options.from, nullptr);
+  task_ = space.tasks.spawn([this] { run(); });
+}
+
+std::uint64_t MasterLink::master_offset() const {
+  return newest_ == nullptr ? 0 : std::max(newest_->end(), is_streaming_ ? first_offset_ : 0);
+}
+
+void MasterLink::disconnect() {
+  task_.reset();
+  is_streaming_ = false;
+}
+
+void MasterLink::run() {
+  std::string warned;
+  for (std::chrono::microseconds pause = limits::kTransferRetryPause;; space_.tasks.sleep(pause)) {
+    ReplicaConnection connection(space_.tasks, source_, options_.master);
+    const Result<void> begun = begin(connection);
+    if (begun && !std::exchange(warned, {}).empty())
+      progress_.say(fmt::format("receiving from {} again", source_.address(options_.master).text()));
+    const Error why = begun ? stream(connection) : begun.error();
+    is_streaming_ = false;
+    if (connection.is_hopeless()) {
+      error_ = why;
+      return;
+    }
+    const bool has_broken_copy =
+        std::exchange(is_copying_, false) || why.message.find("BGSAVE") != std::string::npos;
+    if (std::exchange(warned, why.message) != why.message) {
+      progress_.warn(fmt::format("{}; {}", why.message,
+                                 has_broken_copy
+                                     ? "asking for the copy again (if it keeps failing, see the source's log)"
+                                     : "waiting for the source"));
+    }
+    pause = begun ? limits::kTransferRetryPause
+                  : std::min<std::chrono::microseconds>(
+                        2 * pause, has_broken_copy ? limits::kCopyPauseMax : limits::kReconnectPauseMax);
+  }
+}
+
+// A copy counts only when it is whole, so one that breaks never leads to CONTINUE.
+Result<void> MasterLink::begin(ReplicaConnection& connection) {
+  std::optional<StreamMark> from;
+  if (newest_ != nullptr) from = {newest_->start.id, newest_->end()};
+  Result<ReplicaConnection::Answer> answer = connection.open(from, options_.needed);
+  if (!answer) return answer.error();
+  first_offset_ = connection.first_offset();
+  if (!answer->sends_copy) {
+    newest_->start.id = answer->mark.id;
+    return {};
+  }
+  if (from)
+    progress_.warn(fmt::format("{} cannot continue where the import was, and sends all its keys again",
+                               source_.address(options_.master).text()));
+  is_copying_ = true;
+  auto copy = std::make_unique<Spool>(space_, limits::kSpooledCopyBytesMax);
+  Result<void> received = connection.receive_copy(*copy, [this](std::uint64_t bytes, std::uint64_t size) {
+    copy_bytes_ = bytes;
+    copy_size_ = size;
+  });
+  if (!received) return received;
+  is_copying_ = false;
+  newest_ = std::make_shared<Replication>(space_, std::move(answer->mark), std::move(copy));
+  options_.needed = applied_ = 0;
+  return {};
+}
+
+Error MasterLink::stream(ReplicaConnection& connection) {
+  Tasks& tasks = space_.tasks;
+  is_streaming_ = true;
+  // After a copy the master sends nothing until it is acknowledged, and overlooks that while it is not ready.
+  std::chrono::microseconds interval = limits::kFollowBatchTime;
+  for (MonoTime due = tasks.now();;) {
+    if (tasks.now() >= due) {
+      connection.acknowledge(applied_);
+      interval = std::min<std::chrono::microseconds>(2 * interval, limits::kFollowBeat);
+      due = tasks.now() + interval;
+    }
+    const Result<std::size_t> bytes = connection.wait_for_writes(due - tasks.now());
+    if (!bytes) return bytes.error();
+    if (*bytes == 0) continue;
+    newest_->record_receipt(tasks.wall_ms());
+    if (const Result<void> kept = connection.keep(*bytes, newest_->writes); !kept) return kept.error();
+  }
+}
+
+}  // namespace ringhold::transfer

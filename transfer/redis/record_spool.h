@@ -1,0 +1,34 @@
+// RecordSpool: keeps the records of a source that changes, so that they can be read several times.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "common/base/byte_buffer.h"
+#include "transfer/base/records.h"
+#include "transfer/redis/spool.h"
+
+namespace ringhold::transfer {
+
+class RecordSpool final : public RecordSink {
+ public:
+  explicit RecordSpool(SpoolSpace& space);
+
+  Result<void> take(const Record& record) override;
+  Result<void> take_library(std::string_view code) override;
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
+                           std::string_view detail) override;
+  void warn(std::string_view text) override { warnings_.emplace(text); }
+
+  // Gives the sink all that was taken so far.
+  Result<void> replay(RecordSink& sink);
+
+ private:
+  Result<void> keep_frame();
+
+  Spool spool_;
+  ByteBuffer frame_;  // scratch
+  std::set<std::string> warnings_;
+};
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,244 @@
+#include "transfer/redis/redis_source.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "transfer/redis/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+SlotSet slots_of_all(const std::vector<RedisMaster>& masters) {
+  SlotSet slots;
+  for (const RedisMaster& master : masters) slots |= master.slots;
+  return slots;
+}
+
+}  // namespace
+
+Error resharding_error() {
+  return Error{
+      "slots of the Redis Cluster are moving between its masters, whose writes have no common order: repeat "
+      "the "
+      "command when the resharding has ended"};
+}
+
+Selection with_database_of(const RedisUrl& url, Selection selection) {
+  if (url.database) static_cast<void>(selection.add_databases(std::to_string(*url.database)));
+  return selection;
+}
+
+bool SourceShape::has_slots_of(const std::vector<RedisMaster>& others) const {
+  return std::equal(masters.begin(), masters.end(), others.begin(), others.end(),
+                    [](const RedisMaster& a, const RedisMaster& b) { return a.slots == b.slots; });
+}
+
+// --- one node ---
+
+Result<ReplyValue> RedisNode::receive() {
+  return connection_->receive(limits::kReplySilenceMax);
+}
+
+Result<ReplyValue> RedisNode::try_call(std::initializer_list<std::string_view> words) {
+  connection_->send(words);
+  return receive();
+}
+
+Result<ReplyValue> RedisNode::call(std::initializer_list<std::string_view> words) {
+  Result<ReplyValue> reply = try_call(words);
+  return reply && reply->is_error() ? refusal(*words.begin(), *reply) : reply;
+}
+
+Result<RedisInfo> RedisNode::info() {
+  const Result<ReplyValue> reply = call({"INFO"});
+  if (!reply) return reply.error();
+  return RedisInfo(reply->text);
+}
+
+Error RedisNode::refusal(std::string_view command, const ReplyValue& reply) const {
+  return Error{fmt::format("{} has refused {}: {}", address_.text(), command, printable(reply.text, 200))};
+}
+
+// --- connections ---
+
+Result<RedisNode> RedisSource::connect(const Address& address, bool is_sentinel) {
+  Result<std::unique_ptr<RespConnection>> connection =
+      RespConnection::open(tasks_, *options_.network, {.address = address});
+  if (!connection) return connection.error();
+  RedisNode node(address, std::move(*connection));
+  if (const Result<void> known = log_in(node, is_sentinel); !known) return known.error();
+  return node;
+}
+
+// The reply to AUTH is not shown: a server that does not know the command quotes its arguments.
+Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
+  const std::optional<std::string>& password =
+      is_sentinel ? options_.sentinel_password : options_.url.password;
+  const std::string user = is_sentinel ? "" : options_.url.user;
+  const Result<ReplyValue> reply = !password      ? node.try_call({"PING"})
+                                   : user.empty() ? node.try_call({"AUTH", *password})
+                                                  : node.try_call({"AUTH", user, *password});
+  if (!reply)
+    return Error{reply.error().message + (options_.url.with_tls ? "; it may need a certificate of this client"
+                                                                : "; if that port uses TLS, say rediss://")};
+  if (!reply->is_error() || has_code(*reply, "NOPERM")) return {};
+  const bool is_turned_away = has_code(*reply, "DENIED") || reply->text.starts_with("ERR max number");
+  if (is_turned_away || (!password && !has_code(*reply, "NOAUTH")))
+    return node.refusal("the connection", *reply);
+  is_locked_out_ = true;
+  const std::string who = fmt::format("{}{}", is_sentinel ? "the sentinel " : "", node.address().text());
+  if (!password) return Error{who + " needs a password: `ringhold import --help` says how to give it"};
+  return Error{fmt::format("{} has refused the password{}", who,
+                           reply->text.find(" without any password") != std::string::npos ? ": it has none"
+                           : user.empty()                                                 ? ""
+                                                                                          : " or the user")};
+}
+
+// --- the masters ---
+
+Result<void> RedisSource::discover(const std::vector<Address>& remembered) {
+  std::vector<Address> guides = options_.url.addresses;
+  guides.insert(guides.end(), remembered.begin(), remembered.end());
+  std::optional<Error> first;
+  for (next_guide_ = 0; next_guide_ < guides.size(); ++next_guide_) {
+    const Address& guide = guides[next_guide_];
+    const Result<Address> node = options_.url.sentinel_name.empty() ? guide : ask_sentinel(guide);
+    const Result<void> found = node ? discover_at(*node) : node.error();
+    if (found) return {};
+    first = first.value_or(found.error());
+  }
+  return first.value_or(Error{"the URL has no host"});
+}
+
+Result<void> RedisSource::discover_at(const Address& address) {
+  Result<RedisNode> node = connect(address);
+  const Result<RedisInfo> info = node ? node->info() : node.error();
+  if (!info) return info.error();
+  if (info->text("redis_mode") == "sentinel" || info->text("server_mode") == "sentinel")
+    return Error{fmt::format("{0} is a sentinel: say redis+sentinel://{0}/NAME, with the name of its master",
+                             address.text())};
+  if (info->number("cluster_enabled") == 0) {
+    shape_ = {.masters = {{.address = address}}};
+    return {};
+  }
+  Result<ClusterView> view = view_of(*node);
+  if (!view) return view.error();
+  if (view->masters.empty())
+    return Error{fmt::format("{} is a node of a Redis Cluster in which no master has slots", address.text())};
+  shape_ = {true, std::move(view->masters), std::move(view->nodes)};
+  return {};
+}
+
+DatabaseSet RedisSource::targets(const Selection& selection) const {
+  if (!shape_.is_cluster) return selection.targets(/*with_one_redis=*/false);
+  DatabaseSet targets;
+  if (const std::optional<Database> target = selection.target_of(0); target && selection.takes(0))
+    targets.add(*target);
+  return targets;
+}
+
+Result<Address> RedisSource::ask_sentinel(const Address& address) {
+  const std::string& master = options_.url.sentinel_name;
+  Result<RedisNode> node = connect(address, /*is_sentinel=*/true);
+  const Result<ReplyValue> reply =
+      node ? node->call({"SENTINEL", "GET-MASTER-ADDR-BY-NAME", master}) : node.error();
+  if (!reply) return reply.error();
+  if (reply->elements.size() != 2)
+    return Error{fmt::format("the sentinel {} knows no master '{}': SENTINEL MASTERS lists their names",
+                             address.text(), printable(master))};
+  return redis_address(reply->elements[0].text, reply->elements[1].text);
+}
+
+Result<ClusterView> RedisSource::view_of(RedisNode& node) const {
+  const Result<ReplyValue> reply = node.call({"CLUSTER", "NODES"});
+  if (!reply) return reply.error();
+  Result<ClusterView> view = parse_cluster_nodes(reply->text, node.address(), options_.url.with_tls);
+  if (view && view->nodes.size() > limits::kKnownNodesMax) view->nodes.resize(limits::kKnownNodesMax);
+  return view;
+}
+
+Result<void> RedisSource::learn_from(const Address& address) {
+  Result<RedisNode> node = connect(address);
+  Result<ClusterView> view = node ? view_of(*node) : node.error();
+  if (!view) return view.error();
+  // A node that is joining, or has left, knows only a part.
+  if ((slots_of_all(shape_.masters) & ~slots_of_all(view->masters)).any())
+    return Error{fmt::format("{} does not know the masters of all slots", address.text())};
+  if (view->is_migrating || !shape_.has_slots_of(view->masters)) {
+    resharding_ = resharding_error();
+    return *resharding_;
+  }
+  for (std::size_t master = 0; master < masters(); ++master) {
+    if (view->masters[master].epoch >= shape_.masters[master].epoch)
+      shape_.masters[master] = view->masters[master];
+  }
+  if (!view->nodes.empty()) shape_.nodes = std::move(view->nodes);
+  return {};
+}
+
+void RedisSource::look_for_failover() {
+  // A node that is cut off does not learn that it was replaced, so each is asked in turn.
+  if (shape_.is_cluster && !shape_.nodes.empty())
+    static_cast<void>(learn_from(Address(shape_.nodes[next_guide_++ % shape_.nodes.size()])));
+  if (options_.url.sentinel_name.empty()) return;
+  const std::vector<Address>& sentinels = options_.url.addresses;
+  const Result<Address> master = ask_sentinel(sentinels[next_guide_ % sentinels.size()]);
+  if (master) shape_.masters.front().address = *master;
+  if (!master) ++next_guide_;
+}
+
+Result<void> RedisSource::confirm_by_sentinels() {
+  Result<void> outcome = Error{};
+  for (std::size_t index = 0; index < options_.url.addresses.size(); ++index) {
+    const Result<Address> master = ask_sentinel(options_.url.addresses[index]);
+    if (master && *master != address(0)) {
+      next_guide_ = index;
+      return Error{fmt::format("a failover from {} to {} is going on", address(0).text(), master->text())};
+    }
+    if (!outcome) outcome = master ? Result<void>() : master.error();
+  }
+  return outcome;
+}
+
+Result<void> RedisSource::confirm_masters() {
+  if (!options_.url.sentinel_name.empty()) return confirm_by_sentinels();
+  if (!shape_.is_cluster) return {};
+  return tasks_.run_all(masters(), limits::kShardsAtOnce,
+                        [this](std::size_t master) { return learn_from(Address(address(master))); });
+}
+
+Result<StreamMark> RedisSource::end_of_stream(Address address) {
+  for (int hops = 0; hops <= limits::kReplicaChainMax; ++hops) {
+    Result<RedisNode> node = connect(address);
+    const Result<RedisInfo> info = node ? node->info() : node.error();
+    if (!info)
+      return Error{(hops > 0 ? "the source is a replica, and of its master: " : "") + info.error().message};
+    if (info->text("role") == "master")
+      return StreamMark{info->replication_id(), info->number("master_repl_offset")};
+    const Result<Address> master = redis_address(info->text("master_host"), info->text("master_port"));
+    if (!master) break;
+    address = *master;
+  }
+  return Error{fmt::format("{} is a replica whose master cannot be found", address.text())};
+}
+
+Result<std::vector<StreamMark>> RedisSource::ends_of_streams() {
+  std::vector<StreamMark> marks(masters());
+  Result<void> asked = confirm_masters();
+  if (asked) {
+    asked = tasks_.run_all(masters(), limits::kShardsAtOnce, [&](std::size_t master) -> Result<void> {
+      Result<StreamMark> mark = end_of_stream(address(master));
+      if (!mark) return mark.error();
+      marks[master] = std::move(*mark);
+      return {};
+    });
+  }
+  if (!asked) return asked.error();
+  return marks;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,285 @@
+// `ringhold verify`: compares the keys of the source with the cluster's, then looks for keys that only the
+// cluster has. Either side may change meanwhile, so a key that differs is a suspect, and is read again.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "transfer/base/times.h"
+#include "transfer/load/function_plan.h"
+#include "transfer/redis/copies.h"
+#include "transfer/redis/key_states.h"
+#include "transfer/redis/limits.h"
+#include "transfer/redis/redis_commands.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// A database of the source that is empty is found by its renaming only below this number.
+constexpr SourceDatabase kRenamedDatabasesSought = 4096;
+
+std::string describe_deadline(UnixMs deadline) {
+  return deadline == kNoDeadline ? "none" : format_time(deadline);
+}
+
+std::string describe_difference(const StatePair& pair) {
+  if (pair.source.misfit) return fmt::format("does not fit (--skip {})", misfit_name(*pair.source.misfit));
+  if (!pair.target.exists) return "is missing in the cluster";
+  if (!pair.source.exists) return "is only in the cluster";
+  if (pair.source.digest != pair.target.digest) return "has another value";
+  return fmt::format("has another deadline: {} at the source, {} in the cluster",
+                     describe_deadline(pair.source.deadline), describe_deadline(pair.target.deadline));
+}
+
+class Verification {
+ public:
+  Verification(Cluster& cluster, Progress& progress, const Selection& selection, const RedisSource& source,
+               std::vector<KeyReader> readers, const Target& target)
+      : cluster_(cluster),
+        tasks_(cluster.tasks()),
+        progress_(progress),
+        selection_(selection),
+        source_(source),
+        target_(target),
+        states_(cluster, source, std::move(readers), target) {}
+
+  Result<Report> run() {
+    Result<void> done = compare_source_keys();
+    if (done) done = find_extra_keys();
+    if (done) done = settle();
+    if (done && !selection_.is_partial()) done = compare_libraries();
+    if (!done) return done.error();
+    return make_report();
+  }
+
+ private:
+  struct Suspect {
+    StatePair states;
+    MonoTime changed_at{};
+  };
+  using Suspects = std::map<std::string, Suspect>;
+
+  std::optional<Database> place_of(SourceDatabase database) const {
+    const std::optional<Database> target = selection_.target_of(database);
+    return target && target_.layout.has_owner(*target) ? target : std::nullopt;
+  }
+
+  Result<void> compare_source_keys() {
+    progress_.begin("comparing");
+    std::uint64_t total = 0;
+    for (const KeyReader& reader : states_.readers()) {
+      for (const auto& [database, keys] : reader.info().databases())
+        total += selection_.takes(database) ? keys : 0;
+    }
+    std::uint64_t scanned = 0;
+    for (KeyReader& reader : states_.readers()) {
+      for (const auto& entry : reader.info().databases()) {
+        const SourceDatabase database = entry.first;
+        if (!selection_.takes(database)) continue;
+        Result<void> done = reader.scan(database, [&](KeyStates::Keys keys) {
+          progress_.advance(std::min(scanned += keys.size(), total), total);
+          std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
+          return compare(database, keys);
+        });
+        if (!done) return done;
+      }
+    }
+    return {};
+  }
+
+  Result<void> compare(SourceDatabase database, const KeyStates::Keys& keys) {
+    const std::optional<Database> place = place_of(database);
+    const Result<std::vector<StatePair>> states =
+        place
+            ? states_.read(database, *place, keys)
+            : std::vector<StatePair>(keys.size(), {.source = {.exists = true, .misfit = Misfit::kDatabase}});
+    if (!states) return states.error();
+    for (std::size_t at = 0; at < keys.size(); ++at) {
+      const StatePair& pair = (*states)[at];
+      if (!pair.source.exists) continue;
+      ++compared_;
+      if (is_in_order(pair)) continue;
+      place ? suspect(database, keys[at], pair) : add_difference(database, keys[at], pair);
+    }
+    return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
+  }
+
+  Result<void> find_extra_keys() {
+    progress_.begin("looking for other keys");
+    std::vector<std::pair<SourceDatabase, Database>> pairs;
+    std::uint64_t total = 0;
+    for (SourceDatabase database = 0; database < (source_.shape().is_cluster ? 1 : kRenamedDatabasesSought);
+         ++database) {
+      const std::optional<Database> place = place_of(database);
+      if (!place || !selection_.takes(database)) continue;
+      pairs.emplace_back(database, *place);
+      for (const TargetShard& shard : target_.shards) total += shard.status.keys[place->number];
+    }
+    std::uint64_t scanned = 0;
+    for (const TargetShard& shard : target_.shards) {
+      ShardLink link(cluster_, shard.name);
+      for (const auto& pair : pairs) {
+        if (shard.status.keys[pair.second.number] == 0) continue;
+        Result<void> done = scan_shard(link, pair.second, [&](KeyStates::Keys keys) {
+          progress_.advance(std::min(scanned += keys.size(), total), total);
+          return suspect_absent_ones(pair.first, std::move(keys));
+        });
+        if (!done) return done;
+      }
+    }
+    return {};
+  }
+
+  Result<void> suspect_absent_ones(SourceDatabase database, KeyStates::Keys keys) {
+    std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
+    const Result<KeyStates::Keys> absent = states_.absent_at_source(database, keys);
+    if (!absent) return absent.error();
+    for (const std::string& key : *absent) suspect(database, key, {});
+    return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
+  }
+
+  // It counts a key that is skipped.
+  bool is_in_order(const StatePair& pair) {
+    if (states_.are_equal(pair.source, pair.target)) return true;
+    const bool is_skipped = pair.source.misfit && selection_.skips(*pair.source.misfit);
+    skipped_ += is_skipped ? 1 : 0;
+    return is_skipped;
+  }
+
+  void suspect(SourceDatabase database, const std::string& key, const StatePair& states) {
+    suspect_count_ += suspects_[database].try_emplace(key, Suspect{states, tasks_.now()}).second ? 1U : 0U;
+  }
+
+  Result<void> settle() {
+    const MonoTime began = tasks_.now();
+    while (suspect_count_ > 0) {
+      const bool is_last = tasks_.now() - began >= limits::kVerifyPatience;
+      for (auto& [database, suspects] : suspects_) {
+        for (auto next = suspects.begin(); next != suspects.end();) {
+          if (Result<void> read = read_again(database, suspects, next, began, is_last); !read) return read;
+        }
+      }
+      if (suspect_count_ > 0) tasks_.sleep(limits::kVerifyPause);
+    }
+    return {};
+  }
+
+  // Reads some suspects from `next` on, and moves it behind them.
+  Result<void> read_again(SourceDatabase database, Suspects& suspects, Suspects::iterator& next,
+                          MonoTime began, bool is_last) {
+    KeyStates::Keys keys;
+    for (auto at = next; at != suspects.end() && keys.size() < limits::kScanKeys; ++at)
+      keys.push_back(at->first);
+    const MonoTime now = tasks_.now();
+    const Result<std::vector<StatePair>> states =
+        states_.read(database, place_of(database).value_or(Database()), keys);
+    if (!states) return states.error();
+    for (const StatePair& pair : *states) {
+      Suspect& suspect = next->second;
+      if (!states_.are_equal(pair.source, suspect.states.source) ||
+          !states_.are_equal(pair.target, suspect.states.target))
+        suspect = {pair, now};
+      const bool is_good = is_in_order(pair);
+      const bool differs = !is_good && now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
+      if (differs) add_difference(database, next->first, pair);
+      if (!is_good && !differs && is_last) ++undecided_;
+      const bool is_settled = is_good || differs || is_last;
+      suspect_count_ -= is_settled ? 1 : 0;
+      next = is_settled ? suspects.erase(next) : std::next(next);
+    }
+    return {};
+  }
+
+  Result<void> compare_libraries() {
+    for (const MonoTime until = tasks_.now() + limits::kVerifySettleTime;;
+         tasks_.sleep(limits::kVerifyPause)) {
+      const Result<std::vector<std::string>> codes = states_.readers().front().libraries(progress_);
+      const Result<FunctionLibraries::Codes> present = codes ? read_libraries(cluster_) : codes.error();
+      if (!present) return present.error();
+      std::map<std::string, std::string_view> found;
+      for (const auto& [name, code] : *present) found[name] = "is only in the cluster";
+      std::uint64_t skipped = 0;
+      for (const std::string& code : *codes) {
+        const Result<std::string> known = FunctionLibraries::name_of(code);
+        const std::string name = known ? *known : code.substr(0, code.find('\n'));
+        const auto other = present->find(name);
+        const bool is_skipped = other == present->end() && selection_.skips(Misfit::kFunction);
+        skipped += is_skipped ? 1 : 0;
+        found[name] = other == present->end() ? "is missing in the cluster" : "has other code";
+        if (is_skipped || (other != present->end() && other->second == code)) found.erase(name);
+      }
+      if (!found.empty() && tasks_.now() < until) continue;
+      skipped_ += skipped;
+      for (const auto& [name, what] : found)
+        add_difference(fmt::format("library '{}'", printable(name)), what,
+                       JsonObject().text("library", name));
+      return {};
+    }
+  }
+
+  void add_difference(SourceDatabase database, const std::string& key, const StatePair& pair) {
+    add_difference(fmt::format("key '{}' of database {}", printable(key, 200), database),
+                   describe_difference(pair),
+                   JsonObject().text("database", source_database_name(database)).text("key", key));
+  }
+
+  void add_difference(std::string_view subject, std::string_view what, JsonObject fields) {
+    if (++differences_ > limits::kDifferencesNamedMax) return;
+    report_.lines.push_back(fmt::format("{} {}", subject, what));
+    named_.push_back(fields.text("detail", what));
+  }
+
+  Report make_report() {
+    if (differences_ > named_.size())
+      report_.lines.push_back(fmt::format("and {} more", differences_ - named_.size()));
+    std::string line = fmt::format("compared {}: {}", counted(compared_, "key"),
+                                   differences_ == 0 ? "no difference" : counted(differences_, "difference"));
+    if (undecided_ > 0) line += fmt::format("; {} undecided, since they keep changing", undecided_);
+    if (skipped_ > 0) line += fmt::format("; {} skipped, since they do not fit", skipped_);
+    report_.lines.push_back(line);
+    report_.fields.number("keys", compared_)
+        .number("difference_count", differences_)
+        .number("undecided", undecided_);
+    report_.fields.number("skipped", skipped_).list("differences", named_);
+    if (differences_ > 0) report_.failure = "the cluster differs from " + source_.name();
+    return std::move(report_);
+  }
+
+  Cluster& cluster_;
+  Tasks& tasks_;
+  Progress& progress_;
+  const Selection& selection_;
+  const RedisSource& source_;
+  const Target& target_;
+  KeyStates states_;
+  std::map<SourceDatabase, Suspects> suspects_;
+  std::size_t suspect_count_ = 0;
+  std::uint64_t compared_ = 0;
+  std::uint64_t differences_ = 0;
+  std::uint64_t undecided_ = 0;
+  std::uint64_t skipped_ = 0;
+  std::vector<JsonObject> named_;
+  Report report_;
+};
+
+}  // namespace
+
+Result<Report> verify_redis(Cluster& cluster, Progress& progress, const Selection& selection,
+                            const RedisSourceOptions& options) {
+  const Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  RedisSource source(cluster.tasks(), options);
+  if (const Result<void> found = source.discover(); !found) return found.error();
+  std::vector<KeyReader> readers;
+  for (std::size_t master = 0; master < source.masters(); ++master) {
+    Result<KeyReader> reader = KeyReader::open(cluster.tasks(), source, master);
+    if (!reader) return reader.error();
+    readers.push_back(std::move(*reader));
+  }
+  const Selection selected = with_database_of(options.url, selection);
+  return Verification(cluster, progress, selected, source, std::move(readers), *target).run();
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,288 @@
+#include "transfer/redis/write_translator.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/text.h"
+#include "common/command/scatter_traits.h"
+#include "dataserver/load/step_runner.h"
+#include "transfer/files/rdb_records.h"
+#include "transfer/files/redis_writes.h"
+#include "transfer/redis/function_writes.h"
+#include "transfer/redis/redis_source.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// The value of RESTORE, whole.
+struct RestoredValue final : RecordSink {
+  Result<void> take(const Record& record) override {
+    type = record.type;
+    items.insert(items.end(), record.items.begin(), record.items.end());
+    return {};
+  }
+  Result<void> take_library(std::string_view /*code*/) override { return {}; }
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit reason,
+                           std::string_view why) override {
+    misfit = reason;
+    detail = why;
+    return {};
+  }
+
+  ValueType type = ValueType::kString;
+  std::vector<std::string> items;
+  std::optional<Misfit> misfit;
+  std::string detail;
+};
+
+// The place of the first such word from `first` on, or the number of words.
+std::size_t place_of_option(Words words, std::size_t first, std::string_view option) {
+  while (first < words.size() && !equals_ignore_case(words[first], option)) ++first;
+  return first;
+}
+
+bool reads_by_pattern(const CommandRow& row, Words words) {
+  for (std::size_t at = 2; row.keys.patterns && at + 1 < words.size(); ++at) {
+    const bool has_pattern = equals_ignore_case(words[at], "by") || equals_ignore_case(words[at], "get");
+    if (has_pattern && words[at + 1].find('*') != std::string_view::npos) return true;
+  }
+  return false;
+}
+
+bool only_deletes(const CommandRow& row) {
+  return row.id == CommandId::kDel || row.id == CommandId::kUnlink;
+}
+
+}  // namespace
+
+Error cannot_follow(Words words, std::string_view why) {
+  return Error{fmt::format("the source has executed {}{}{}, which {}", to_upper(printable(words.front())),
+                           words.size() > 1 ? " " : "", words.size() > 1 ? printable(words[1]) : "", why)};
+}
+
+WriteTranslator::WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped)
+    : options_(options), skipped_(std::move(skipped)) {
+  static_cast<void>(select(std::to_string(database)));
+}
+
+void WriteTranslator::begin_batch() {
+  batch_.clear();
+  has_written_ = false;
+}
+
+bool WriteTranslator::is_in_job(SourceDatabase database) const {
+  const std::optional<Database> target = options_.selection->target_of(database);
+  return options_.selection->takes(database) && target && options_.databases.has(*target);
+}
+
+bool WriteTranslator::is_wanted(std::string_view key) const {
+  return options_.selection->takes(database_, key) &&
+         (skipped_.empty() || !skipped_.contains({database_, std::string(key)}));
+}
+
+void WriteTranslator::stop_skipping(std::string_view key) {
+  if (!skipped_.empty()) skipped_.erase({database_, std::string(key)});
+}
+
+Result<void> WriteTranslator::select(std::string_view number) {
+  const std::optional<std::uint64_t> database = parse_uint64(number);
+  if (!database || *database >= kOneRedisSource)
+    return Error{fmt::format("the source has selected '{}', which is no database", printable(number))};
+  database_ = static_cast<SourceDatabase>(*database);
+  target_ = is_in_job(database_) ? options_.selection->target_of(database_) : std::nullopt;
+  is_taken_ =
+      options_.selection->takes(database_) && (target_ || !options_.selection->skips(Misfit::kDatabase));
+  return {};
+}
+
+Result<void> WriteTranslator::take(Words words, UnixMs now) {
+  if (words.empty()) return {};
+  const std::string_view name = words.front();
+  if (words.size() == 2 && equals_ignore_case(name, "select")) return select(words[1]);
+  if (words.size() == 1 && (equals_ignore_case(name, "multi") || equals_ignore_case(name, "exec"))) {
+    is_in_transaction_ = equals_ignore_case(name, "multi");
+    return {};
+  }
+  if (words.size() == 3 && equals_ignore_case(name, "swapdb"))
+    return take_across_databases(words, words[1], words[2]);
+  if (words.size() == 3 && equals_ignore_case(name, "move"))
+    return take_across_databases(words, std::to_string(database_), words[2]);
+  switch (rewrite_redis_write(words, now, rewritten_)) {
+    case WriteKind::kIgnored:
+      return {};
+    case WriteKind::kFieldDeadlines:
+      return leave_out(words[1], Misfit::kFieldDeadlines, "its fields have deadlines");
+    case WriteKind::kUnknown:
+      return take_unknown(words);
+    case WriteKind::kWrite:
+      break;
+  }
+  views_.assign(rewritten_.begin(), rewritten_.end());
+  return take_write(views_.empty() ? words : Words(views_), now);
+}
+
+Result<void> WriteTranslator::take_write(Words words, UnixMs now) {
+  const CommandRow* row = find_command_row(words);
+  if (row == nullptr) return take_unknown(words);
+  if (is_flush(*row)) {
+    take_flush(row->id == CommandId::kFlushall);
+    return {};
+  }
+  if (changes_functions(*row)) {
+    has_written_ = has_written_ || options_.has_functions;
+    return options_.has_functions
+               ? add_function_write(*row, words, *options_.selection, *options_.progress, batch_)
+               : Result<void>();
+  }
+  if (is_script(*row))
+    return cannot_follow(words,
+                         "is a script in place of its writes: upgrade the source to Redis 5, or call "
+                         "redis.replicate_commands() in the script");
+  if (row->id == CommandId::kCopy) {
+    if (const std::size_t at = place_of_option(words, 3, "db"); at + 1 < words.size())
+      return take_across_databases(words, words[at + 1], words[at + 1]);
+  }
+  if (!is_taken_) return {};
+  if (row->id == CommandId::kRestore) return take_restore(words, now);
+  if (!is_loadable(*row) || !key_positions(*row, words, keys_) || keys_.empty()) return take_unknown(words);
+  return take_on_keys(*row, words);
+}
+
+// A module's commands have a dot in their names, and their key first.
+Result<void> WriteTranslator::take_unknown(Words words) {
+  if (!is_taken_) return {};
+  if (words.size() > 1 && words.front().find('.') != std::string_view::npos)
+    return leave_out(words[1], Misfit::kModule,
+                     fmt::format("a module writes it ({})", printable(words.front())));
+  return cannot_follow(words, "Ringhold does not have in this form: change the application");
+}
+
+Result<void> WriteTranslator::take_across_databases(Words words, std::string_view from, std::string_view to) {
+  const auto matters = [this](std::string_view number) {
+    const std::optional<std::uint64_t> database = parse_uint64(number);
+    return !database || is_in_job(static_cast<SourceDatabase>(*database));
+  };
+  if (!matters(from) && !matters(to)) return {};
+  return cannot_follow(words,
+                       "takes keys from one database to another; Ringhold keeps them on different shards");
+}
+
+void WriteTranslator::take_flush(bool is_of_all) {
+  std::erase_if(skipped_, [&](const SourceKey& key) { return is_of_all || key.first == database_; });
+  options_.databases.for_each([&](Database database) {
+    if (!is_of_all && database != target_) return;
+    batch_.add_clear(database, options_.slots);
+    has_written_ = true;
+  });
+}
+
+// RESTORE key ttl payload [REPLACE] [ABSTTL] ...
+Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
+  const std::string_view key = words[1];
+  if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
+  stop_skipping(key);
+  if (!is_wanted(key)) return {};
+  if (!target_) return add(words, key);
+  const UnixMs ttl = parse_int64(words[2]).value_or(-1);
+  const UnixMs base = place_of_option(words, 4, "absttl") < words.size() ? 0 : now;
+  if (ttl < 0 || ttl > std::numeric_limits<UnixMs>::max() - base) return take_unknown(words);
+  RestoredValue value;
+  if (const Result<void> read = read_dump(words[3], {.database = database_, .key = key}, value); !read)
+    return cannot_follow(words, "has a value that cannot be read: " + read.error().message);
+  if (value.misfit) return leave_out(key, *value.misfit, value.detail);
+  has_written_ = true;
+  if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
+  batch_.add_key(owner(key), {value.type, ttl == 0 ? kNoDeadline : base + ttl, 0, *target_}, key);
+  batch_.add_words(std::vector<std::string_view>(value.items.begin(), value.items.end()));
+  return {};
+}
+
+Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
+  const bool replaces = row.routing == Routing::kSplit || row.id == CommandId::kSet;
+  std::size_t wanted = 0;
+  for (const std::uint32_t at : keys_) {
+    if (options_.slots != nullptr && !(*options_.slots)[slot_of(words[at]).value]) return resharding_error();
+    if (replaces) stop_skipping(words[at]);
+    if (is_wanted(words[at])) ++wanted;
+  }
+  if (wanted == 0) return {};
+  if (wanted < keys_.size() && row.routing != Routing::kSplit) return take_partly_wanted(row, words);
+  has_written_ = has_written_ || !only_deletes(row);
+  if (row.routing == Routing::kSplit && keys_.size() > 1) return take_split(row, words);
+  if (Result<void> together = check_one_slot(row, words); !together) return together;
+  return add(words, words[keys_.front()]);
+}
+
+// MSET, DEL and UNLINK, key by key.
+Result<void> WriteTranslator::take_split(const CommandRow& row, Words words) {
+  for (const std::uint32_t at : keys_) {
+    if (!is_wanted(words[at])) continue;
+    const std::string_view one[] = {words.front(), words[at], only_deletes(row) ? "" : words[at + 1]};
+    if (Result<void> added = add(Words(one, only_deletes(row) ? 2 : 3), words[at]); !added) return added;
+  }
+  return {};
+}
+
+// It is dropped if it only reads the keys that are imported.
+Result<void> WriteTranslator::take_partly_wanted(const CommandRow& row, Words words) const {
+  const KeySpec& spec = row.keys;
+  const std::uint16_t later = spec.store_flags != 0 ? spec.store_flags : spec.second_flags;
+  for (const std::uint32_t at : keys_) {
+    const std::uint16_t flags = at == keys_.front() || later == 0 ? spec.flags : later;
+    if ((flags & kKeyRo) == 0 && is_wanted(words[at]))
+      return cannot_follow(words,
+                           "combines a key that is imported with one that --match or --skip leaves out");
+  }
+  return {};
+}
+
+Result<void> WriteTranslator::check_one_slot(const CommandRow& row, Words words) const {
+  const bool has_pattern = reads_by_pattern(row, words);
+  if (has_pattern && (options_.selection->has_match() || has_skipped_keys()))
+    return cannot_follow(words, "may read keys that --match or --skip leaves out");
+  if (!target_ || target_->is_whole() || options_.target->layout.topology == nullptr) return {};
+  const auto is_elsewhere = [&](std::uint32_t at) {
+    return slot_of(words[at]) != slot_of(words[keys_.front()]);
+  };
+  if (!has_pattern && std::none_of(keys_.begin() + 1, keys_.end(), is_elsewhere)) return {};
+  return cannot_follow(
+      words, fmt::format("has keys of several slots, so the application would get CROSSSLOT: import "
+                         "with --database {}=one-redis, and serve it by a proxy's --one-redis",
+                         database_));
+}
+
+Result<void> WriteTranslator::add(Words words, std::string_view key) {
+  if (!target_)
+    return cannot_follow(words,
+                         fmt::format("is in database {0}: give that a place, as in --database {0}=5, or say "
+                                     "--skip database",
+                                     database_));
+  const std::size_t shard = owner(key);
+  const std::uint64_t bytes_max = options_.target->shards[shard].info.value_bytes_max;
+  if (std::any_of(words.begin(), words.end(),
+                  [bytes_max](std::string_view word) { return word.size() > bytes_max; }))
+    return leave_out(key, Misfit::kTooLarge,
+                     fmt::format("a string or element may have {} at its shard", format_bytes(bytes_max)));
+  batch_.add_command(shard, *target_, words);
+  return {};
+}
+
+Result<void> WriteTranslator::leave_out(std::string_view key, Misfit reason, std::string_view detail) {
+  if (!is_taken_ || !is_wanted(key)) return {};
+  const std::string text =
+      fmt::format("key '{}' of database {} does not fit: {}", printable(key, 200), database_, detail);
+  if (!options_.selection->skips(reason))
+    return Error{fmt::format("{}; to import the rest, say --skip {}", text, misfit_name(reason))};
+  if (skipped_.size() >= limits::kMisfitsKeptMax)
+    return Error{
+        fmt::format("{}, and no more than {} can be left out", text, counted(skipped_.size(), "key"))};
+  if (++named_ <= limits::kMisfitsNamedMax) options_.progress->warn(text);
+  skipped_.emplace(database_, key);
+  if (target_) batch_.add_command(owner(key), *target_, std::array<std::string_view, 2>{"DEL", key});
+  return {};
+}
+
+}  // namespace ringhold::transfer
