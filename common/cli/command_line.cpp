@@ -38,6 +38,20 @@ struct CommandLine::Impl {
   CLI::App app;
   std::string config_path;
   std::vector<Setting> settings;
+  std::vector<std::string>* arguments = nullptr;
+
+  void take_arguments() const {
+    bool are_options_over = false;
+    for (const std::string& word : app.remaining()) {
+      if (are_options_over || word.size() < 2 || word.front() != '-') {
+        arguments->push_back(word);
+      } else if (word == "--") {
+        are_options_over = true;
+      } else {
+        throw CLI::ExtrasError({word});
+      }
+    }
+  }
 
   std::vector<std::string> names() const {
     std::vector<std::string> names;
@@ -139,12 +153,10 @@ void CommandLine::each(const std::string& name, const std::string& help,
 
 void CommandLine::arguments(const std::string& name, std::vector<std::string>& target,
                             const std::string& help) {
-  // As a vector, CLI11 would split a word in brackets at its commas.
-  const auto take = [&target](const std::string& word) { target.push_back(word); };
-  impl_->app.add_option_function<std::string>(name, take, help)
-      ->expected(0, CLI::detail::expected_max_vector_size)
-      ->trigger_on_parse()
-      ->type_name("");
+  // It is declared for --help alone: CLI11 would split a word in brackets at its commas.
+  impl_->app.add_option(name)->description(help)->expected(0)->type_name("");
+  impl_->app.allow_extras();
+  impl_->arguments = &target;
 }
 
 void CommandLine::text(const std::string& name, std::string& target, const std::string& help) {
@@ -217,6 +229,7 @@ void CommandLine::address(const std::string& name, std::optional<Address>& targe
 std::optional<int> CommandLine::parse(int argc, const char* const* argv) {
   try {
     impl_->app.parse(argc, argv);
+    if (impl_->arguments != nullptr) impl_->take_arguments();
   } catch (const CLI::CallForHelp&) {
     const std::string help = impl_->app.help();
     const int columns = terminal_columns();
