@@ -11,7 +11,7 @@ namespace ringhold {
 UvNetwork::UvNetwork(Loop& loop, std::shared_ptr<ProcessResources> resources, TlsContextPtr context,
                      NetTimeouts timeouts)
     : hub_(loop, std::move(resources), timeouts) {
-  context_ = std::move(context);  // null in a tool that neither connects nor listens
+  if (context != nullptr) use(std::move(context));  // a tool that neither connects nor listens has none
 }
 
 void UvNetwork::use(TlsContextPtr context) {
