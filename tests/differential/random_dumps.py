@@ -14,6 +14,12 @@ PAYLOADS = [
     b"\x02\x03\xc0\x03\x01a\x01b\n\x00+\x05I\xa6\x9a\x91\x1e\xf6",
     b"\x10\x13\x13\x00\x00\x00\x04\x00\x81f\x02\x81v\x02\x81g\x02\xc1,\x02\xff\n\x00\xbbI\xad\xb6\xb3z\x1d\xea",
     b"\x11\x1d\x1d\x00\x00\x00\x06\x00\x81b\x02\xdf\xfe\x02\x81a\x02\x831.5\x04\x81c\x02\x83inf\x04\xff\n\x00sV\xadl\xc2HJ\xd0",
+    # A stream with a deleted entry and a group.
+    bytes.fromhex(
+        "130110000000000000000100000000000000013e3e00000018000201010101018166020001020100010001817602040103010101dfff0281"
+        "7702040100010201dfff020201816702050181680206010801ff0203000101020003010167010181ffffffffffffffff00000a00766ca89d"
+        "f0a76c9f"
+    ),
 ]
 HEAD = b"#!lua name=lib\n"
 READ = b"redis.register_function{function_name='read', callback=function(k, a) return redis.call(a[1], k[1]) end, flags={'no-writes'}}\n"
