@@ -35,8 +35,8 @@ Id128 id_of_text(const std::string& text) {
 }
 
 // A single backup does not displace the archiver that follows the logs into the same archive.
-Id128 archive_id(const ObjectStore& store, bool follows) {
-  return id_of_text(store.location() + (follows ? "\nfollows" : "\nonce"));
+Id128 archive_id(const std::string& name, bool follows) {
+  return id_of_text(name + (follows ? "\nfollows" : "\nonce"));
 }
 
 // Returns the last error.
@@ -64,7 +64,7 @@ class Archiver {
         options_(options),
         layout_(std::move(layout)),
         run_{cluster, writer, progress} {
-    run_.claim = {.archive = archive_id(writer.store(), options.follows),
+    run_.claim = {.archive = archive_id(options.name.value_or(writer.store().location()), options.follows),
                   .token = tasks_.world().rng.next() | 1U,
                   .follows = options.follows};
     run_.no_snapshot = options.no_snapshot;

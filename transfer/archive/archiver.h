@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "transfer/base/progress.h"
 #include "transfer/cluster/cluster.h"
@@ -18,6 +19,8 @@ struct ArchiverOptions {
   // The archive serves an export, and is deleted: it is not read back, and the cluster does not count it as a
   // backup.
   bool is_temporary = false;
+  // For the shards, in place of the store's location. An archiver takes over from one of the same name.
+  std::optional<std::string> name;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
   std::function<bool()> is_stopping;  // one that follows then stores what it has, and returns
