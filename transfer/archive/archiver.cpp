@@ -394,8 +394,8 @@ Result<void> release_claims(Cluster& cluster, ObjectStore& store) {
   const Result<Layout> layout = cluster.layout();
   if (!layout) return layout.error();
   return tell_shards(cluster, layout->shards,
-                     {{.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store, true)},
-                      {.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store, false)}});
+                     {{.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store.location(), true)},
+                      {.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store.location(), false)}});
 }
 
 }  // namespace ringhold::transfer
