@@ -208,6 +208,8 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
 
 // Decides which certificate is shown, if the command line names none. An error if that one cannot be used.
 Result<void> choose_certificate(ClientOptions& options, const Settings& settings, const Words& words) {
+  // After the loss of all machines there may be an archive, and no certificates yet.
+  if (words.transfer && reads_only_archive(words.command)) return {};
   if (options.wants_password()) {
     drop_missing_certificate(options, settings);
   } else if (words.transfer && !has_option(words, "--cert") && !has_option(words, "--key")) {

@@ -26,6 +26,13 @@ bool is_transfer(std::span<const std::string> words, bool lacks_last_word) {
   return !parse_int64(words[2]) || words[1].starts_with("--") || is_among(kOwnValuedOptions, words[1]);
 }
 
+bool reads_only_archive(std::span<const std::string> words) {
+  return std::any_of(words.begin(), words.end(), [&verb = words.front()](std::string_view word) {
+    return verb == "backup" ? word == "list" || word == "check"
+                            : verb == "export" && word.substr(0, word.find('=')) == "--from";
+  });
+}
+
 TransferWords sort_transfer_words(std::span<const std::string> words) {
   TransferWords sorted;
   std::size_t i = 0;

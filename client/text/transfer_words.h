@@ -14,6 +14,9 @@ inline constexpr std::string_view kTransferVerbs[] = {"backup", "export", "impor
 // `lacks_last_word`: one more will be read from standard input (-x).
 bool is_transfer(std::span<const std::string> words, bool lacks_last_word = false);
 
+// `backup list`, `backup check` and `export --from` read only an archive. Precondition: is_transfer(words).
+bool reads_only_archive(std::span<const std::string> words);
+
 struct TransferWords {
   std::vector<std::string> own;     // the client's options that say how to connect, with their values
   std::vector<std::string> passed;  // all other words, in their order

@@ -103,10 +103,12 @@ def the_certificate_of_the_role_admin_is_the_default():
 
 
 @case()
-def help_needs_no_certificates():
+def help_and_archives_need_no_certificates():
     client = Client()
     (client.folder.parent / "etc" / "ringhold").mkdir(parents=True)
     assert client.run("backup", "dir").returncode == 1
+    for words in (["backup", "list", "dir"], ["backup", "check", "dir"], ["export", "dump.rdb", "--from", "dir"]):
+        assert client.hands_over(*words)["words"][-2:] == words[-2:]
     for words in (["backup", "--help"], ["backup", "-h"], ["--user", "joe", "backup", "dir", "--help"]):
         assert client.hands_over(*words, RINGHOLD_ADDR="nonsense")["words"] == ["backup", "--help"]
     offered = client.run("--complete", "").stdout.split()
