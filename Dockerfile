@@ -1,4 +1,4 @@
-# One image with the two servers and the client; docker-compose.yml makes a cluster of it, docs/containers.md tells the rest.
+# One image with the two servers, the client and ringhold-transfer; docker-compose.yml makes a cluster of it, docs/containers.md tells the rest.
 # For the classic builder and BuildKit alike, so neither may be taken for granted: no cache mounts, no here-documents.
 ARG BASE=debian:bookworm-slim
 
@@ -11,8 +11,8 @@ RUN source scripts/install.sh && require_packages "the build" "${RINGHOLD_BUILD_
 COPY . .
 # What the final image has to install is read off the binaries, so that it is written down nowhere.
 RUN root=$PWD; source scripts/install.sh && source scripts/build.sh && \
-    configure release -DRINGHOLD_TESTS=OFF && compile release ringhold ringhold-proxy ringhold-dataserver && \
-    install -D --strip --target-directory=/out/bin build/bin/ringhold build/bin/ringhold-proxy build/bin/ringhold-dataserver && \
+    configure release -DRINGHOLD_TESTS=OFF && compile release ringhold ringhold-transfer ringhold-proxy ringhold-dataserver && \
+    install -D --strip --target-directory=/out/bin build/bin/ringhold build/bin/ringhold-{transfer,proxy,dataserver} && \
     runtime_packages /out/bin/* >/out/packages && \
     install -m 755 certs/make-certs containers/prepare /out/bin/
 
@@ -21,13 +21,13 @@ LABEL org.opencontainers.image.title="Ringhold" \
       org.opencontainers.image.description="A Redis-compatible, TLS-only, in-memory key-value cluster" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /out/packages /usr/share/ringhold/packages
-# openssl is for make-certs.
+# openssl is for make-certs, ca-certificates for backups to S3.
 RUN apt-get update && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openssl $(cat /usr/share/ringhold/packages) && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openssl ca-certificates $(cat /usr/share/ringhold/packages) && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log && \
     groupadd --gid 10001 ringhold && \
     useradd --uid 10001 --gid ringhold --home-dir /ringhold --no-create-home --shell /usr/sbin/nologin ringhold && \
-    install -d -o ringhold -g ringhold -m 700 /ringhold/certs /ringhold/data
+    install -d -o ringhold -g ringhold -m 700 /ringhold/certs /ringhold/admin-certs /ringhold/data /ringhold/backups
 COPY LICENSE /usr/share/doc/ringhold/LICENSE
 COPY --from=build /out/bin/ /usr/local/bin/
 # The programs look for certs/server.crt and its like from here.

@@ -55,6 +55,7 @@ services:
       - ./certs:/host/certs:z
       - ./containers:/host/containers:z
       - certs:/ringhold/certs
+      - admin-certs:/ringhold/admin-certs
 
   dataserver1:
     <<: *dataserver
@@ -119,8 +120,27 @@ services:
               --advertise, "127.0.0.1:${RINGHOLD_PORT_2:-9444}"]
     ports: ["127.0.0.1:${RINGHOLD_PORT_2:-9444}:9443"]
 
+  # Archives every write: `docker-compose --profile backup up -d`. The archive is in the volume `backups`, or in the bucket that
+  # RINGHOLD_BACKUP_TO names. `docker-compose run --rm backup ringhold restore ...` runs the other commands with the same files.
+  backup:
+    <<: *ringhold
+    profiles: [backup]
+    command: [ringhold, backup, "${RINGHOLD_BACKUP_TO:-backups}", --follow, --keep, "${RINGHOLD_BACKUP_KEEP:-7d}", --work-dir, data]
+    # Those without a value are taken from the host, if they are set there.
+    environment: ["RINGHOLD_ADDR=proxy-1:9443", TMPDIR=/ringhold/data,
+                  AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL]
+    volumes: ["admin-certs:/ringhold/certs:ro", "backups:/ringhold/backups", "backup-work:/ringhold/data"]
+    restart: unless-stopped
+    # It serves nothing; `ringhold status` shows the age of the archive.
+    healthcheck:
+      disable: true
+    depends_on: [proxy-1]
+
 volumes:
   certs:
+  admin-certs:
+  backups:
+  backup-work:
   data1:
   data2:
   data3:

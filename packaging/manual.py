@@ -17,6 +17,8 @@ from pathlib import Path
 ROW = re.compile(r"^  (?P<names>-[^\s,=]+(?:, ?-[^\s,=]+)*(?:=\S*)?)(?P<placeholder> [A-Z|]+(?=\s))?\s*(?P<help>.*)$")
 # The values of an option, at the end of what it means: "(auto, always, never)", ": debug, info or off".
 CHOICES = re.compile(r"\(((?:[\w-]+, )+[\w-]+)\)$|: ((?:\w+, )+\w+(?: or \w+)?)$")
+# A line of the client's help with a verb that has a --help of its own: "ringhold backup DIR".
+VERB = re.compile(r"^ringhold ([a-z]+) ", re.MULTILINE)
 PLAIN = {"LC_ALL": "C.UTF-8", "XDG_CONFIG_HOME": "/nonexistent"}  # nothing of whoever runs this
 
 
@@ -40,6 +42,7 @@ class Program:
     usage: str = ""
     paragraphs: list[str] = field(default_factory=list)
     options: list[Option] = field(default_factory=list)
+    verbs: dict[str, str] = field(default_factory=dict)  # each with its help
 
     @property
     def name(self) -> str:
@@ -85,7 +88,20 @@ def read_program(path: Path, root: str) -> Program:
         elif line != "Options:":
             prose.append(line)
     program.paragraphs = [part.strip("\n") for part in re.split(r"\n{2,}", "\n".join(prose)) if part.strip()]
+    if program.name == "ringhold":
+        program.verbs = {verb: read_verb(path, verb) for verb in VERB.findall(text)}
     return program
+
+
+def read_verb(path: Path, verb: str) -> str:
+    said = ask(path, verb, "--help")
+    if said.returncode != 0:
+        raise SystemExit(f"{path} {verb} --help failed: {said.stderr}")
+    return said.stdout
+
+
+def options_of_verb(text: str) -> str:
+    return " ".join(dict.fromkeys(re.findall(r"^ +(?:-\w, ?)?(--[\w-]+)", text, re.MULTILINE)))
 
 
 # --- The man page ---
@@ -126,6 +142,7 @@ def man_page(program: Program, others: list[str]) -> str:
             *map(man_paragraph, program.paragraphs),
             ".SH OPTIONS\n",
             *map(man_option, program.options),
+            *(f".SH RINGHOLD {verb.upper()}\n.nf\n{roff(text)}.fi\n" for verb, text in program.verbs.items()),
             f".SH SEE ALSO\n{see}\n.PP\nThe pages in /usr/share/doc/ringhold.\n",
         ]
     )
@@ -141,7 +158,7 @@ BASH = """\
   if [[ $word == = ]]; then word=""; elif [[ $before == = ]]; then before=${{COMP_WORDS[COMP_CWORD - 2]}}; fi
   case $before in
 {cases}  esac
-  if [[ $word == -* ]]; then
+{first}  if [[ $word == -* ]]; then
     mapfile -t COMPREPLY < <(compgen -W "{options}" -- "$word")
     return
   fi
@@ -151,8 +168,8 @@ complete -o filenames -F {function} {name}
 BASH_FILES = """\
   mapfile -t COMPREPLY < <(compgen -f -- "$word")
 """
-# The client knows the commands, and what may follow each of them.
-BASH_COMMANDS = """\
+# Finds the first word that is no option. A verb there is followed by its own options, and by files.
+BASH_VERBS = """\
   local at=1
   while [[ $at -lt $COMP_CWORD && ${{COMP_WORDS[at]}} == -* ]]; do
     if [[ ${{COMP_WORDS[at + 1]}} == = ]]; then
@@ -164,8 +181,22 @@ BASH_COMMANDS = """\
       esac
     fi
   done
-  local typed="${{COMP_WORDS[*]:at:COMP_CWORD - at + 1}}"
-  mapfile -t COMPREPLY < <("${{COMP_WORDS[0]}}" --complete "$typed" 2>/dev/null)
+  local own=""
+  case ${{COMP_WORDS[at]}} in
+{verbs}  esac
+  if [[ $own && $at -lt $COMP_CWORD ]]; then
+    if [[ $word == -* ]]; then
+      mapfile -t COMPREPLY < <(compgen -W "$own" -- "$word")
+    else
+      mapfile -t COMPREPLY < <(compgen -f -- "$word")
+    fi
+    return
+  fi
+"""
+# The client knows the commands, and what may follow each of them.
+BASH_COMMANDS = """\
+  local typed="${COMP_WORDS[*]:at:COMP_CWORD - at + 1}"
+  mapfile -t COMPREPLY < <("${COMP_WORDS[0]}" --complete "$typed" 2>/dev/null)
 """
 
 
@@ -185,8 +216,9 @@ def bash_completion(program: Program) -> str:
         f'    {names}) mapfile -t COMPREPLY < <(compgen {words} -- "$word"); return ;;\n' for names, words in [*kinds, (all_valued, "-f")]
     )
     names = " ".join(name for option in program.options for name in option.names)
-    rest = BASH_COMMANDS.format(valued=all_valued) if knows_commands(program) else BASH_FILES
-    return BASH.format(name=program.name, function=function_name(program), cases=cases, options=names, rest=rest)
+    verbs = "".join(f'    {verb}) own="{options_of_verb(text)}" ;;\n' for verb, text in program.verbs.items())
+    first, rest = (BASH_VERBS.format(valued=all_valued, verbs=verbs), BASH_COMMANDS) if knows_commands(program) else ("", BASH_FILES)
+    return BASH.format(name=program.name, function=function_name(program), cases=cases, first=first, options=names, rest=rest)
 
 
 def zsh_option(option: Option) -> str:
@@ -208,6 +240,14 @@ def zsh_completion(program: Program) -> str:
         rest = f"  '*::command:{function}_words'"
         lines += [
             f"{function}_words() {{",
+            "  local own",
+            "  case $words[1] in",
+            *(f'    {verb}) own="{options_of_verb(text)}" ;;' for verb, text in program.verbs.items()),
+            "  esac",
+            "  if [[ -n $own && $CURRENT -gt 1 ]]; then",
+            "    if [[ $PREFIX == -* ]]; then compadd -- ${=own}; else _files; fi",
+            "    return",
+            "  fi",
             f'  compadd -- ${{(f)"$({program.name} --complete "${{(j: :)words[1,CURRENT]}}" 2>/dev/null)"}}',
             "}",
         ]

@@ -37,7 +37,7 @@ def dockerfile():
 def services():
     compose = compose_file()
     assert {key for key in compose if not key.startswith("x-")} == TOP_LEVEL
-    assert set(compose["services"]) == {"certificates", *PROXIES, *SERVERS, *MORE}
+    assert set(compose["services"]) == {"certificates", "backup", *PROXIES, *SERVERS, *MORE}
     for name, service in compose["services"].items():
         assert (service["image"], service["build"]) == ("ringhold:latest", "."), name
         assert service["read_only"] and service["cap_drop"] == ["ALL"] and not service.get("privileged"), name
@@ -73,11 +73,24 @@ def keys_stay_where_they_belong():
     for name in (*PROXIES, *SERVERS, *MORE):
         mounts = dict(volume.split(":", 1) for volume in services[name]["volumes"])
         assert "./certs" not in mounts, f"{name} would see the CA's key"
+        assert "admin-certs" not in mounts, f"{name} would see the key of the role admin"
         assert mounts["certs"].endswith(":ro"), mounts
     for name in PROXIES:
         mounts = [volume.split(":")[0] for volume in services[name]["volumes"]]
         assert "./containers" in mounts, "a file that is mounted by itself cannot be replaced"
     assert (ROOT / "containers").is_dir()
+
+
+@case()
+def the_backup_runs_on_demand_and_as_admin():
+    compose = compose_file()
+    backup = compose["services"]["backup"]
+    assert backup["profiles"] == ["backup"] and backup["command"][:2] == ["ringhold", "backup"] and "--follow" in backup["command"]
+    mounts = dict(volume.split(":")[:2] for volume in backup["volumes"])
+    assert mounts["admin-certs"] == "/ringhold/certs" and set(mounts) < set(compose["volumes"]), mounts
+    # A volume belongs to the image's user only if the image has its folder.
+    folders = re.search(r"install -d -o ringhold .*", dockerfile()).group().split()
+    assert {*mounts.values(), "/ringhold/admin-certs"} <= set(folders), folders
 
 
 @case()
@@ -123,7 +136,7 @@ def one_list_of_packages():
     build, final = dockerfile().split("FROM ${BASE}\n")
     assert "apt-get" not in build and '"${RINGHOLD_BUILD_PACKAGES[@]}"' in build
     installed = re.search(r"--no-install-recommends (.*?) &&", final).group(1)
-    assert installed == "openssl $(cat /usr/share/ringhold/packages)", installed
+    assert installed == "openssl ca-certificates $(cat /usr/share/ringhold/packages)", installed
 
 
 @case()
@@ -147,7 +160,7 @@ class Prepared:
     """The folders that containers/prepare works on."""
 
     def __init__(self):
-        self.certs, self.containers, self.node = (workspace.new_folder(name) for name in ("host", "containers", "node"))
+        self.certs, self.containers, self.node, self.admin = (workspace.new_folder(name) for name in ("host", "containers", "node", "admin"))
         (self.containers / "servers.example.json").write_text("example\n")
 
     def run(self):
@@ -156,6 +169,7 @@ class Prepared:
             "RINGHOLD_HOST_CERTS": str(self.certs),
             "RINGHOLD_HOST_CONTAINERS": str(self.containers),
             "RINGHOLD_NODE_CERTS": str(self.node),
+            "RINGHOLD_ADMIN_CERTS": str(self.admin),
             "RINGHOLD_NODE_OWNER": f"{os.getuid()}:{os.getgid()}",
         }
         result = run([ROOT / "containers" / "prepare"], env=env)
@@ -170,6 +184,8 @@ def prepare_hands_the_servers_their_share():
     assert set(first) == {"ca.crt", "server.crt", "server.key", "client.crt", "client.key"}
     assert all(content == (place.certs / name).read_bytes() for name, (_, content) in first.items())
     assert all(stat.S_IMODE((place.node / f"{who}.key").stat().st_mode) == 0o400 for who in ("server", "client"))
+    modes = {path.name: stat.S_IMODE(path.stat().st_mode) for path in place.admin.iterdir()}
+    assert modes == {"ca.crt": 0o444, "admin.crt": 0o444, "admin.key": 0o400}, modes
     assert (place.containers / "servers.json").read_text() == "example\n"
     assert stat.S_IMODE((place.containers / "servers.json").stat().st_mode) == 0o644
 

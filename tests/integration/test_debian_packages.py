@@ -19,7 +19,7 @@ ROOT = workspace.ROOT
 BUILD = workspace.BIN.parent
 PACKAGES = ("ringhold-server", "ringhold-tools", "libringhold-dev", "ringhold-dbgsym")
 SETTINGS = ("proxy.toml", "dataserver-a.toml", "servers.json")
-PROGRAMS = ("ringhold", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs")
+PROGRAMS = ("ringhold", "ringhold-transfer", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs")
 PLAIN = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_CERTS": "", "RINGHOLD_PASSWORD": ""}
 
 
@@ -75,9 +75,10 @@ def fields_of_the_packages():
         assert owners == {"root/root"}, owners
     server = fields("ringhold-server")
     assert f"ringhold-tools (= {server['Version']})" in server["Depends"] and "adduser" in server["Depends"], server
-    for package, libraries in (("ringhold-server", ("libssl3", "libuv1", "libjemalloc2")), ("ringhold-tools", ("libssl3", "openssl"))):
+    for package, libraries in (("ringhold-server", ("libssl3", "libuv1", "libjemalloc2")), ("ringhold-tools", ("libssl3", "libcurl4"))):
         for library in libraries:
             assert re.search(rf"\b{library}", fields(package)["Depends"]), (package, library)
+    assert {"openssl", "ca-certificates"} <= set(fields("ringhold-tools")["Depends"].split(", ")) and "curl" not in server["Depends"]
     # None of them makes another one necessary for who wants a client only.
     assert "ringhold-server" not in fields("ringhold-tools")["Depends"]
     assert fields("libringhold-dev")["Depends"] == "libssl-dev"
@@ -123,13 +124,14 @@ def units():
             assert f"\n{line}\n" in text, f"{name} lacks {line}"
         # A cache asks for more time as long as its last backup grows; a limit of our own would only be in its way.
         assert "TimeoutStopSec" not in text
+    assert (unpacked() / "etc" / "ringhold" / "backup.env").stat().st_mode & 0o077 == 0, "it gets the keys of a bucket"
     if not shutil.which("systemd-analyze"):
         raise Skip("needs systemd-analyze")
     # In / the programs are missing, and the manual: only what is wrong with the units themselves counts.
-    for name in ("ringhold-proxy.service", "ringhold-dataserver@a.service"):
+    for name in ("ringhold-proxy.service", "ringhold-dataserver@a.service", "ringhold-backup.service"):
         copy = workspace.new_folder("units") / name
         text = (folder / name.replace("@a", "@")).read_text()
-        copy.write_text(re.sub(r"^Documentation=.*\n", "", text, flags=re.MULTILINE).replace("=/usr/bin/ringhold-", f"={workspace.BIN}/ringhold-"))
+        copy.write_text(re.sub(r"^Documentation=.*\n", "", text, flags=re.MULTILINE).replace("=/usr/bin/ringhold", f"={workspace.BIN}/ringhold"))
         result = run(["systemd-analyze", "verify", "--man=no", copy])
         assert result.returncode == 0 and name not in result.stderr, result.stderr
         rating = run(["systemd-analyze", "security", "--offline=true", "--no-pager", "--threshold=15", copy])
@@ -168,6 +170,8 @@ def a_cluster_of_one_machine():
     assert must(bin_folder / "ringhold", "-p", first, "GET", "greeting", env=PLAIN) == "\n", "the second address has databases of its own"
     admin = ["--cert", certs / "admin.crt", "--key", certs / "admin.key"]
     must(bin_folder / "ringhold", *admin, "cluster", "apply", etc / "servers.json", env=PLAIN)
+    must(bin_folder / "ringhold", "backup", folder / "archive", env=PLAIN)
+    assert "backup: the newest is" in must(bin_folder / "ringhold", "status", env=PLAIN)
     proxy.stop()
     dataserver.stop()
     assert (unpacked() / "var" / "lib" / "ringhold" / "a" / "data").is_dir()
@@ -189,6 +193,8 @@ def manual_and_completion():
             assert re.search(rf"{option}\b", bash.read_text()) and re.search(rf"{option}\b", zsh), f"the completion of {name} lacks {option}"
         assert str(unpacked()) not in page + zsh and "certs/make-certs" not in page, f"the page of {name} names another place"
         must("bash", "-n", bash)
+    page = gzip.decompress((share / "man" / "man1" / "ringhold.1.gz").read_bytes()).decode()
+    assert ".SH RINGHOLD BACKUP" in page and r"\-\-dry\-run" in page
 
 
 def tab(line):
@@ -213,6 +219,8 @@ def completion_in_bash():
     assert {"set", "setex", "setnx"} <= set(tab("ringhold set"))
     assert tab("ringhold --addr localhost:9443 --json SET k v N") == ["NX"]
     assert tab("ringhold -n 3 --timeout=5s cluster pla") == ["plan"]
+    assert tab("ringhold -p 1 impo") == ["import"] and tab("ringhold backup dir --fo") == ["--follow"]
+    assert tab(f"ringhold restore {unpacked()}/et") == [str(unpacked() / "etc")]
     assert tab("ringhold-dataserver --eviction v") == ["volatile"]
     assert str(unpacked() / "etc" / "ringhold" / "proxy.toml") in tab(f"ringhold-proxy --config {unpacked()}/etc/ringhold/")
 
@@ -305,6 +313,7 @@ def from_install_to_purge_on_a_fresh_system():
         certificates_may_be_older_than_the_user_of_the_servers(system)
         one_machine(system)
         another_shard_with_its_data_elsewhere(system)
+        the_continuous_backup_undoes_a_flushall(system)
         system.shell(f"systemctl restart {SERVICES}")
         all_keys_are_there(system)
     with system.booted():
@@ -321,7 +330,7 @@ def documented(heading):
 
 def our_files(system):
     """Without the keys, the packages themselves, and the pages that man has cached."""
-    others = "-path '/srv/*' -o -path '/var/lib/ringhold/*/*' -o -path /var/cache/man"
+    others = "-path '/srv/*' -o -path '/var/lib/ringhold/*/*' -o -path '/var/lib/ringhold-backup/*' -o -path /var/cache/man"
     return set(system.shell(rf"find / -xdev \( {others} \) -prune -o -path '*ringhold*' -print").split())
 
 
@@ -366,6 +375,18 @@ def another_shard_with_its_data_elsewhere(system):
     all_keys_are_there(system)
 
 
+def the_continuous_backup_undoes_a_flushall(system):
+    assert system.attempt("systemctl is-enabled ringhold-backup").stdout.strip() == "disabled"
+    assert "use sudo" in system.attempt("runuser -u joe ringhold backup /tmp/archive").stderr
+    system.shell(documented("Continuous backup"))
+    eventually(lambda: "follows every write" in system.shell("ringhold status"), "the archive follows", 60, 0.5)
+    assert "ringhold" in system.shell("cat /proc/$(systemctl show --value --property=MainPID ringhold-backup)/comm")
+    system.shell("ringhold FLUSHALL")
+    restore = "ringhold restore /var/lib/ringhold-backup --to before-flush --replace"
+    eventually(lambda: system.attempt(restore).returncode == 0, "the archive has the flush", 60, 2)
+    all_keys_are_there(system)
+
+
 def an_upgrade_keeps_the_settings(system):
     system.shell("""echo 'max-memory = "1gb"' >>/etc/ringhold/dataserver-a.toml""")
     settings = "cd /etc/ringhold; stat -c '%n %U:%G %a' . *.* certs/*; md5sum *.* certs/*.*"
@@ -394,7 +415,7 @@ def purge_keeps_keys_and_certificates(system):
     assert "kept /var/lib/ringhold" in said and "kept /etc/ringhold/certs" in said, said
     drop_in = "/etc/systemd/system/ringhold-dataserver@b.service.d"
     added = {"/etc/ringhold", "/etc/ringhold/dataserver-b.toml", drop_in, f"{drop_in}/override.conf"}
-    data = {"/var/lib/ringhold", "/var/lib/ringhold/a", "/var/lib/ringhold/b"}
+    data = {"/var/lib/ringhold", "/var/lib/ringhold/a", "/var/lib/ringhold/b", "/var/lib/ringhold-backup"}
     assert our_files(system) == {"/etc/ringhold/certs", *certificates, *added, *data}, our_files(system)
     system.shell(f"apt install /srv/later/ringhold-*.deb; systemctl start {SERVICES}")
     all_keys_are_there(system)
