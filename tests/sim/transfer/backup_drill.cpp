@@ -206,8 +206,8 @@ class BackupDrill {
     transfer::Request request = archive_request(Verb::kRestore);
     INVARIANT(request.load.selection.add_databases("1,1=5").ok());
     clerk_.start(request);
-    const std::int64_t turns = rng_.between(1, 3);
-    if (!clerk_.run_until([&] { return clerk_.loading_turns() >= turns; }))
+    const Slot slot = slot_of(ledger_.folios().back().tag, Database{5});
+    if (!clerk_.run_until([&] { return !site_.holder_of(slot).empty(); }))
       site_.fail("a restore of one database does not begin: " + clerk_.error());
     clerk_.kill();
     const UnixMs middle = site_.now() + slack_ms_;

@@ -54,7 +54,8 @@ Words draw_change(const Folio& folio, SimRng& rng, const std::string& number, Un
     case 8:
       return {"DEL", folio.key("guest")};
     case 9:
-      return {"PEXPIREAT", folio.key(rng.one_in(2) ? "text" : "ranks"), std::to_string(now + kFarDeadlineMs)};
+      return {"PEXPIREAT", folio.key(rng.one_in(2) ? "text" : "ranks"),
+              std::to_string(draw_far_deadline(rng, now))};
     case 10:
       return {"SET", folio.key("brief"), number, "PXAT", std::to_string(now + rng.between(1, 500))};
     default:

@@ -34,7 +34,7 @@ struct Folio {
   std::string tag;  // "{3}"
 };
 
-// In databases 0, 1 and 2.
+// The last two are in databases 2 and 1, the others in 0.
 std::vector<Folio> make_folios(SimRng& rng);
 
 }  // namespace ringhold::sim

@@ -48,6 +48,7 @@ Ledger::Ledger(std::uint64_t seed)
       rest_us_max_(rng_.between(60'000, 250'000)) {}
 
 void Ledger::start(Site& site, Visitors& writers) {
+  slots_move_ = site.plan().edit_interval_ms > 0;
   for (std::size_t index = 0; index < folios_.size(); ++index)
     writers.add([this, &site, index](Visitors::Visitor& writer) { write(site, index, writer); });
 }
@@ -55,14 +56,14 @@ void Ledger::start(Site& site, Visitors& writers) {
 void Ledger::close(Site& site) {
   is_closing_ = true;
   const auto is_known = [this] {
-    return std::none_of(histories_.begin(), histories_.end(), [](const History& h) { return h.is_pending; });
+    return std::none_of(histories_.begin(), histories_.end(),
+                        [](const History& h) { return h.is_pending || h.steps.size() == 1; });
   };
   if (!site.world().run_until(is_known, std::chrono::seconds(20)))
     site.fail("a writer does not get on, long after the last fault");
 }
 
 void Ledger::write(Site& site, std::size_t index, Visitors::Visitor& writer) {
-  if (is_closing_ && !histories_[index].is_pending) return;
   const Folio& folio = folios_[index];
   const Words count = {"STRLEN", folio.counter()};
   const auto then = [this, &site, index, &writer](const Talker::Replies& replies) {
@@ -73,7 +74,7 @@ void Ledger::write(Site& site, std::size_t index, Visitors::Visitor& writer) {
     if (found + (history.is_pending ? 2 : 1) != history.steps.size())
       return site.fail(fmt::format("{} has had {} steps, of {} that were sent", folios_[index].tag, found,
                                    history.steps.size() - 1));
-    if (!history.is_pending && !is_closing_) add_step(site, index);
+    if (!history.is_pending && (!is_closing_ || found == 0)) add_step(site, index);
     if (history.is_pending) send_step(site, index, writer);
   };
   writer.ask({{"UNWATCH"},
@@ -141,6 +142,7 @@ void Ledger::confirm_step(std::size_t index, const ReplyValue& pool, UnixMs now)
 }
 
 std::string Ledger::judge(KeyContents keys, const CutBounds& bounds, DatabaseSet databases) const {
+  if (slots_move_) keys = with_drawn_deadlines(std::move(keys));
   std::vector<std::size_t> counts(folios_.size());
   for (std::size_t index = 0; index < folios_.size(); ++index) {
     const Folio& folio = folios_[index];

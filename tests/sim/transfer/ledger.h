@@ -27,7 +27,7 @@ class Ledger {
 
   const std::vector<Folio>& folios() const { return folios_; }
   void start(Site& site, Visitors& writers);
-  // Waits until the outcome of each step is known.
+  // Waits until each folio has keys, and the outcome of each step is known.
   void close(Site& site);
 
   // Why the keys of these databases are no such cut; empty if they are. Precondition: it is closed.
@@ -60,6 +60,7 @@ class Ledger {
   PlainStore model_;
   std::int64_t rest_us_max_;
   bool is_closing_ = false;
+  bool slots_move_ = false;
 };
 
 }  // namespace ringhold::sim

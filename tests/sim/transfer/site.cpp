@@ -13,6 +13,14 @@ namespace {
 
 constexpr auto kSiteSettleBound = std::chrono::seconds(20);
 
+constexpr UnixMs kFarDeadlineMs = 1000LL * 24 * 3600 * 1000;
+constexpr UnixMs kDeadlineStepMs = 60'000;
+
+// In the middle of its minute, and not at a whole second.
+UnixMs nearest_far_deadline(UnixMs time) {
+  return time - time % kDeadlineStepMs + 30'777;
+}
+
 // A cache, or a replica that thinks so.
 bool is_leading(const SimServer& server, const Plan& plan) {
   if (server.program == nullptr) return false;
@@ -21,6 +29,17 @@ bool is_leading(const SimServer& server, const Plan& plan) {
 }
 
 }  // namespace
+
+UnixMs draw_far_deadline(SimRng& rng, UnixMs now) {
+  return nearest_far_deadline(now + kFarDeadlineMs + rng.between(0, 1000) * kDeadlineStepMs);
+}
+
+KeyContents with_drawn_deadlines(KeyContents contents) {
+  for (auto& [key, content] : contents) {
+    if (content.deadline != kNoDeadline) content.deadline = nearest_far_deadline(content.deadline);
+  }
+  return contents;
+}
 
 KeyContents lasting(KeyContents contents, UnixMs now) {
   std::erase_if(contents, [now](const auto& key) {
@@ -164,7 +183,8 @@ KeyContents Site::contents() {
     }
     all.merge(own);
   }
-  return lasting(std::move(all), now());
+  all = lasting(std::move(all), now());
+  return plan_.edit_interval_ms > 0 ? with_drawn_deadlines(std::move(all)) : all;
 }
 
 void Site::expect(const KeyContents& wanted, const std::string& when) {

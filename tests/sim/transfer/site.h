@@ -15,8 +15,11 @@
 
 namespace ringhold::sim {
 
-// Deadlines are either within seconds, or this far away.
-inline constexpr UnixMs kFarDeadlineMs = 1000LL * 24 * 3600 * 1000;
+// Deadlines are either within seconds, or years away and whole minutes apart.
+UnixMs draw_far_deadline(SimRng& rng, UnixMs now);
+// A key that moves keeps its time to live, so its deadline changes by the difference of two clocks. This
+// undoes that.
+KeyContents with_drawn_deadlines(KeyContents contents);
 // Without the keys that expire within seconds: clocks decide whether those are there.
 KeyContents lasting(KeyContents contents, UnixMs now);
 
