@@ -139,7 +139,7 @@ class SourceLoad {
       if (Result<void> allowed = LoadRun::check_existing(target_, options_); !allowed) return allowed;
     }
     Result<FunctionPlan> plan = plan_functions(cluster_, contents_.libraries, request_.existing,
-                                               opened_.complete && !request_.selection.is_partial());
+                                               opened_.complete && !selection().is_partial());
     if (!plan) return plan.error();
     functions_ = std::move(*plan);
     options_.spec.has_functions = !functions_.is_empty();
