@@ -21,8 +21,6 @@ struct ArchiverOptions {
   bool is_temporary = false;
   // For the shards, in place of the store's location. An archiver takes over from one of the same name.
   std::optional<std::string> name;
-  // For the shards, in place of the store's location. An archiver takes over from one of the same name.
-  std::optional<std::string> name;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
   std::function<bool()> is_stopping;  // one that follows then stores what it has, and returns

@@ -124,7 +124,6 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
     const Result<Archived> archived = archive(context.cluster, **store, context.progress,
                                               {.is_temporary = true,
                                                .name = "export " + request.places.front(),
-                                               .name = "export " + request.places.front(),
                                                .is_stopping = [] { return false; }});
     if (!archived) return archived.error();
   }
