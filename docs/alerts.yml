@@ -122,7 +122,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The archive that should get every write is {{ $value | humanizeDuration }} behind. Newer writes are in no backup.
-          description: See whether `ringhold backup --follow` still runs, and what it reports. Started again, it catches up from the shards' logs.
+          description: See whether `ringhold backup --follow` still runs, and what it reports. Started again, it catches up; `ringhold backup DEST --abort` ends it for good.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#the-age-of-backups
 
       - alert: RingholdNewestBackupOld

@@ -11,6 +11,7 @@
 #include "cluster/admin/member_commands.h"
 #include "cluster/upstream/script_texts.h"
 #include "cluster/upstream/upstream_metrics.h"
+#include "common/base/text.h"
 #include "common/process/metrics_text.h"
 #include "common/process/standalone.h"
 #include "proxy/worker.h"
@@ -56,6 +57,12 @@ bool shows_keys(const CommandRow& row, std::span<const std::string_view> args) {
   return row.id == CommandId::kClusterStatus || row.id == CommandId::kMemoryStats;
 }
 
+// The section of INFO that has the age of the newest backup, if it is asked for by name.
+bool shows_backup(const CommandRow& row, std::span<const std::string_view> args) {
+  const auto is_ours = [](std::string_view section) { return equals_ignore_case(section, "ringhold"); };
+  return row.id == CommandId::kInfo && std::any_of(args.begin(), args.end(), is_ours);
+}
+
 }  // namespace
 
 void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
@@ -96,7 +103,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     ReplyWriter writer = replies_.write();
     ClusterCommandContext context = cluster_context(row, args, writer);
     execute_cluster_command(context);
-  } else if (shows_keys(row, args)) {
+  } else if (shows_keys(row, args) || shows_backup(row, args)) {
     ask_for_status(question(row, args));
   } else {
     gather_and_answer(question(row, args));
