@@ -63,6 +63,18 @@ std::optional<Report> report_if_finished(const Target& target, const LoadRequest
   return std::nullopt;
 }
 
+// A copy takes minutes, and clients write as soon as an import is finished.
+bool has_import_ended_since(const Target& before, const Target& now) {
+  const auto ended_run = [](const TargetShard& shard) {
+    const std::optional<LoadJob>& job = shard.status.job;
+    return job && job->spec.has_commands && !job->is_open() ? job->spec.run : 0;
+  };
+  std::set<std::uint64_t> known = {0};
+  for (const TargetShard& shard : before.shards) known.insert(ended_run(shard));
+  return std::any_of(now.shards.begin(), now.shards.end(),
+                     [&](const TargetShard& shard) { return !known.contains(ended_run(shard)); });
+}
+
 // Until the job ends, or a shard loses steps.
 class FollowAttempt {
  public:
@@ -172,6 +184,10 @@ class FollowAttempt {
     const Result<Contents> contents = check_copies(copies, options.spec.databases);
     if (!contents) return contents.error();
     for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
+    if (has_import_ended_since(target, survey_patiently(cluster_, progress_)))
+      return Error{
+          "an import has been finished or given up while this one was receiving its copy; nothing was "
+          "changed"};
     Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
     is_passing_ = !run && !is_first;
     if (!run) return run.error();

@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::size_t kReplicationIdBytes = 40;  // also of the mark behind a copy
 constexpr std::size_t kReplicationLineBytesMax = 1024;
+// The newest Valkey whose RDB is read.
+constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
 bool is_passing_refusal(std::string_view line) {
   constexpr std::string_view kPassing[] = {"-LOADING",  "-NOMASTERLINK", "-MASTERDOWN",
@@ -34,6 +36,11 @@ Result<ReplicaConnection::Answer> ReplicaConnection::open(const std::optional<St
   // A master that lacks these abilities, or the command, still sends a copy.
   if (const auto told = node_->try_call({"REPLCONF", "capa", "eof", "capa", "psync2"}); !told)
     return told.error();
+  // Without this, Valkey 9 writes an RDB of Redis 7.2, and fails at the first field with a deadline.
+  if (!info->text("valkey_version").empty()) {
+    if (const auto told = node_->try_call({"REPLCONF", "version", kValkeyVersionRead}); !told)
+      return told.error();
+  }
   first_offset_ = info->number("master_repl_offset");
   const bool is_ahead = from && needed > from->offset;
   const bool may_continue = from && (!is_ahead || info->has_history(from->id, needed));

@@ -1,6 +1,6 @@
 // ReplicaConnection: one connection on which this program is a master's replica. For code in a task.
 //
-//   PING or AUTH, INFO, REPLCONF capa eof capa psync2, PSYNC id offset
+//   PING or AUTH, INFO, REPLCONF capa eof capa psync2, [REPLCONF version,] PSYNC id offset
 //     ─▶ +CONTINUE [id]                                     ─▶ writes ...
 //     ─▶ +FULLRESYNC id offset, $size RDB | $EOF:mark RDB mark ─▶ writes ...
 //
