@@ -1,6 +1,6 @@
 #include "transfer/base/report.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 
@@ -39,8 +39,7 @@ JsonObject& JsonObject::list(std::string_view name, const std::vector<JsonObject
 }
 
 std::string counted(std::uint64_t count, std::string_view noun) {
-  std::string digits = std::to_string(count);
-  for (std::size_t at = digits.size(); at > 3;) digits.insert(at -= 3, ",");
+  const std::string digits = fmt::format("{}", fmt::group_digits(count));
   if (count != 1 && noun.ends_with("ry"))
     return fmt::format("{} {}ies", digits, noun.substr(0, noun.size() - 1));
   return fmt::format("{} {}{}", digits, noun, count == 1 ? "" : "s");

@@ -96,7 +96,7 @@ Result<std::string> InputFile::unpack() {
     return Error{fmt::format("{}: at byte {}: the gzip stream {}; get another copy of the file", path_,
                              bytes_read_ - stream.avail_in, cause)};
   }
-  out.resize(out.size() - stream.avail_out);
+  out.erase(out.size() - stream.avail_out);
   return out;
 }
 

@@ -54,14 +54,15 @@ std::optional<EntryDeletion> parse_entry_deletion(CommandWords words, bool has_g
       deletion.references = *references;
       continue;
     }
-    const auto count = at + 1 < words.size() ? parse_uint64(words[at + 1]) : std::nullopt;
-    if (!equals_ignore_case(words[at++], "ids") || !count || *count >= words.size() - at) return std::nullopt;
-    for (const std::string_view text : words.subspan(at + 1, *count)) {
+    if (!equals_ignore_case(words[at++], "ids") || at == words.size()) return std::nullopt;
+    const std::uint64_t count = parse_uint64(words[at]).value_or(words.size());
+    if (count >= words.size() - at) return std::nullopt;
+    for (const std::string_view text : words.subspan(at + 1, count)) {
       const auto id = parse_stream_id(text);
       if (!id) return std::nullopt;
       deletion.ids.push_back(*id);
     }
-    at += *count;
+    at += count;
   }
   return deletion;
 }
