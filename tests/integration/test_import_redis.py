@@ -233,14 +233,7 @@ def failover_and_kill_under_load(release):
             expect_arrives(importer, new, node)
             expect_words(refused(node, *FINISH)["error"], "still being written to")
             writer.flows()
-        # The stream has selected database 3 when the importer dies, and does not say so again.
         wait_expired(new)
-        expect_arrives(importer, new, node, database=3)
-        expect_arrives(importer, new, node, "a", database=3)
-        offset = int(info(new, "master_repl_offset"))
-        importer.wait_until(lambda: int(info(new, "slave0").partition("offset=")[2].partition(",")[0]) >= offset, "it acknowledges")
-        importer.kill()
-        expect_arrives(importer.start(), new, node, database=3)
         report = done(node, "verify", address.url)
         assert report["undecided"] == 0 and report["keys"] > 300, report
         send(new, *plain_keys(2000, "last:"))
@@ -252,6 +245,22 @@ def failover_and_kill_under_load(release):
         assert done(node, *FINISH)["finished"]
         assert expect_untouched(node, lambda: done(node, "import", address.url, "--follow"))["loaded"] is False
         expect_words(expect_untouched(node, lambda: refused(node, "import", address.url, "--follow", "--replace"))["error"], "--again")
+
+
+@case()
+def selected_database_survives_a_kill():
+    """The stream does not name its database again."""
+    with RealRedis("redis7", *AT_ONCE) as source, standalone() as target:
+        importer = follow(target, source.url)
+        expect_arrives(importer, source, target, database=3)
+        offset = int(info(source, "master_repl_offset"))
+        importer.wait_until(lambda: int(info(source, "slave0").partition("offset=")[2].partition(",")[0]) >= offset, "it acknowledges")
+        importer.kill()
+        send(source, ("INCR", "mark"), database=3)
+        importer.start().wait_until(lambda: ask(target, "GET", "mark", database=3) == b"2" or ask(target, "DBSIZE"), "the write arrives")
+        compare(target, source)
+        assert info(source, "sync_full") == "1"
+        importer.terminate()
 
 
 @case(timeout=90)
