@@ -73,6 +73,8 @@ class Archiver {
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
     wanted_ = run_.claim.time + 1;
+    // A shard of which an archive that goes on has nothing has come since: its past closes a gap.
+    if (options.follows && run_.claim.time != 0) return;
     for (const ShardName& shard : layout_.shards) first_shards_.insert(shard.id);
   }
 

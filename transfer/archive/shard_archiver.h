@@ -43,8 +43,8 @@ struct ArchiveRun {
 
 class ShardArchiver {
  public:
-  // `last`: the span to go on with, or null; only read during the call. `is_late`: the shard has come during
-  // this run.
+  // `last`: the span to go on with, or null; only read during the call. `is_late`: the shard may have come
+  // after the archive began.
   ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last, bool is_late);
 
   // The last round that it has completed.
