@@ -51,7 +51,10 @@ void ArchiveWriter::compare_clocks(UnixMs time, UnixMs clock_before, UnixMs cloc
   if (!marks.empty() &&
       std::abs((marks.back().time - marks.back().clock) - (mark.time - mark.clock)) <= kSameOffsetMs)
     return;
-  marks.push_back(mark);
+  // The first holds from the volume's beginning: its snapshots and its cut are older than the comparison.
+  const UnixMs back =
+      marks.empty() ? std::chrono::ceil<std::chrono::milliseconds>(tasks_.now() - begun_at_).count() : 0;
+  marks.push_back({mark.clock - back, mark.time - back});
   touch(*current_);
 }
 
