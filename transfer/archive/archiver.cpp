@@ -13,6 +13,7 @@
 #include "common/base/checksum.h"
 #include "transfer/archive/cache_archiver.h"
 #include "transfer/archive/coverage.h"
+#include "transfer/archive/open_load.h"
 #include "transfer/archive/retention.h"
 #include "transfer/base/report.h"
 #include "transfer/base/times.h"
@@ -276,6 +277,10 @@ class Archiver {
     run_.writer.mark_finished();
     if (Result<void> published = publish(); !published) return published;
     report_to_shards(layout_.shards, /*releases=*/true);
+    if (const auto load = options_.is_temporary ? std::nullopt : unfinished_load(run_.cluster, layout_))
+      run_.progress.warn(fmt::format(
+          "`ringhold {}` has not ended: the databases that it is loading cannot be restored from this backup",
+          load->spec.title));
     if (const Result<void> pruned = prune_if_asked(); !pruned)
       run_.progress.warn("the backup is complete, but old ones were not deleted: " + pruned.error().message);
     return {};
@@ -294,6 +299,9 @@ class Archiver {
 
   Result<void> prune_if_asked() {
     if (!options_.keep) return {};
+    // The newest backups then lack keys, and the older ones may be what is being restored.
+    if (const std::optional<LoadJob> load = unfinished_load(run_.cluster, layout_))
+      return Error{fmt::format("`ringhold {}` has not ended", load->spec.title)};
     const Result<std::size_t> volumes =
         prune(tasks_, run_.writer.store(), run_.writer.cluster(), *options_.keep);
     if (!volumes) return volumes.error();

@@ -79,11 +79,15 @@ Result<bool> read_volume(ObjectStore& store, const std::string& volume_name, con
   if (volume) {
     volume->name = volume_name;
     catalog.volumes.push_back(std::make_unique<Volume>(std::move(*volume)));
-  } else {
-    catalog.damage.push_back(damaged_object(
-        store, index, bytes ? "it is malformed, or of a newer release" : bytes.error().message));
+    return true;
   }
-  return true;
+  catalog.damage.push_back(
+      damaged_object(store, index, bytes ? "it is malformed, or of a newer release" : bytes.error().message));
+  // The version before it names all but the last upload.
+  const std::vector<std::string>& versions = catalog.indexes[volume_name];
+  if (index != versions.back() || versions.size() < 2) return true;
+  const Result<bool> read = read_volume(store, volume_name, versions[versions.size() - 2], catalog);
+  return read ? Result<bool>(true) : read;
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ struct Catalog {
   std::vector<std::unique_ptr<Volume>> volumes;
   // By volume: the names of its indexes, the newest last. An archiver that is killed may leave two.
   std::map<std::string, std::vector<std::string>> indexes;
-  // Indexes that cannot be read. What they name is missing here.
+  // Indexes that cannot be read. What only they name is missing here.
   std::vector<Error> damage;
 };
 

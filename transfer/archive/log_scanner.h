@@ -28,6 +28,7 @@ class LogScanner {
 
   // The units that are served or fenced now, for a SnapshotRecord.
   std::vector<UnitChange> units() const;
+  const TopologyPtr& topology() const { return state_.topology; }
   UnixMs time() const { return state_.time; }
   ReleaseLevel level() const { return state_.level; }
 

@@ -42,19 +42,27 @@ class PickReading {
         wanted_(units_of(options.databases)),
         reading_(tasks, store, *pick.span, [this](std::uint64_t bytes) { on_bytes(bytes); }) {}
 
-  Result<void> run(bool with_functions) {
+  Result<void> run() {
     Result<std::unique_ptr<ShardReplay>> loaded = reading_.load_header();
-    if (!loaded) return loaded.error();
+    if (!loaded) return tolerate(loaded.error());
     replay_ = std::move(*loaded);
-    Result<void> read = needs_replay() ? replay() : stream();
-    if (!read || !with_functions) return read;
-    for (const auto& [name, code] : replay_->libraries()) {
-      if (Result<void> taken = sink_.take_library(code); !taken) return taken;
-    }
+    return needs_replay() ? replay() : stream();
+  }
+
+  // Null if not even the header of its snapshot could be read.
+  ShardReplay* state() const { return replay_.get(); }
+
+ private:
+  // One shard's snapshot must not keep the others from being restored.
+  Result<void> tolerate(const Error& damage) {
+    if (!options_.is_partial)
+      return Error{damage.message +
+                   "; choose an earlier time (--to), or say --partial to take what can be read"};
+    sink_.warn(
+        fmt::format("keys of shard '{}' are missing: {}", pick_.span->snapshot->shard_name, damage.message));
     return {};
   }
 
- private:
   // Reading for a replay is the first half of its work, yielding the second.
   void on_bytes(std::uint64_t bytes) {
     bytes_ = std::min(bytes_ + bytes, scale_.share);
@@ -76,11 +84,16 @@ class PickReading {
   Result<void> stream() {
     if (Result<void> whole = check_not_half_loaded(replay_->job(), options_.databases); !whole) return whole;
     ShardKeys keys(sink_, pick_.at_end & wanted_, replay_->job(), scale_);
-    return yield_backup(reading_.open_snapshot(), reading_.snapshot_name(), keys);
+    Result<void> read = yield_backup(reading_.open_snapshot(), reading_.snapshot_name(), keys);
+    return read || keys.has_failed() ? read : tolerate(read.error());
   }
 
   Result<void> replay() {
-    if (Result<void> loaded = reading_.load_keys(*replay_); !loaded) return loaded;
+    // The log would be applied to the wrong values.
+    if (const Result<void> loaded = reading_.load_keys(*replay_); !loaded) {
+      const Result<void> tolerated = tolerate(loaded.error());
+      return tolerated ? stream() : tolerated;
+    }
     auto drop = pick_.before.begin();
     Result<void> yielded;
     const Result<void> read = reading_.visit_entries([&](const raft::Entry& entry) -> Result<bool> {
@@ -143,12 +156,27 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
   const auto rank = [&cut](const Pick* pick) {
     return std::pair(pick->at_end.any(), std::min(pick->span->end_time, cut.time + 1));
   };
-  const auto with_functions = std::max_element(
-      picks.begin(), picks.end(), [&](const Pick* a, const Pick* b) { return rank(a) < rank(b); });
+  const Pick* with_functions = nullptr;
+  FunctionLibraries::Codes libraries;
+  bool has_begun = false;
   for (const Pick* pick : picks) {
     scale.done += std::exchange(scale.share, weight_of(*pick, cut.time));
     PickReading reading(tasks, store, *pick, cut.time, options, sink, scale);
-    if (Result<void> read = reading.run(pick == *with_functions); !read) return read;
+    if (Result<void> read = reading.run(); !read) return read;
+    if (reading.state() == nullptr) continue;
+    has_begun =
+        has_begun || pick->span->snapshot->objects.count > 0 || reading.state()->scanner_state().time > 0;
+    if (with_functions != nullptr && rank(pick) <= rank(with_functions)) continue;
+    with_functions = pick;
+    libraries = reading.state()->libraries();
+  }
+  if (!picks.empty() && with_functions == nullptr)
+    return Error{"no snapshot of that time can be read: choose an earlier one (--to)"};
+  // A log from its first entry on covers all earlier times, and --replace would empty the cluster for them.
+  if (!picks.empty() && !has_begun)
+    return Error{"nothing had been written to the cluster by that time: choose a later one (--to)"};
+  for (const auto& [name, code] : libraries) {
+    if (Result<void> taken = sink.take_library(code); !taken) return taken;
   }
   return {};
 }

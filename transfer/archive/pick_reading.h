@@ -9,7 +9,7 @@ namespace ringhold::transfer {
 
 struct PickOptions {
   DatabaseSet databases;    // that are wanted
-  bool is_partial = false;  // a log that cannot be read to the cut ends where it can
+  bool is_partial = false;  // a snapshot or log that is damaged ends where it can be read
 };
 
 // Within a task.

@@ -10,6 +10,7 @@
 #include "cluster/raft_io/identity.h"
 #include "cluster/raft_io/log_recovery.h"
 #include "common/base/checksum.h"
+#include "transfer/archive/file_units.h"
 #include "transfer/archive/log_salvage.h"
 #include "transfer/archive/shard_replay.h"
 #include "transfer/files/store_records.h"
@@ -47,35 +48,9 @@ Result<Id128> shard_of_directory(Disk& disk, const std::string& folder) {
       fmt::format("{} does not say which shard it is of; restore its newest snapshot-*.rh instead", folder)};
 }
 
-// Tells an error of the sink from one of the file.
-class WatchedSink final : public RecordSink {
- public:
-  explicit WatchedSink(RecordSink& sink) : sink_(sink) {}
-  Result<void> take(const Record& record) override {
-    Result<void> taken = sink_.take(record);
-    has_failed = !taken;
-    return taken;
-  }
-  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    return sink_.take_misfit(database, key, reason, detail);
-  }
-  void advance(std::uint64_t done, std::uint64_t total) override { sink_.advance(done, total); }
-
-  bool has_failed = false;
-
- private:
-  RecordSink& sink_;
-};
-
 class ServerFilesSource final : public Source {
  public:
-  struct Part {
-    std::string folder;    // of a data directory; else empty
-    std::string snapshot;  // empty: a data directory that has none
-    Id128 shard;
-  };
+  using Part = ServerFile;
 
   ServerFilesSource(Tasks& tasks, std::vector<Part> parts, bool is_partial, DatabaseSet databases)
       : tasks_(tasks),
@@ -134,10 +109,9 @@ class ServerFilesSource final : public Source {
     if (Result<void> whole = adopt(replay); !whole) return whole;
     Result<std::unique_ptr<ReadableFile>> file = disk_.open_file(part.snapshot);
     if (!file) return file.error();
-    WatchedSink watched(sink);
-    ShardKeys keys(watched, ~SlotSet(), replay.job(), scale);
+    ShardKeys keys(sink, ~part.superseded, replay.job(), scale);
     Result<void> read = yield_backup(std::move(*file), part.snapshot, keys);
-    return read || watched.has_failed ? read : tolerate(read.error(), sink);
+    return read || keys.has_failed() ? read : tolerate(read.error(), sink);
   }
 
   Result<void> load_snapshot(const Part& part, ShardReplay& replay) {
@@ -170,7 +144,7 @@ class ServerFilesSource final : public Source {
     if (Result<void> tolerated = read ? read : tolerate(read.error(), sink); !tolerated) return tolerated;
     fingerprint_ = checksum(part.shard.hex(), fingerprint_ + replay->position().index.value);
     if (Result<void> whole = adopt(*replay); !whole) return whole;
-    ShardKeys keys(sink, ~SlotSet(), replay->job(), scale);
+    ShardKeys keys(sink, ~part.superseded, replay->job(), scale);
     return yield_keys(replay->store(), ~SlotSet(), replay->log_time(), keys);
   }
 
@@ -189,7 +163,7 @@ Result<ServerFilesSource::Part> describe_directory(Disk& disk, const std::string
   if (!names) return names.error();
   // Their names begin with the index.
   const auto newest = std::find_if(names->rbegin(), names->rend(), is_snapshot_name);
-  return ServerFilesSource::Part{folder, newest == names->rend() ? "" : folder + "/" + *newest, *shard};
+  return ServerFilesSource::Part{folder, newest == names->rend() ? "" : folder + "/" + *newest, *shard, {}};
 }
 
 }  // namespace
@@ -222,10 +196,12 @@ Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::strin
                    (is_foreign ? "; for the files of a Redis, use `ringhold import`" : "")};
     }
     time = std::max(time, header->log_time);
-    parts.push_back({{}, path, {}});
+    parts.push_back({{}, path, {}, {}});
   }
+  Result<std::string> missing = share_units(tasks, parts, units_of(databases));
+  if (!missing) return missing.error();
   return ServerFiles{std::make_unique<ServerFilesSource>(tasks, std::move(parts), is_partial, databases),
-                     shards.empty() ? time : 0};
+                     shards.empty() ? time : 0, std::move(*missing)};
 }
 
 }  // namespace ringhold::transfer

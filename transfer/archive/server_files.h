@@ -16,7 +16,8 @@ bool is_data_directory(Disk& disk, const std::string& path);
 
 struct ServerFiles {
   std::unique_ptr<Source> source;
-  UnixMs time = 0;  // of the newest file; 0 if there is a directory among them
+  UnixMs time = 0;      // of the newest file; 0 if there is a directory among them
+  std::string missing;  // the shards that none of them has, for people
 };
 
 // Within a task. `is_partial`: a damaged file is taken as far as it can be read. `databases`: those that are

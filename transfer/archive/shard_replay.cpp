@@ -68,7 +68,9 @@ Result<void> ShardKeys::take(const Record& record) {
   if (!units_[unit_of(slot_of(record.key, database))]) return {};
   if (job_ && !job_->open_values.empty() && job_->open_values.contains({database, std::string(record.key)}))
     return {};
-  return sink_.take(record);
+  Result<void> taken = sink_.take(record);
+  has_failed_ = !taken;
+  return taken;
 }
 
 void ShardKeys::advance(std::uint64_t done, std::uint64_t total) {

@@ -76,12 +76,15 @@ class ShardKeys final : public RecordSink {
     return sink_.take_misfit(database, key, reason, detail);
   }
   void advance(std::uint64_t done, std::uint64_t total) override;
+  // Tells an error of the sink from one of the source.
+  bool has_failed() const { return has_failed_; }
 
  private:
   RecordSink& sink_;
   SlotSet units_;
   const std::optional<LoadJob>& job_;
   Scale scale_;
+  bool has_failed_ = false;
 };
 
 // Yields the keys of a backup file as they stand in it. An error of the file begins with `name`.

@@ -1,6 +1,8 @@
 // ringhold backup, backup list and backup check.
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include <utility>
 #include <vector>
 
@@ -35,10 +37,11 @@ struct Listing {
     lines.push_back(
         fmt::format("cluster {}{}", id.substr(0, 8), covered.empty() ? ": no complete backup" : ""));
     for (const Period& period : covered) {
-      const UnixMs from = catalog.clock_at_time(cluster, period.from);
+      const UnixMs from = std::max<UnixMs>(catalog.clock_at_time(cluster, period.from), 1);
       const UnixMs to = catalog.clock_at_time(cluster, period.to);
+      const std::string since = period.from == 0 ? "its first write" : format_time(from);
       lines.push_back(from == to ? "  at   " + format_time(to)
-                                 : fmt::format("  from {} to {}", format_time(from), format_time(to)));
+                                 : fmt::format("  from {} to {}", since, format_time(to)));
       periods.push_back(JsonObject().text("cluster", id).time("from", from).time("to", to));
     }
     for (const Flush& flush : joined_flushes(catalog.flushes(cluster))) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "transfer/archive/newer_flush.h"
 #include "transfer/archive/server_files.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
@@ -18,7 +19,10 @@ Result<bool> is_archive(Disk& disk, const std::string& place) {
   const Result<PathInfo> path = disk.inspect_path(place);
   if (!path) return path.error();
   if (path->kind == PathInfo::Kind::kMissing) return Error{fmt::format("{} does not exist", place)};
-  return path->kind == PathInfo::Kind::kDirectory && !is_data_directory(disk, place);
+  if (path->kind != PathInfo::Kind::kDirectory) return false;
+  // Backups may have gone into a server's data directory; its folder `raft` then names the server's files.
+  const Result<PathInfo> index = disk.inspect_path(place + "/index");
+  return (index && index->kind == PathInfo::Kind::kDirectory) || !is_data_directory(disk, place);
 }
 
 bool is_same_cluster(const Target& target, const Id128& cluster) {
@@ -38,6 +42,10 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   Selection selection = context.request.load.selection;
   // To undo a FLUSHDB must not take back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster())) {
+    const Result<void> newest = moment != 0 ? Result<void>()
+                                            : check_no_newer_flush(context.cluster, target.layout, **source,
+                                                                   cut.databases, context.progress);
+    if (!newest) return newest.error();
     const DatabaseSet flushed = (*source)->flushed();
     if (flushed.any() && flushed != cut.databases) {
       context.progress.say(fmt::format("restoring only what was flushed: {}", describe(flushed)));
@@ -77,6 +85,11 @@ Result<Report> restore_server_files(const Context& context) {
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
+    // A merge deletes nothing, and is the way to bring back one shard's keys.
+    const bool merges = load.existing == Existing::kKeep || load.existing == Existing::kOverwrite;
+    if (!files->missing.empty() && !merges && !request.partial)
+      return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
+    if (!files->missing.empty()) context.progress.warn(files->missing);
     return OpenedSource{
         .source = std::move(files->source), .moment = files->time, .moment_by_clock = files->time};
   };

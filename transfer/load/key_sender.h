@@ -32,6 +32,7 @@ class KeySender final : public RecordSink {
                            std::string_view /*detail*/) override {
     return {};
   }
+  void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
   // Behind all records so far. What the run's writers still have belongs before it.

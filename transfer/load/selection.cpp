@@ -39,6 +39,8 @@ std::optional<Database> same_database(SourceDatabase database) {
 }  // namespace
 
 Result<void> Selection::add_databases(std::string_view text) {
+  // An unset variable of a script must not choose all of them for --replace.
+  if (split_at_commas(text).empty()) return Error{"it names no database"};
   for (const std::string_view word : split_at_commas(text)) {
     const std::size_t equals = word.find('=');
     const std::optional<SourceDatabase> from = parse_source_database(word.substr(0, equals));
@@ -124,6 +126,7 @@ std::string describe(DatabaseSet databases) {
   if (databases == DatabaseSet::all()) return "all databases";
   std::vector<std::string> names;
   databases.for_each([&names](Database database) { names.push_back(name_of(database)); });
+  if (names.size() == kSelectableDatabases && !databases.has(kOneRedis)) return "databases 0 to 15";
   if (names.empty()) return "no database";
   std::string text = names.size() == 1 ? "database" : "databases";
   for (std::size_t i = 0; i < names.size(); ++i)

@@ -1,0 +1,117 @@
+#include "transfer/archive/file_units.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "dataserver/backup/restore.h"
+#include "transfer/archive/log_salvage.h"
+#include "transfer/archive/shard_replay.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+struct Holding {
+  ServerFile* file = nullptr;
+  TopologyPtr topology;
+  Id128 shard;  // none: a replica's snapshot without keys
+  SlotSet units;
+};
+
+// A replica's snapshot does not name its shard, but has only keys of that one.
+Id128 shard_of_file(Disk& disk, const std::string& path, const BackupHeader& header,
+                    const Topology& topology) {
+  if (const Shard* named = topology.find_shard(header.shard); named != nullptr) return named->id;
+  Id128 shard;
+  const TakeRecord take_first = [&](const BackupRecord& record, bool /*first*/, bool /*last*/) {
+    const Slot slot = slot_of(record.key, record.database);
+    if (!topology.has_owner(slot)) return Result<void>();
+    shard = topology.shards[topology.owner_index(slot)].id;
+    return Result<void>(Error{"enough"});
+  };
+  Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
+  if (file) static_cast<void>(read_backup(std::move(*file), take_first, {}));
+  return shard;
+}
+
+// Nullopt if it has no topology.
+std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
+  Disk& disk = tasks.world().disk;
+  auto replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);
+  const Result<BackupHeader> header =
+      file.snapshot.empty() ? Result<BackupHeader>(Error{}) : read_backup_header(disk, file.snapshot);
+  if (header && !replay->load_header(*header))
+    replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);
+  const LogScanner::State state = replay->scanner_state();
+  const bool is_file = file.folder.empty();
+  if (is_file && state.topology == nullptr) return std::nullopt;
+  const Id128 shard = is_file ? shard_of_file(disk, file.snapshot, *header, *state.topology) : file.shard;
+  LogScanner scanner(shard, /*is_alone=*/false, state);
+  const auto scan = [&scanner](const raft::Entry& entry) {
+    LogRecord unused;
+    scanner.scan(entry, unused);
+    return Result<void>();
+  };
+  if (!is_file) static_cast<void>(salvage_log(tasks, file.folder, replay->position().index, scan));
+  if (scanner.topology() == nullptr) return std::nullopt;
+  Holding holding{&file, scanner.topology(), shard, {}};
+  for (const UnitChange& change : scanner.units()) holding.units |= change.units;
+  return holding;
+}
+
+// By the newest topology. Precondition: they are of one cluster.
+std::string missing_shards(const std::vector<Holding>& holdings, const SlotSet& wanted) {
+  SlotSet missing = wanted;
+  const Topology* newest = holdings.front().topology.get();
+  std::size_t unnamed = 0;
+  for (const Holding& holding : holdings) {
+    missing &= ~holding.units;
+    unnamed += holding.shard.is_none() ? 1U : 0U;
+    if (holding.topology->version > newest->version) newest = holding.topology.get();
+  }
+  std::string names;
+  std::size_t shards = 0;
+  for (const Shard& shard : newest->shards) {
+    if ((newest->units_of(&shard) & missing).none()) continue;
+    names += fmt::format("{}'{}'", shards++ == 0 ? "" : ", ", shard.name);
+  }
+  if (shards <= unnamed) return {};
+  return fmt::format("no file or directory has all slots of shard{} {}", shards == 1 ? "" : "s", names);
+}
+
+Result<void> supersede(const std::vector<Holding>& holdings) {
+  std::set<Id128> shards;
+  for (const Holding& holding : holdings) {
+    ServerFile& file = *holding.file;
+    if (!holding.shard.is_none() && !shards.insert(holding.shard).second)
+      return Error{fmt::format("{} is of the same shard as one before it: give one for each shard",
+                               file.folder.empty() ? file.snapshot : file.folder)};
+    for (const Holding& other : holdings) {
+      if (other.topology->version > holding.topology->version) file.superseded |= other.units;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted) {
+  std::map<Id128, std::vector<Holding>> by_cluster;
+  for (ServerFile& file : files) {
+    if (const std::optional<Holding> holding = holding_of(tasks, file))
+      by_cluster[holding->topology->cluster].push_back(*holding);
+  }
+  std::string missing;
+  for (const auto& [cluster, holdings] : by_cluster) {
+    if (const Result<void> apart = supersede(holdings); !apart) return apart.error();
+    if (missing.empty()) missing = missing_shards(holdings, wanted);
+  }
+  return missing;
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,68 @@
+#include "transfer/archive/newer_flush.h"
+
+#include <fmt/core.h>
+
+#include <optional>
+
+#include "common/command/command_table.h"
+#include "dataserver/archive/archive_replies.h"
+#include "transfer/archive/log_scanner.h"
+#include "transfer/base/limits.h"
+#include "transfer/base/times.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Null if the archive has no log of the shard.
+const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard) {
+  const Span* furthest = nullptr;
+  for (const Span& span : spans) {
+    if (span.snapshot->is_cache || (shard.id != kOnlyShard && span.snapshot->shard.hex() != shard.id))
+      continue;
+    if (furthest == nullptr || span.end_time > furthest->end_time) furthest = &span;
+  }
+  return furthest;
+}
+
+// Up to the entry that was the last when it began. Nullopt if the log does not go on behind the span.
+std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span) {
+  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.time = span.end_time});
+  LogRecord scanned{.last = span.last};
+  for (std::optional<raft::LogIndex> end; !end || scanned.last.index < *end;) {
+    const Result<std::string> bytes =
+        link.call_for_text({"ARCHIVE", "LOG", link.shard().id, std::to_string(scanned.last.index.value),
+                            std::to_string(scanned.last.term.value)});
+    const std::optional<LogRange> range = bytes ? decode_log_range(*bytes) : std::nullopt;
+    if (!range) return std::nullopt;
+    if (range->entries.empty()) break;
+    end = end.value_or(range->applied);
+    for (const raft::Entry& entry : range->entries) scanner.scan(entry, scanned);
+  }
+  return std::move(scanned.flushes);
+}
+
+}  // namespace
+
+Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
+                                  DatabaseSet databases, Progress& progress) {
+  const UnixMs same_until = source.cut().time + 1 + std::chrono::milliseconds(limits::kSameFlushTime).count();
+  return cluster.tasks().run_all(layout.shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
+    const Span* span = furthest_span(source.spans(), layout.shards[at]);
+    if (span == nullptr) return Result<void>();
+    ShardLink link(cluster, layout.shards[at]);
+    const std::optional<std::vector<Flush>> flushes = flushes_behind(link, *span);
+    if (!flushes)
+      progress.warn("the archive ends before the shards' logs begin, so it may lack a later flush");
+    for (const Flush& flush : flushes.value_or(std::vector<Flush>())) {
+      if (flush.time <= same_until || !flush.databases.meets(databases)) continue;
+      return Result<void>(Error{fmt::format(
+          "the archive lacks the flush of {}; nothing was changed. Fetch it with `ringhold backup DEST "
+          "--no-snapshot`, or wait for --follow, and repeat the command. For the earlier flush, say --to {}",
+          format_time(flush.time), format_time(source.time_by_clock()))});
+    }
+    return Result<void>();
+  });
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,26 @@
+#include "transfer/archive/open_load.h"
+
+#include <utility>
+
+#include "transfer/base/limits.h"
+
+namespace ringhold::transfer {
+
+std::optional<LoadJob> unfinished_load(Cluster& cluster, const Layout& layout) {
+  constexpr auto kStatusPatience = std::chrono::seconds(1);
+  // The layout may be replaced while this waits.
+  const std::vector<ShardName> shards = layout.shards;
+  std::optional<LoadJob> found;
+  static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
+    const std::string_view words[] = {"LOAD", "STATUS", shards[at].id};
+    const Result<ReplyValue> reply = ShardLink(cluster, shards[at]).call(words, kStatusPatience);
+    std::optional<LoadStatus> status =
+        reply && !reply->is_error() ? decode_load_status(reply->text) : std::nullopt;
+    if (status && status->job && status->job->closes() && status->job->phase == LoadPhase::kLoading)
+      found = std::move(status->job);
+    return Result<void>();
+  }));
+  return found;
+}
+
+}  // namespace ringhold::transfer
