@@ -3,7 +3,6 @@
 Their sources and readers are in redis_releases.py; keyspace.py fills servers and compares them."""
 
 import datetime
-import hashlib
 import json
 import signal
 import time
@@ -15,13 +14,10 @@ from harness.wait import eventually
 
 
 class Transfer(Server):
-    """One command at `node`, in the background once it is started. Its log is its standard error.
-
-    The same words at the same node get the same --work-dir, as a command that is repeated does."""
+    """One command at `node`, in the background once it is started. Its log is its standard error."""
 
     def __init__(self, node, *words, who="admin", work_dir=None, env=None, as_json=True):
-        name = hashlib.sha1(repr((node.port, list(map(str, words)))).encode()).hexdigest()[:12]
-        self.work_dir = work_dir or workspace.folder() / f"work-{name}"
+        self.work_dir = work_dir or workspace.new_folder("work")
         own = ["--work-dir", self.work_dir, *(["--json"] if as_json else [])]
         arguments = ["--addr", f"127.0.0.1:{node.port}", *node.certs.client_flags(who), *words, *own]
         super().__init__(str(words[0]), workspace.CLIENT, arguments, workspace.new_folder(str(words[0])), env)

@@ -1,0 +1,43 @@
+"""The files of tests/golden/archives, for the script that makes them and the cases that read them."""
+
+import hashlib
+import json
+import shlex
+
+from harness import workspace
+from harness.keyspace import ask
+
+FOLDER = workspace.ROOT / "tests" / "golden" / "archives"
+SCRIPT = FOLDER / "commands.txt"
+TEXT_MAX = 600
+# `make` causes these by HTTP requests and an import.
+INDIRECT = ("rest|", "load|")
+
+
+def script():
+    lines = (line for line in SCRIPT.read_text().splitlines() if line and not line.startswith("#"))
+    return [[word.replace("\\n", "\n") for word in shlex.split(line)] for line in lines]
+
+
+def scripted_commands():
+    return {"|".join(words[:count]).lower() for words in script() for count in (1, 2)}
+
+
+def writing_commands(server):
+    rows = ask(server, "COMMAND")
+    rows += [subcommand for row in rows for subcommand in row[9]]
+    return {name for name in (row[0].decode() for row in rows if "write" in row[2]) if not name.startswith(INDIRECT)}
+
+
+def as_text(found):
+    """Of keyspace.contents()."""
+    texts = {f"{place} {key.decode()}": repr(value) for (place, key), value in found.items()}
+    return {key: text if len(text) <= TEXT_MAX else f"{text[:60]}... {hashlib.sha256(text.encode()).hexdigest()}" for key, text in texts.items()}
+
+
+def record_of(packed):
+    return packed.with_name(packed.name.replace(".tar.xz", ".json"))
+
+
+def recorded(packed):
+    return json.loads(record_of(packed).read_text())
