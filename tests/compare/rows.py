@@ -14,6 +14,7 @@ class Metric:
 
 
 METRICS = {
+    "lag_ms": Metric("lag ms", 1),
     "cpu_us": Metric("CPU µs/op", 2),
     "front_cpu_us": Metric("of it, proxies", 2),
     "core_share": Metric("% of a core", 2),
@@ -25,6 +26,7 @@ METRICS = {
     "longest_reply_ms": Metric("longest reply ms", 1),
     "quiet_longest_reply_ms": Metric("longest reply ms without", 1),
     "share_left": Metric("% of the throughput without", 0, lower_is_better=False),
+    "archive_age_s": Metric("most s not archived", 1),
     "fsync_p50_ms": Metric("fdatasync p50 ms", 3),
     "bytes_per_key": Metric("bytes/key (own count)", 1),
     "rss_per_key": Metric("bytes/key (resident)", 1),
@@ -34,6 +36,7 @@ METRICS = {
     "seconds": Metric("s", 2),
     "cpu_s": Metric("CPU s", 2),
     "file_mb": Metric("file MB", 1),
+    "peak_mb": Metric("peak MB of ringhold-transfer", 0),
 }
 
 

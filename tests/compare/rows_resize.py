@@ -139,15 +139,18 @@ class Caches(Ringhold):
         aside.write_text(json.dumps({"servers": self.entries[:shards]}))
         aside.replace(self.file)
 
-    def slots(self):
-        """By the topology, in which slots belong to whoever serves them."""
+    def status(self):
         self.watcher.sendall(wire.encode("CLUSTER", "STATUS"))
         reply = b""
         while not reply.endswith(b"}\r\n"):
             reply += self.watcher.recv(65536)
             if reply[:1] == b"-":
-                return []
-        return sorted(shard["slots"] for shard in json.loads(reply[reply.index(b"{") :])["shards"])
+                return {"shards": []}
+        return json.loads(reply[reply.index(b"{") :])
+
+    def slots(self):
+        """By the topology, in which slots belong to whoever serves them."""
+        return sorted(shard["slots"] for shard in self.status()["shards"])
 
     def count(self):
         with self.connect() as connection:

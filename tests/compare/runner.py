@@ -11,6 +11,7 @@ import rows_memory
 import rows_messages
 import rows_resize
 import rows_speed
+import rows_transfer
 import rows_types
 import table
 from peers import Missing
@@ -19,7 +20,8 @@ from rows import BEFORE, OURS, Group
 
 
 def all_groups():
-    kinds = (rows_speed, rows_types, rows_applications, rows_messages, rows_memory, rows_handshakes, rows_backup, rows_resize, rows_durable)
+    kinds = (rows_speed, rows_types, rows_applications, rows_messages, rows_memory, rows_handshakes)
+    kinds += (rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 
 
