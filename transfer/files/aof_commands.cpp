@@ -3,28 +3,12 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 #include <limits>
 
 #include "common/base/text.h"
 #include "transfer/files/newer_writes.h"
-#include "transfer/files/redis_writes.h"
 
 namespace ringhold::transfer {
-
-namespace {
-
-// Redis 8's vector sets and arrays. The commands of other foreign types have a dot in their names.
-constexpr std::string_view kForeignTypeCommands[] = {"VADD",     "VREM",  "VSETATTR",   "ARSET",  "ARMSET",
-                                                     "ARINSERT", "ARDEL", "ARDELRANGE", "ARRING", "ARSEEK"};
-
-bool is_of_foreign_type(const std::string& name) {
-  return name.find('.') != std::string::npos ||
-         std::find(std::begin(kForeignTypeCommands), std::end(kForeignTypeCommands), name) !=
-             std::end(kForeignTypeCommands);
-}
-
-}  // namespace
 
 std::optional<SourceDatabase> parse_source_database(std::string_view text) {
   const auto number = parse_uint64(text);
@@ -85,7 +69,7 @@ Result<void> AofCommands::split_msetex(CommandWords words) {
 
 Result<void> AofCommands::take_unknown(CommandWords words) {
   if (is_newer_write(words)) return sink_.take_command(database_, words);
-  if (words.size() > 1 && is_of_foreign_type(to_upper(words[0]))) return take_module_command(words);
+  if (const auto write = find_module_write(words)) return take_module_write(words[0], *write);
   std::string shown = to_upper(printable(words[0]));
   for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))
     shown.append(" ").append(printable(word, 32));
@@ -95,23 +79,16 @@ Result<void> AofCommands::take_unknown(CommandWords words) {
                   shown)};
 }
 
-Result<void> AofCommands::take_module_command(CommandWords words) {
-  const std::string name = to_upper(words[0]);
-  if ((name.starts_with("FT.") || name.starts_with("_FT.")) && name != "FT.SUGADD" && name != "FT.SUGDEL") {
-    warnings_.insert("search indexes (FT.CREATE) are left out");
-    return {};
-  }
-  const bool is_root = words.size() == 2 || words[2] == "$" || words[2] == ".";
-  if ((name == "JSON.DEL" || name == "JSON.FORGET") && is_root) {
-    const std::string_view del[] = {"DEL", words[1]};
+Result<void> AofCommands::take_module_write(std::string_view name, const ModuleWrite& write) {
+  if (write.keys.empty()) warnings_.emplace(kSearchIndexesLeftOut);
+  if (write.deletes) {
+    const std::string_view del[] = {"DEL", write.keys.front()};
     return sink_.take_command(database_, del);
   }
   const std::string detail =
-      fmt::format("it was written by {}, whose type Ringhold does not have", printable(name));
-  const std::size_t step = name == "JSON.MSET" || name == "TS.MADD" ? 3 : words.size();
-  for (std::size_t i = 1; i < words.size(); i += step) {
-    if (Result<void> taken = sink_.take_misfit(database_, words[i], Misfit::kModule, detail); !taken)
-      return taken;
+      fmt::format("it was written by {}, whose type Ringhold does not have", to_upper(printable(name)));
+  for (const std::string_view key : write.keys) {
+    if (Result<void> taken = sink_.take_misfit(database_, key, Misfit::kModule, detail); !taken) return taken;
   }
   return {};
 }

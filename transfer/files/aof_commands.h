@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "transfer/files/aof_log.h"
+#include "transfer/files/redis_writes.h"
 
 namespace ringhold::transfer {
 
@@ -25,7 +26,7 @@ class AofCommands {
  private:
   Result<void> translate(CommandWords words);
   Result<void> take_unknown(CommandWords words);
-  Result<void> take_module_command(CommandWords words);
+  Result<void> take_module_write(std::string_view name, const ModuleWrite& write);
   Result<void> split_msetex(CommandWords words);
 
   AofSink& sink_;

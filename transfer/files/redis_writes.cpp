@@ -179,6 +179,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   bool trims = false;
   bool is_about = false;
   bool looks_at_groups = false;
+  bool is_idempotent = false;
   std::size_t at = 2;
   while (at < words.size()) {
     const std::string_view word = words[at];
@@ -193,6 +194,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
       keeps = is_about;
     } else if (is_any_of(word, {"idmp", "idmpauto"})) {
       count = equals_ignore_case(word, "idmp") ? 3 : 2;
+      is_idempotent = true;
     } else if (is_any_of(word, {"keepref", "delref", "acked"})) {
       looks_at_groups = !equals_ignore_case(word, "keepref");
     } else if (equals_ignore_case(word, "nomkstream")) {
@@ -205,6 +207,8 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
       if (keeps) kept.push_back(words[at]);
     }
   }
+  // Redis also passes on the duplicates that it has turned down. Only they still have `*` for an ID.
+  if (is_idempotent && at < words.size() && words[at] == "*") return WriteKind::kIgnored;
   // Only an ID may follow, not an option of a later release.
   const bool has_other_option = at < words.size() && words[at].find_first_of("*0123456789") != 0;
   if (has_other_option || (trims && looks_at_groups)) return WriteKind::kUnknown;
@@ -298,6 +302,21 @@ WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs no
     return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten});
   }
   return kind_by_row(words);
+}
+
+std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words) {
+  const std::string name = to_upper(words[0]);
+  // Redis 8's vector sets and arrays. The commands of other foreign types have a dot in their names.
+  const bool is_built_in = is_any_of(name, {"vadd", "vrem", "vsetattr", "arset", "armset", "arinsert",
+                                            "ardel", "ardelrange", "arring", "arseek"});
+  if (words.size() < 2 || (!is_built_in && name.find('.') == std::string::npos)) return std::nullopt;
+  if ((name.starts_with("FT.") || name.starts_with("_FT.")) && name != "FT.SUGADD" && name != "FT.SUGDEL")
+    return ModuleWrite();
+  const bool is_root = words.size() == 2 || words[2] == "$" || words[2] == ".";
+  ModuleWrite write{.deletes = (name == "JSON.DEL" || name == "JSON.FORGET") && is_root};
+  const std::size_t step = name == "JSON.MSET" || name == "TS.MADD" ? 3 : words.size();
+  for (std::size_t i = 1; i < words.size(); i += step) write.keys.push_back(words[i]);
+  return write;
 }
 
 }  // namespace ringhold::transfer

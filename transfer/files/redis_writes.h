@@ -1,11 +1,12 @@
 // Translates what Redis 2.8 to 8 and Valkey 7 to 9 write to an append-only file, or send to a replica, into
 // commands that Ringhold executes with the same effect. Pure.
 //
-// These servers pass a command on only if it has changed something. So its conditions were met, and those
-// that Ringhold lacks (IFNE, FNX), or that would tie keys together (MSETNX), are dropped.
+// These servers pass a command on only if it has changed something, except XADD with IDMP. So its conditions
+// were met, and those that Ringhold lacks (IFNE, FNX), or that would tie keys together (MSETNX), are dropped.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,5 +31,14 @@ enum class WriteKind : std::uint8_t {
 // `now`, except that of RESTORE. Precondition: `words` is not empty.
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
                               std::vector<std::string>& rewritten);
+
+struct ModuleWrite {
+  std::vector<std::string_view> keys;  // none if it is about a search index, whose name is no key
+  bool deletes = false;
+};
+inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CREATE) are left out";
+
+// Nullopt unless it is a command of a type that Ringhold does not have.
+std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words);
 
 }  // namespace ringhold::transfer

@@ -142,8 +142,14 @@ Result<void> WriteTranslator::take_write(Words words, UnixMs now) {
                          "is a script in place of its writes: upgrade the source to Redis 5, or call "
                          "redis.replicate_commands() in the script");
   if (row->id == CommandId::kCopy) {
-    if (const std::size_t at = place_of_option(words, 3, "db"); at + 1 < words.size())
-      return take_across_databases(words, words[at + 1], words[at + 1]);
+    if (const std::size_t at = place_of_option(words, 3, "db"); at + 1 < words.size()) {
+      if (parse_uint64(words[at + 1]) != database_)
+        return take_across_databases(words, words[at + 1], words[at + 1]);
+      std::vector<std::string_view> within(words.begin(), words.end());
+      const auto option = within.begin() + static_cast<std::ptrdiff_t>(at);
+      within.erase(option, option + 2);
+      return take_write(within, now);
+    }
   }
   if (!is_taken_) return {};
   if (row->id == CommandId::kRestore) return take_restore(words, now);
@@ -151,13 +157,18 @@ Result<void> WriteTranslator::take_write(Words words, UnixMs now) {
   return take_on_keys(*row, words);
 }
 
-// A module's commands have a dot in their names, and their key first.
 Result<void> WriteTranslator::take_unknown(Words words) {
   if (!is_taken_) return {};
-  if (words.size() > 1 && words.front().find('.') != std::string_view::npos)
-    return leave_out(words[1], Misfit::kModule,
-                     fmt::format("a module writes it ({})", printable(words.front())));
-  return cannot_follow(words, "Ringhold does not have in this form: change the application");
+  const std::optional<ModuleWrite> write = find_module_write(words);
+  if (!write) return cannot_follow(words, "Ringhold does not have in this form: change the application");
+  if (write->keys.empty() && !std::exchange(has_seen_index_, true))
+    options_.progress->warn(kSearchIndexesLeftOut);
+  const std::string detail = fmt::format("a module writes it ({})", printable(words.front()));
+  for (const std::string_view key : write->keys) {
+    if (Result<void> left = leave_out(key, Misfit::kModule, detail); !left) return left;
+    if (write->deletes) stop_skipping(key);
+  }
+  return {};
 }
 
 Result<void> WriteTranslator::take_across_databases(Words words, std::string_view from, std::string_view to) {

@@ -68,6 +68,7 @@ class WriteTranslator {
   std::uint64_t named_ = 0;  // keys that were left out on the way
   WriteBatch batch_;
   bool has_written_ = false;
+  bool has_seen_index_ = false;
   // Scratch.
   std::vector<std::string> rewritten_;
   std::vector<std::string_view> views_;

@@ -45,6 +45,13 @@ TEST_CASE("Redis's writes: newer forms become those of Ringhold") {
   CHECK(rewritten("XDELEX s KEEPREF IDS 2 1-0 2-0") == "XDEL s 1-0 2-0");
 }
 
+TEST_CASE("Redis's writes: a duplicate that XADD has turned down is not added") {
+  CHECK(rewritten("XADD s IDMP p i * f v") == "ignored");
+  CHECK(rewritten("XADD s ACKED MAXLEN ~ 5 IDMPAUTO p * f v") == "ignored");
+  CHECK(rewritten("XADD s IDMP * * 1-0 * *") == "XADD s 1-0 * *");
+  CHECK(rewritten("XADD s * f v") == "same");
+}
+
 TEST_CASE("Redis's writes: the others stay, are ignored, or are named as not fitting") {
   for (const char* line :
        {"SET k v PXAT 5", "LPUSH l a", "XADD s MAXLEN ~ 5 LIMIT 1 1-0 a 1", "SELECT 99", "MULTI", "EXEC",

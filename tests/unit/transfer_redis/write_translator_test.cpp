@@ -81,6 +81,20 @@ TEST_CASE_FIXTURE(TranslatorFixture, "commands that cannot be followed stop the 
   CHECK(stops("RESTORE-ASKING b 0 x", "resharding", &slots));
 }
 
+TEST_CASE_FIXTURE(TranslatorFixture, "COPY may name the database that it is in") {
+  CHECK(translate("SELECT 3; COPY a b DB 3 REPLACE") == "3: COPY a b REPLACE");
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "the keys of modules are left out, and no others") {
+  CHECK(stops("VADD v VALUES 1 1 a", "--skip module"));
+  REQUIRE(selection.add_skipped("module").ok());
+  CHECK(translate("VADD v VALUES 1 1 a; VREM v a; ARSET r 0 x") == "0: DEL v; 0: DEL r");
+  CHECK(translate("JSON.MSET a $ 1 b $ 2; EXPIRE b 5; JSON.DEL a $; INCR a") ==
+        "0: DEL a; 0: DEL b; 0: INCR a");
+  CHECK(translate("FT.CREATE users SCHEMA n TEXT; SADD users 1") == "0: SADD users 1");
+  CHECK(warnings.find("search indexes") != std::string::npos);
+}
+
 TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {
   REQUIRE(selection.add_databases("0,20=4").ok());
   REQUIRE(selection.set_match("a*").ok());
