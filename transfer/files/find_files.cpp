@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 
 #include "common/base/text.h"
 #include "common/formats/aof_manifest.h"
@@ -37,6 +38,14 @@ std::string_view name_in(std::string_view path) {
 bool is_named_as_part(std::string_view path) {
   const std::string_view name = name_in(path);
   return name.find(".incr.aof") != std::string_view::npos || name.find(".base.") != std::string_view::npos;
+}
+
+// So that a damaged file is refused, rather than passed over for an older one.
+std::optional<FileKind> kind_by_name(std::string_view name) {
+  if (name.ends_with(".gz")) name.remove_suffix(3);
+  if (name.ends_with(".manifest")) return FileKind::kManifest;
+  if (name.ends_with(".aof")) return FileKind::kAof;
+  return name.ends_with(".rdb") ? std::optional(FileKind::kRdb) : std::nullopt;
 }
 
 Error is_ringholds(const std::string& path, std::string_view what) {
@@ -124,6 +133,10 @@ class FileFinder {
                         path, manifest.path)};
       const Result<Sample> sample = take_sample(path);
       if (!sample) return sample.error();
+      // Redis passes over it, but never writes an RDB of no bytes.
+      if (sample->kind == FileKind::kEmpty && name.ends_with(".rdb"))
+        return Error{
+            fmt::format("{} is empty, though {} names it as an RDB: get another copy", path, manifest.path)};
       const bool is_last_chance = found_.files.empty() && &name == &names->back();
       if (sample->kind == FileKind::kEmpty && !is_last_chance) continue;
       if (Result<void> added = add_data(*sample, /*is_listed_or_named_aof=*/true); !added) return added;
@@ -131,7 +144,7 @@ class FileFinder {
     return {};
   }
 
-  // Without the files that Redis has not finished writing.
+  // Without the files that Redis has not finished writing, and those in which macOS keeps attributes.
   Result<Samples> sample_directory(const std::string& directory) {
     const auto names = disk_.list_directory(directory);
     if (!names) return names.error();
@@ -140,19 +153,14 @@ class FileFinder {
                                kDirectoryFilesMax)};
     Samples samples;
     for (const std::string& name : *names) {
-      if (name.starts_with("temp-")) continue;
+      if (name.starts_with("temp-") || name.starts_with("._")) continue;
       Result<Sample> sample = take_sample(path_in(directory, name));
       // Passing over it could mean taking older data.
       const bool is_named_as_data =
           name.find(".aof") != std::string::npos || name.find(".rdb") != std::string::npos;
       if (!sample && is_named_as_data) return sample.error();
       if (!sample) continue;
-      const bool is_aof = name.ends_with(".aof") || name.ends_with(".aof.gz");
-      const bool is_manifest = name.ends_with(".manifest") || name.ends_with(".manifest.gz");
-      samples[is_manifest ? FileKind::kManifest
-              : is_aof    ? FileKind::kAof
-                          : sample->kind]
-          .push_back(std::move(*sample));
+      samples[kind_by_name(name).value_or(sample->kind)].push_back(std::move(*sample));
       tasks_.yield_if_due();
     }
     return samples;

@@ -86,6 +86,20 @@ TEST_CASE_FIXTURE(FilesFixture, "files: a data directory is read as by Redis") {
   CHECK_MENTIONS(read(manifest), "a.1.incr.aof is missing");
 }
 
+TEST_CASE_FIXTURE(FilesFixture, "files: an RDB whose copy has failed is not passed over") {
+  write("data/dump.rdb", "");
+  CHECK_MENTIONS(read(dir.path("data")), "dump.rdb is no RDB or append-only file: it is empty");
+  write("data/older.rdb", rdb_of({{"old", "1"}}));
+  CHECK_MENTIONS(read(dir.path("data")), "has both");
+  write("parts/a.1.base.rdb", "");
+  write("parts/a.1.incr.aof", aof_of("INCR a"));
+  write("parts/a.manifest", "file a.1.base.rdb seq 1 type b\nfile a.1.incr.aof seq 1 type i\n");
+  CHECK_MENTIONS(read(dir.path("parts")), "a.1.base.rdb is empty");
+  write("parts/a.1.base.rdb", rdb_of({{"a", "1"}}));
+  write("parts/._a.manifest", "attributes");
+  CHECK(read(dir.path("parts")) == "0:a=2");
+}
+
 TEST_CASE_FIXTURE(FilesFixture, "files: an RDB that Redis replaces after the check is loaded as it was") {
   CHECK(read(write("dump.rdb", rdb_of({{"a", "1"}})), [this] {
           write("dump.rdb", rdb_of({{"b", "22"}}));
