@@ -1,4 +1,6 @@
 // ringhold import and ringhold verify.
+#include <fmt/core.h>
+
 #include <utility>
 
 #include "transfer/commands/commands.h"
@@ -13,6 +15,9 @@ Result<RedisSourceOptions> redis_source(const Context& context) {
   const Request& request = context.request;
   Result<RedisUrl> url = parse_redis_url(request.places.front());
   if (!url) return url.error();
+  if (url->database)
+    context.progress.warn(fmt::format(
+        "the URL ends with /{}, so other databases and all functions are left out", *url->database));
   if (!request.source_user.empty()) url->user = request.source_user;
   if (request.source_password) url->password = request.source_password;
   const Result<Network*> network = context.surroundings.redis_network(url->with_tls);
@@ -29,8 +34,15 @@ Result<RedisSourceOptions> redis_source(const Context& context) {
 Result<Report> import_files(const Context& context) {
   const Request& request = context.request;
   const std::string& path = request.places.front();
+  // It is not quoted, since it may be a mistyped URL with a password.
+  const bool is_like_address = path.find(':') < path.find('/');
+  if (is_like_address && !context.tasks.world().disk.file_exists(path))
+    return Error{
+        "the source is no file, and no URL that begins with redis://, rediss://, redis+sentinel:// or "
+        "rediss+sentinel://"};
   LoadRequest load = request.load;
   load.title = "import " + path;
+  load.options = request.allows_cut_end ? " --allow-cut-end" : "";
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<std::unique_ptr<Source>> source =
         open_redis_files(context.tasks, path, {request.work_dir, request.allows_cut_end});
@@ -51,7 +63,7 @@ Result<Report> run_import(const Context& context) {
   if (!source) return source.error();
   LoadRequest load = request.load;
   load.title = "import " + source->url.text;
-  load.words = request.follow ? "follow" : request.scan ? "scan" : "";
+  load.options = request.follow ? " --follow" : request.scan ? " --scan" : "";
   return import_redis(context.cluster, context.progress, load, *source);
 }
 

@@ -58,6 +58,7 @@ class Verification {
   struct Suspect {
     StatePair states;
     MonoTime changed_at{};
+    bool has_changed_in_cluster = false;
   };
   using Suspects = std::map<std::string, Suspect>;
 
@@ -178,11 +179,13 @@ class Verification {
     if (!states) return states.error();
     for (const StatePair& pair : *states) {
       Suspect& suspect = next->second;
-      if (!states_.are_equal(pair.source, suspect.states.source) ||
-          !states_.are_equal(pair.target, suspect.states.target))
-        suspect = {pair, now};
+      const bool is_new_in_cluster = !states_.are_equal(pair.target, suspect.states.target);
+      if (is_new_in_cluster || !states_.are_equal(pair.source, suspect.states.source))
+        suspect = {pair, now, is_new_in_cluster || suspect.has_changed_in_cluster};
       const bool is_good = is_in_order(pair);
-      const bool differs = !is_good && now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
+      const bool is_at_rest = now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
+      // However often the source changes it, a key that stands still in the cluster does not follow.
+      const bool differs = !is_good && (is_at_rest || (is_last && !suspect.has_changed_in_cluster));
       if (differs) add_difference(database, next->first, pair);
       if (!is_good && !differs && is_last) ++undecided_;
       const bool is_settled = is_good || differs || is_last;
