@@ -6,6 +6,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/log.h"
+#include "dataserver/shard/limits.h"
 
 namespace ringhold {
 
@@ -26,6 +27,7 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
   // A new leader counts inherited entries, too; its own proposals have the replica's bound.
   driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
+  driver.bounds.memory_bytes = limits::kLogMemoryBytes;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
   driver.archive_log_bytes_max = options.archive_log_bytes_max;
   driver.level = options.level;
