@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataserver/replica/slot_moves.h"
 #include "tests/sim/transfer/tool.h"
 
 namespace ringhold::sim {
@@ -52,7 +53,7 @@ class BackupDrill {
     site_.run_for_ms(0, 500);
     site_.cluster().check_turn = [this](SimServer& server) { watch_hand_overs(server); };
     bucket_.delay_us_max = rng_.one_in(3) ? 100'000 : 3000;
-    bucket_.failures_percent = kills_ && rng_.one_in(2) ? rng_.below(8) : 0;
+    bucket_.failures_percent = kills_ && rng_.percent(70) ? rng_.below(15) : 0;
     if (kills_) bucket_.on_change = [this] { is_kill_due_ = is_kill_due_ || rng_.one_in(25); };
     site_.trouble({&archiver_.process(), &writers_.process()});
     end_ = site_.now() + plan_.duration_ms;
@@ -66,17 +67,33 @@ class BackupDrill {
   bool is_troubled() const { return site_.going() && site_.now() < end_; }
 
   void watch_hand_overs(const SimServer& server) {
-    if (!server.program->replica().is_handing_over) return;
-    if (hand_overs_.empty() || hand_overs_.back() != site_.now()) hand_overs_.push_back(site_.now());
+    const DataServer::ReplicaView view = server.program->replica();
+    if (!view.is_handing_over || view.core == nullptr) return;
+    const auto is_fenced = [&](const Folio& folio) {
+      return !view.moves->served()[unit_of(folio.slot())] && site_.holder_of(folio.slot()) == server.shard;
+    };
+    if (std::any_of(ledger_.folios().begin(), ledger_.folios().end(), is_fenced))
+      hand_overs_.push_back(view.log_time);
   }
 
   // Lets a moment pass, in which the archiver may be killed.
   void endure() {
     archiver_.run_until([this] { return is_kill_due_; }, milliseconds(rng_.between(1, 200)));
-    if (strikes_ && rng_.one_in(12)) site_.strike();
+    if (strikes_ && rng_.one_in(15)) strike();
     if (!std::exchange(is_kill_due_, false) && !(kills_ && rng_.one_in(60))) return;
     site_.world().run_for(std::chrono::microseconds(rng_.between(0, 3 * bucket_.delay_us_max)));
     archiver_.kill();
+  }
+
+  // Between two requests of the archiver.
+  void strike() {
+    const std::int64_t turns = archiver_.turns() + rng_.between(1, 3);
+    archiver_.run_until([&] { return archiver_.turns() >= turns; }, milliseconds(1000));
+    archiver_.process().pause();
+    site_.run_for_ms(0, 20);
+    site_.strike();
+    site_.run_for_ms(0, 200);
+    archiver_.process().resume();
   }
 
   void calm() {
@@ -125,7 +142,7 @@ class BackupDrill {
     following_.follow = true;
     if (rng_.percent(70))
       following_.snapshot_interval = rng_.one_in(2) ? milliseconds(rng_.between(1500, 6000)) : hours(30 * 24);
-    if (rng_.one_in(3)) following_.keep = hours(1);
+    if (rng_.one_in(following_.snapshot_interval > hours(1) ? 2 : 5)) following_.keep = hours(1);
 
     while (is_troubled()) {
       archiver_.start(following_);
@@ -247,7 +264,8 @@ class BackupDrill {
         time = named_time(rng_.between(following_.keep ? jump_at_ + kJumpNoticedMs : end_ - plan_.duration_ms,
                                        following_.keep ? until : end_));
       if (!hand_overs_.empty() && rng_.percent(70))
-        time = named_time(rng_.pick(hand_overs_) + rng_.between(-slack_ms_, slack_ms_) / rng_.between(1, 4));
+        time = named_time(rng_.pick(hand_overs_) +
+                          (rng_.one_in(2) ? 0 : rng_.between(-slack_ms_, slack_ms_ / 4)));
       if (time < period.from || time > period.to || true_time(time) > until) continue;
       CutBounds bounds = bounds_at(true_time(time));
       if (following_.keep)
@@ -271,7 +289,7 @@ class BackupDrill {
   UnixMs end_ = 0;               // of the faults
   UnixMs jump_at_ = kEndOfTime;  // of the archiver's clock
   bool is_kill_due_ = false;
-  std::vector<UnixMs> hand_overs_;
+  std::vector<UnixMs> hand_overs_;  // of folios, by the clock of the shard that they leave
   std::vector<Cut> cuts_;
 };
 

@@ -90,6 +90,9 @@ class ImportDrill {
       case 2:
       case 3:
         return importer_.kill();
+      case 4:
+      case 5:
+        return site_.mislead(importer_.process());
       default:
         return site_.strike();
     }

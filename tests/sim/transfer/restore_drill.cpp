@@ -265,7 +265,7 @@ class RestoreDrill {
       const std::int64_t turns = loader_.loading_turns() + rng_.between(1, wanted_.loading_turns / 2 + 1);
       if (!loader_.run_until([&] { return loader_.loading_turns() >= turns; }, std::chrono::seconds(2)))
         continue;
-      rng_.one_in(3) ? loader_.kill() : site_.strike();
+      rng_.one_in(3) ? loader_.kill() : rng_.one_in(3) ? site_.mislead(loader_.process()) : site_.strike();
     }
     site_.calm();
     bucket_.failures_percent = 0;

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/shard/limits.h"
 #include "tests/sim/everything/knobs.h"
 #include "tests/sim/transfer/import_drill.h"
 #include "tests/sim/transfer/restore_drill.h"
@@ -16,10 +17,10 @@ constexpr std::int64_t kDrillSkewMs = 200;
 
 #define KNOB(name) #name, limits::name
 const KnobRow kTransferKnobs[] = {
-    {KNOB(kArchiveReadBytes), 1000}, {KNOB(kBackupPartBytes), 100},   {KNOB(kIndexBytes), 300},
-    {KNOB(kMoveSlotsMax), 1000},     {KNOB(kObjectBytes), 2000},      {KNOB(kRecordBytes), 100},
-    {KNOB(kSpoolFileBytes), 1000},   {KNOB(kSpoolMemoryBytes), 4000}, {KNOB(kStepBytes), 300},
-    {KNOB(kStepWindowBytes), 600},
+    {KNOB(kArchiveReadBytes), 1000}, {KNOB(kBackupPartBytes), 100}, {KNOB(kIndexBytes), 300},
+    {KNOB(kLogMemoryBytes), 500},    {KNOB(kMoveSlotsMax), 1000},   {KNOB(kObjectBytes), 2000},
+    {KNOB(kRecordBytes), 100},       {KNOB(kSpoolFileBytes), 1000}, {KNOB(kSpoolMemoryBytes), 4000},
+    {KNOB(kStepBytes), 300},         {KNOB(kStepWindowBytes), 600},
 };
 #undef KNOB
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataserver/replica/slot_moves.h"
+
 namespace ringhold::sim {
 
 using std::chrono::milliseconds;
@@ -102,39 +104,50 @@ void Site::trouble(std::vector<SimProcess*> others) {
   if (chaos_.size() == 1) editor_.start();
 }
 
-void Site::strike() {
+SimServer* Site::pick_leader() {
   std::vector<SimServer*> leaders;
   for (SimServer& server : cluster_.servers()) {
     if (is_leading(server, plan_) && !server.process->holds()) leaders.push_back(&server);
   }
-  if (leaders.empty() || plan_.faults.one_at_a_time) return;
-  SimServer& leader = *rng_.pick(leaders);
+  return leaders.empty() || plan_.faults.one_at_a_time ? nullptr : rng_.pick(leaders);
+}
+
+void Site::lose(const SimProcess& from, const SimProcess& to, std::int64_t ms) {
+  note(fmt::format("what {} sends to {} is lost for {} ms", from.name(), to.name(), ms));
+  world_.fabric().stall(from, to);
+  world_.after(milliseconds(ms), [this, &from, &to] {
+    world_.fabric().cut(from, to, 100);
+    world_.fabric().unstall(from, to);
+  });
+}
+
+void Site::strike() {
+  SimServer* leader = pick_leader();
+  if (leader == nullptr) return;
   // A cache that restarts has lost its keys.
-  const std::uint64_t roll = plan_.replicas == 0 ? 0 : rng_.below(plan_.replicas == 1 ? 2 : 3);
-  if (roll == 0) {
-    note("the proxies lose their connections to " + leader.name);
-    for (const SimProxy& proxy : cluster_.proxies())
-      world_.fabric().cut(*leader.process, *proxy.process, 100);
-  } else if (roll == 1) {
-    note("crash and restart of " + leader.name);
-    cluster_.crash(leader, CrashMode::kReset);
-    cluster_.start(leader);
-  } else {
-    isolate(leader);
+  const std::uint64_t roll = plan_.replicas == 0 ? 0 : rng_.below(plan_.replicas == 1 ? 2 : 4);
+  if (roll == 0) return lose(*leader->process, *cluster_.proxies().front().process, rng_.between(0, 30));
+  if (roll == 1) {
+    note("crash and restart of " + leader->name);
+    cluster_.crash(*leader, CrashMode::kReset);
+    return cluster_.start(*leader);
+  }
+  // It takes entries that will never be committed.
+  const std::int64_t ms = rng_.between(400, 1200);
+  for (const SimServer& other : cluster_.servers()) {
+    if (other.shard == leader->shard && &other != leader) lose(*leader->process, *other.process, ms);
   }
 }
 
-// It takes entries that will never be committed.
-void Site::isolate(const SimServer& leader) {
-  note(leader.name + " does not reach its followers");
-  const milliseconds time(rng_.between(400, 1200));
-  for (const SimServer& other : cluster_.servers()) {
-    if (other.shard != leader.shard || &other == &leader) continue;
-    world_.fabric().stall(*leader.process, *other.process);
-    world_.after(time, [this, from = leader.process, to = other.process] {
-      world_.fabric().cut(*from, *to, 100);
-      world_.fabric().unstall(*from, *to);
-    });
+void Site::mislead(const SimProcess& process) {
+  const SimProcess& proxy = *cluster_.proxies().front().process;
+  // After its deadline the proxy gives up the first requests, and still passes on later ones.
+  const std::int64_t ms =
+      rng_.one_in(3) ? ProxyOptions().deadline.count() + rng_.between(-30, 60) : rng_.between(2, 60);
+  lose(proxy, process, ms + rng_.between(1, 200));
+  const SimServer* leader = rng_.one_in(4) ? nullptr : pick_leader();
+  for (const SimServer& server : cluster_.servers()) {
+    if (leader != nullptr && server.shard == leader->shard) lose(proxy, *server.process, ms);
   }
 }
 
@@ -146,10 +159,22 @@ void Site::calm() {
   world_.fabric().reset_half_dead();
 }
 
+// A server goes by a topology a moment before its log has it, and with that the keys.
+std::string Site::unlogged_topology() const {
+  for (const SimServer& server : cluster_.servers()) {
+    if (plan_.replicas == 0 || !is_listed(editor_.wanted(), server)) continue;
+    const auto& logged = server.program->replica().moves->topology();
+    if (logged == nullptr || logged->version != server.program->topology()->version)
+      return server.name + " has not logged its topology";
+  }
+  return {};
+}
+
 void Site::settle() {
   for (const MonoTime end = world_.now() + kSiteSettleBound; going(); run_for_ms(1, 20)) {
     std::string problem = cluster_.disagreement(editor_.wanted());
     if (problem.empty()) problem = cluster_.incomplete_shard(editor_.wanted());
+    if (problem.empty()) problem = unlogged_topology();
     if (problem.empty()) return;
     if (world_.now() > end) fail("the cluster does not settle: " + problem);
   }

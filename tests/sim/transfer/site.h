@@ -46,6 +46,8 @@ class Site {
   void trouble(std::vector<SimProcess*> others);
   // One short fault of a leader, now.
   void strike();
+  // What a proxy answers to this process is lost for a moment, and perhaps what it sends to a shard.
+  void mislead(const SimProcess& process);
   void calm();
   // Waits until all processes agree on the topology, and all replicas on their logs.
   void settle();
@@ -63,7 +65,10 @@ class Site {
   std::string history() const;
 
  private:
-  void isolate(const SimServer& leader);
+  std::string unlogged_topology() const;
+  SimServer* pick_leader();
+  // What `from` sends for that time never arrives.
+  void lose(const SimProcess& from, const SimProcess& to, std::int64_t ms);
 
   Plan plan_;
   SimWorld world_;

@@ -49,11 +49,13 @@ void Tool::start(transfer::Request request) {
   static_cast<void>(process_.files().make_directory(request.work_dir));
   SimLoop& loop = process_.add_loop("main");
   const transfer::Surroundings surroundings{
-      this,
-      [this](transfer::Tasks& tasks, const std::string& location) {
-        return Result<std::unique_ptr<transfer::ObjectStore>>(bucket_.open(site_.world(), tasks, location));
-      },
-      [&loop](bool /*with_tls*/) { return Result<Network*>(&loop.world().network); }};
+      .progress = this,
+      .open_store =
+          [this](transfer::Tasks& tasks, const std::string& location) {
+            return Result<std::unique_ptr<transfer::ObjectStore>>(
+                bucket_.open(site_.world(), tasks, location));
+          },
+      .redis_network = [&loop](bool /*with_tls*/) { return Result<Network*>(&loop.world().network); }};
   site_.world().run_on(loop, [&] {
     program_ = std::make_unique<transfer::Program>(
         loop.world(), std::move(request), surroundings,
