@@ -1,12 +1,35 @@
 """What `ringhold import` and `verify` say when the operator has made a mistake."""
 
+import contextlib
 import threading
 
 from harness.case import case
 from harness.cluster import standalone
-from harness.keyspace import LIBRARY, send
+from harness.keyspace import LIBRARY, plain_keys, send
 from harness.redis_releases import RealRedis
-from harness.transfer import expect_words, printed, refused
+from harness.transfer import Transfer, done, expect_words, printed, refused
+
+TURNS_MAX = 600
+
+
+@contextlib.contextmanager
+def sending(source, command_of_turn):
+    """Ten commands a second."""
+    ended = threading.Event()
+
+    def write():
+        for turn in range(TURNS_MAX):
+            if ended.wait(0.1):
+                return
+            send(source, command_of_turn(turn))
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        writer.join()
 
 
 @case()
@@ -29,19 +52,19 @@ def a_database_in_the_url_leaves_out_the_rest():
 def verify_finds_a_busy_key_that_nothing_imports():
     with RealRedis() as source, standalone() as target:
         send(source, ("INCR", "busy"))
-        ended = threading.Event()
-
-        def write():
-            for _ in range(600):
-                if ended.wait(0.1):
-                    return
-                send(source, ("INCR", "busy"))
-
-        writer = threading.Thread(target=write)
-        writer.start()
-        try:
+        with sending(source, lambda turn: ("INCR", "busy")):
             report = refused(target, "verify", source.url)
-        finally:
-            ended.set()
-            writer.join()
         assert [(entry["key"], entry["detail"]) for entry in report["differences"]] == [("busy", "is missing in the cluster")], report
+
+
+@case()
+def finish_tells_the_deletes_of_clients_from_expiry():
+    with RealRedis("redis7", "--repl-diskless-sync-delay", 0) as source, standalone() as target:
+        send(source, *plain_keys(TURNS_MAX))
+        importer = Transfer(target, "import", source.url, "--follow").start()
+        importer.wait_until(lambda: "in step with" in importer.log(), "it is in step")
+        with sending(source, lambda turn: ("DEL", f"key:{turn}")):
+            expect_words(refused(target, "import", "--finish")["error"], "still being written to")
+        send(source, *(("SET", f"brief:{i}", 1, "PX", 50 * i + 50) for i in range(200)))
+        assert done(target, "import", "--finish")["finished"] and importer.report()["finished"]
+        done(target, "verify", source.url)

@@ -83,11 +83,12 @@ Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
   if (!refusal || is_forced) return refusal ? Refusal() : refusal;
   if (!refusal->empty()) return *refusal + kForceAdvice;
   const std::uint64_t copies = applier_.copies();
+  const auto deletes = following_.source.delete_statistics();
   const auto is_written_to = [&] {
     for (std::size_t master = 0; master < first.size(); ++master) {
       if (applier_.last_write(master) > first[master].offset) return true;
     }
-    return applier_.copies() != copies;
+    return applier_.copies() != copies || following_.source.delete_statistics() != deletes;
   };
   const MonoTime until = tasks_.now() + limits::kFinishQuietTime;
   if (const auto quiet = applier_.work_until([&] { return is_written_to() || tasks_.now() >= until; });

@@ -18,6 +18,17 @@ SlotSet slots_of_all(const std::vector<RedisMaster>& masters) {
   return slots;
 }
 
+// Empty if the node does not tell them.
+std::string read_delete_statistics(RedisNode& node) {
+  const Result<ReplyValue> reply = node.call({"INFO", "commandstats"});
+  if (!reply) return {};
+  const RedisInfo info(reply->text);
+  std::string figures;
+  for (const std::string_view name : {"del", "unlink", "getdel", "delex", "delifeq"})
+    figures.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
+  return figures;
+}
+
 }  // namespace
 
 Error resharding_error() {
@@ -211,14 +222,17 @@ Result<void> RedisSource::confirm_masters() {
                         [this](std::size_t master) { return learn_from(Address(address(master))); });
 }
 
-Result<StreamMark> RedisSource::end_of_stream(Address address) {
+Result<StreamMark> RedisSource::end_of_stream(std::size_t index) {
+  Address address = shape_.masters[index].address;
   for (int hops = 0; hops <= limits::kReplicaChainMax; ++hops) {
     Result<RedisNode> node = connect(address);
     const Result<RedisInfo> info = node ? node->info() : node.error();
     if (!info)
       return Error{(hops > 0 ? "the source is a replica, and of its master: " : "") + info.error().message};
-    if (info->text("role") == "master")
+    if (info->text("role") == "master") {
+      delete_statistics_[index] = read_delete_statistics(*node);
       return StreamMark{info->replication_id(), info->number("master_repl_offset")};
+    }
     const Result<Address> master = redis_address(info->text("master_host"), info->text("master_port"));
     if (!master) break;
     address = *master;
@@ -231,7 +245,7 @@ Result<std::vector<StreamMark>> RedisSource::ends_of_streams() {
   Result<void> asked = confirm_masters();
   if (asked) {
     asked = tasks_.run_all(masters(), limits::kShardsAtOnce, [&](std::size_t master) -> Result<void> {
-      Result<StreamMark> mark = end_of_stream(address(master));
+      Result<StreamMark> mark = end_of_stream(master);
       if (!mark) return mark.error();
       marks[master] = std::move(*mark);
       return {};

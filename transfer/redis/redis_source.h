@@ -2,6 +2,7 @@
 // tasks may use it at once: each question has a connection of its own.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -82,6 +83,9 @@ class RedisSource {
   const std::optional<Error>& resharding() const { return resharding_; }
   // Behind all writes that each master has acknowledged. Of a replica, its master is asked.
   Result<std::vector<StreamMark>> ends_of_streams();
+  // The masters' statistics of the commands that delete keys, as ends_of_streams() has last read them. In the
+  // stream, these commands look like an expiry or an eviction.
+  const std::map<std::size_t, std::string>& delete_statistics() const { return delete_statistics_; }
 
  private:
   Result<RedisNode> connect(const Address& address, bool is_sentinel);
@@ -91,7 +95,7 @@ class RedisSource {
   Result<ClusterView> view_of(RedisNode& node) const;
   Result<void> learn_from(const Address& address);
   Result<void> confirm_by_sentinels();
-  Result<StreamMark> end_of_stream(Address address);
+  Result<StreamMark> end_of_stream(std::size_t index);
 
   Tasks& tasks_;
   const RedisSourceOptions& options_;
@@ -99,6 +103,7 @@ class RedisSource {
   std::size_t next_guide_ = 0;
   bool is_locked_out_ = false;
   std::optional<Error> resharding_;
+  std::map<std::size_t, std::string> delete_statistics_;  // by master
 };
 
 Error resharding_error();
