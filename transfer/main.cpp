@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/disk/file_lock.h"
 #include "common/loop/process.h"
 #include "common/net/reactor.h"
 #include "transfer/commands/program.h"
@@ -25,6 +26,7 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
       .progress = &progress,
       .open_store = [&](Tasks& tasks,
                         const std::string& place) { return open_store(tasks, place, options.s3); },
+      .is_locked = is_file_locked,
       .redis_network = [&](bool with_tls) -> Result<Network*> {
         auto made =
             make_redis_network(reactor.loop(), with_tls ? std::optional(options.source_tls) : std::nullopt);
@@ -47,6 +49,7 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
   }
   reactor.loop().run();
   progress.clear();
+  if (outcome) outcome->fields.texts("warnings", progress.warnings());
   return outcome;
 }
 

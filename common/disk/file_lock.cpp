@@ -62,4 +62,9 @@ Result<LockAttempt> lock_file(const std::string& path) {
   return LockAttempt{std::make_unique<HeldLock>(std::move(descriptor)), {}};
 }
 
+bool is_file_locked(const std::string& path) {
+  const Descriptor descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  return descriptor.get() >= 0 && try_lock(descriptor.get()) == EWOULDBLOCK;
+}
+
 }  // namespace ringhold

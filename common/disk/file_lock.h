@@ -12,4 +12,7 @@ namespace ringhold {
 // process.
 Result<LockAttempt> lock_file(const std::string& path);
 
+// Whether some process holds that lock now. It changes nothing.
+bool is_file_locked(const std::string& path);
+
 }  // namespace ringhold

@@ -4,6 +4,8 @@
 
 #include "dataserver/commands/memory_bound.h"
 
+#include "dataserver/load/load_step.h"
+
 namespace ringhold {
 
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
@@ -16,9 +18,11 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   }
   if (has_too_many_words(call, facts.level)) return std::string(kTooManyWords);
   // The extra megabyte is for the key and the options of the largest value.
-  if (call.encoded.size() > limits::kReplicaCommandBytesMax + limits::kMiB)
+  const std::size_t bytes_max =
+      row.id == CommandId::kLoadStep ? durable_step_bytes_max() : limits::kReplicaCommandBytesMax;
+  if (call.encoded.size() > bytes_max + limits::kMiB)
     return fmt::format("ERR a command to a shard with --data-dir is limited to {} MB",
-                       limits::kReplicaCommandBytesMax / limits::kMiB);
+                       bytes_max / limits::kMiB);
   return facts.has_room ? std::string() : std::string(no_room_error(row));
 }
 

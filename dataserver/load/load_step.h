@@ -21,6 +21,7 @@
 
 #include "cluster/topology/slot_set.h"
 #include "common/base/byte_buffer.h"
+#include "common/base/limits.h"
 #include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/load/load_job.h"
@@ -28,6 +29,12 @@
 namespace ringhold {
 
 using Items = std::span<const std::string_view>;
+
+// What one step to a durable shard may carry. A script can join a key, a field and a value that are each as
+// large as a command, and these must come back from a backup.
+inline std::size_t durable_step_bytes_max() {
+  return 4 * limits::kReplicaCommandBytesMax;
+}
 
 struct StepHead {
   std::uint64_t token = 0;

@@ -221,7 +221,7 @@ def a_resize_waits_for_the_restore():
 @case(timeout=120, full_only=True)
 def too_little_memory():
     archive, expected = archived(12)
-    with standalone("--max-memory", "8mb", "--eviction", "none") as target:
+    with standalone("--max-memory", "12mb", "--eviction", "none") as target:
         expect_words(refused(target, "restore", archive)["error"], "memory", "maxmemory")
         with target.connect("admin") as admin:
             assert admin.command("CONFIG", "SET", "maxmemory", "100mb") == "OK"

@@ -98,9 +98,10 @@ def a_backup_of_half_a_restore_says_so_and_deletes_nothing():
         send(node, *ballast(12))
         done(node, "backup", archive)
         with cluster["a"].connect("admin") as admin:
-            assert admin.command("CONFIG", "SET", "maxmemory", "6mb") == "OK"
+            assert admin.command("CONFIG", "SET", "maxmemory", "12mb") == "OK"
         expect_words(refused(node, "restore", archive, "--replace")["error"], "is full")
-        expect_words(printed(node, "backup", archive, "--keep", "1d")[1], "cannot be restored from this backup", "old ones were not deleted")
+        error = refused(node, "backup", archive, "--keep", "1d")["error"]
+        expect_words(error, f"`ringhold restore {archive} --replace`", "cannot be restored from this backup", "old ones were not deleted")
 
 
 @case(timeout=120)
@@ -127,3 +128,37 @@ def an_archive_in_a_data_directory_is_restored_as_an_archive():
         send(server, ("DEL", "key"))
         done(server, "restore", folder, "--replace")
         assert ask(server, "GET", "key") == b"backed up"
+
+
+@case(timeout=90, variants={"replace": ["--replace"], "merge": ["--merge", "keep"]})
+def what_cannot_fit_into_memory_deletes_and_evicts_nothing(flags):
+    archive = workspace.new_folder("archive")
+    with standalone() as source, standalone("--max-memory", "4mb") as target:
+        send(source, *ballast(5))
+        done(source, "backup", archive)
+        send(target, ("SET", "mine", "1"))
+        report = refused(target, "restore", archive, *flags)
+        expect_words(report["error"], "--max-memory")
+        expect_words(report["warnings"][0], "needs about")
+        assert ask(target, "KEYS", "*") == [b"mine"]
+
+
+@case(timeout=120)
+def a_field_and_value_that_no_one_command_holds_come_back():
+    archive = workspace.new_folder("archive")
+    with standalone("--data-dir", workspace.new_folder("data")) as server:
+        assert ask(server, "EVAL", "return redis.call('HSET', KEYS[1], string.rep('a', 12e6), string.rep('b', 12e6))", 1, "hash") == 1
+        done(server, "backup", archive)
+        send(server, ("DEL", "hash"))
+        done(server, "restore", archive)
+        assert ask(server, "HSTRLEN", "hash", b"a" * 12_000_000) == 12_000_000
+
+
+@case(timeout=60)
+def the_directory_of_a_running_server_is_refused():
+    folder = workspace.new_folder("data")
+    with standalone("--data-dir", folder) as server:
+        send(server, ("SET", "key", "1"))
+        for place in (folder, folder / "raft"):
+            expect_words(refused(server, "restore", place, "--replace")["error"], "a server is running")
+        assert ask(server, "GET", "key") == b"1"

@@ -278,9 +278,11 @@ class Archiver {
     if (Result<void> published = publish(); !published) return published;
     report_to_shards(layout_.shards, /*releases=*/true);
     if (const auto load = options_.is_temporary ? std::nullopt : unfinished_load(run_.cluster, layout_))
-      run_.progress.warn(fmt::format(
-          "`ringhold {}` has not ended: the databases that it is loading cannot be restored from this backup",
-          load->spec.title));
+      return Error{
+          fmt::format("`ringhold {}` has not ended: the databases that it is loading cannot be restored from "
+                      "this backup, "
+                      "and old ones were not deleted",
+                      load->spec.title)};
     if (const Result<void> pruned = prune_if_asked(); !pruned)
       run_.progress.warn("the backup is complete, but old ones were not deleted: " + pruned.error().message);
     return {};

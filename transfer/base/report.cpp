@@ -38,6 +38,12 @@ JsonObject& JsonObject::list(std::string_view name, const std::vector<JsonObject
   return raw(name, "[" + json + "]");
 }
 
+JsonObject& JsonObject::texts(std::string_view name, const std::vector<std::string>& values) {
+  std::string json;
+  for (const std::string& value : values) append_json_bytes(json.append(json.empty() ? "" : ","), value);
+  return raw(name, "[" + json + "]");
+}
+
 std::string counted(std::uint64_t count, std::string_view noun) {
   const std::string digits = fmt::format("{}", fmt::group_digits(count));
   if (count != 1 && noun.ends_with("ry"))

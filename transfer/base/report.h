@@ -18,6 +18,7 @@ class JsonObject {
   // As format_time() writes it; null for 0.
   JsonObject& time(std::string_view name, UnixMs value);
   JsonObject& list(std::string_view name, const std::vector<JsonObject>& values);
+  JsonObject& texts(std::string_view name, const std::vector<std::string>& values);
   std::string encode() const { return "{" + fields_ + "}"; }
 
  private:

@@ -17,6 +17,8 @@ namespace ringhold::transfer {
 struct Surroundings {
   Progress* progress = nullptr;
   std::function<Result<std::unique_ptr<ObjectStore>>(Tasks& tasks, const std::string& location)> open_store;
+  // Whether a process holds the lock on that file; null: none does.
+  std::function<bool(const std::string& path)> is_locked;
   // For connections to a Redis.
   std::function<Result<Network*>(bool with_tls)> redis_network;
 };

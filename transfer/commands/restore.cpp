@@ -65,7 +65,9 @@ Result<Report> restore_archive(const Context& context) {
   if (!store) return store.error();
   LoadRequest load = request.load;
   load.title = "restore " + (*store)->location();
-  load.words = fmt::format("{}\n{}\n{}", request.to, request.partial, request.cluster_id);
+  if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
+  if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
+  if (request.partial) load.options += " --partial";
   return load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
     return open_cut(context, **store, target, moment);
   });
@@ -77,7 +79,7 @@ Result<Report> restore_server_files(const Context& context) {
     return Error{"--to needs an archive; a file or a data directory shows only one moment"};
   LoadRequest load = request.load;
   load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
-  load.words = request.partial ? "partial" : "";
+  load.options = request.partial ? " --partial" : "";
   for (const std::string& place : request.places) load.words += "\n" + place;
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
@@ -105,6 +107,10 @@ Result<Report> run_restore(const Context& context) {
     if (is_redis_url(place)) return Error{"for a running Redis, use `ringhold import`"};
     const Result<bool> archive = is_archive(context.tasks.world().disk, place);
     if (!archive) return archive.error();
+    // Its files change while they are read; those of the target's own shard would show the restore itself.
+    const auto& is_locked = context.surroundings.is_locked;
+    if (!*archive && is_locked && (is_locked(place + "/lock") || is_locked(place + "/../lock")))
+      return Error{fmt::format("a server is running on {}: stop it, or use `ringhold backup`", place)};
     if (!*archive) continue;
     if (request.places.size() == 1) return restore_archive(context);
     return Error{fmt::format("{} is no data directory; an archive is restored by itself", place)};

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/value_items.h"
+#include "dataserver/load/load_step.h"
 #include "dataserver/scripts/script_engine.h"
 
 namespace ringhold::transfer {
@@ -21,6 +22,7 @@ constexpr std::size_t kTableItemOverheadBytes = 16;
 constexpr std::size_t kPackedItemsMax = 256;
 // The estimate is never so much too high: integers take less than their digits.
 constexpr std::uint64_t kSureFactor = 4;
+constexpr std::size_t kNumberDigitsMax = 20;
 
 std::string name_misfit(const NamedMisfit& misfit) {
   if (misfit.reason == Misfit::kFunction)
@@ -46,7 +48,8 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
     const std::string text = fmt::format("shard '{}' needs about {} and has --max-memory {}", shard.name.name,
                                          format_bytes(staying + added), format_bytes(most));
     progress.warn(text);
-    if (added / kSureFactor > most) verdict = Error{text + ": raise it, or add shards"};
+    if (std::max(added / kSureFactor, contents.least_bytes[index]) > most)
+      verdict = Error{text + ": raise it (CONFIG SET maxmemory), or add shards"};
   }
   report.fields.list("shards", shards);
   return verdict;
@@ -58,6 +61,7 @@ FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection,
                    const Options& options)
     : tasks_(tasks), progress_(progress), selection_(selection), target_(target), options_(options) {
   contents_.bytes.resize(target.shards.size());
+  contents_.least_bytes.resize(target.shards.size());
 }
 
 FitCheck::~FitCheck() = default;
@@ -92,8 +96,6 @@ bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const Shard
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
     return (open_[{record.database, std::string(record.key)}] += bytes) > shard.value_bytes_max;
   }
-  if (shard.is_durable && bytes + record.key.size() > limits::kReplicaCommandBytesMax + limits::kMiB / 2)
-    return true;
   return bytes > shard.value_bytes_max && record.type != ValueType::kStream &&
          std::any_of(record.items.begin(), record.items.end(),
                      [&shard](std::string_view item) { return item.size() > shard.value_bytes_max; });
@@ -111,21 +113,31 @@ Result<void> FitCheck::take(const Record& record) {
   }
   if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
   std::size_t bytes = 0;
-  for (const std::string_view item : record.items) bytes += item.size();
+  std::size_t text_bytes = 0;
+  for (const std::string_view item : record.items) {
+    bytes += item.size();
+    text_bytes += item.size() > kNumberDigitsMax ? item.size() : 0;
+  }
   const std::size_t shard = target_.layout.owner(record.key, *database);
   const ShardInfo& info = target_.shards[shard].info;
-  const bool is_misfit = is_too_large(record, bytes, info);
+  // A part has its key twice: also in the temporary name.
+  const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
+  const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;
   if (!is_whole && (is_misfit || record.is_last)) open_.erase({record.database, std::string(record.key)});
   if (is_misfit) {
     add_misfit(
         record.database, record.key, Misfit::kTooLarge,
-        fmt::format("a string or element may have {} at its shard", format_bytes(info.value_bytes_max)));
+        fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
+                    exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : ""));
     return {};
   }
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
+    // A stream's entries share the names of their fields.
+    contents_.least_bytes[shard] +=
+        (record.is_first ? record.key.size() : 0) + (record.type != ValueType::kStream ? text_bytes : 0);
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
         record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes

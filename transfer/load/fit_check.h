@@ -34,8 +34,9 @@ struct NamedMisfit {
 struct Contents {
   DatabaseSet databases;  // of the target, that get keys
   std::uint64_t keys = 0;
-  std::uint64_t expired = 0;         // among them
-  std::vector<std::uint64_t> bytes;  // by shard: an estimate of the memory that they take
+  std::uint64_t expired = 0;               // among them
+  std::vector<std::uint64_t> bytes;        // by shard: an estimate of the memory that they take
+  std::vector<std::uint64_t> least_bytes;  // likewise: what they take at least
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
   std::vector<NamedMisfit> named;  // the first limits::kMisfitsNamedMax

@@ -150,7 +150,7 @@ Result<void> LoadRun::check_no_other_job(const Target& target, std::uint64_t nam
     const std::optional<LoadJob>& job = shard.status.job;
     if (!job || !job->is_open() || job->spec.name == name) continue;
     return Error{
-        fmt::format("`ringhold {}` has not ended: repeat that command with the same options, or give it up "
+        fmt::format("`ringhold {}` has not ended: repeat that command, or give it up "
                     "with `ringhold {} --abort`",
                     job->spec.title, job->spec.title.substr(0, job->spec.title.find(' ')))};
   }

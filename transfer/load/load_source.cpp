@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "common/base/checksum.h"
@@ -99,7 +100,7 @@ class SourceLoad {
     contents_ = std::move(fit.contents());
     note_ = {opened_.source->fingerprint(), opened_.moment, later};
     options_.existing = request_.existing;
-    options_.spec = {.name = request_.name(), .databases = contents_.databases, .title = request_.title};
+    options_.spec = {.name = request_.name(), .databases = contents_.databases, .title = request_.command()};
     if (opened_.complete && request_.existing == Existing::kReplace)
       options_.spec.databases.add(*opened_.complete);
     report_.fields.time("time", opened_.moment_by_clock).number("source_keys", contents_.keys);
@@ -215,9 +216,14 @@ class SourceLoad {
 
 }  // namespace
 
+std::string LoadRequest::command() const {
+  constexpr std::array kExistingOptions = {"", " --replace", " --merge keep", " --merge overwrite"};
+  return title + options + selection.text() + kExistingOptions.at(static_cast<std::size_t>(existing)) +
+         (ttl_remaining ? " --ttl remaining" : "");
+}
+
 std::uint64_t LoadRequest::name() const {
-  return checksum(fmt::format("{}\n{}\n{}\n{}\n{}", title, words, selection.text(),
-                              static_cast<int>(existing), ttl_remaining));
+  return checksum(command() + "\n" + words);
 }
 
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,

@@ -17,14 +17,17 @@
 namespace ringhold::transfer {
 
 struct LoadRequest {
-  std::string title;  // "restore /backups"
-  std::string words;  // what else tells this command from others, beside the fields below
+  std::string title;    // "restore /backups"
+  std::string options;  // that the fields below do not have: " --to before-flush"
+  std::string words;    // what else tells this command from others
   Selection selection;
   Existing existing = Existing::kRefuse;
   bool ttl_remaining = false;
   bool is_dry_run = false;
   bool again = false;
 
+  // LoadSpec::title: what one types to repeat it.
+  std::string command() const;
   // LoadSpec::name
   std::uint64_t name() const;
 };

@@ -117,9 +117,10 @@ DatabaseSet Selection::targets(bool with_one_redis) const {
 
 std::string Selection::text() const {
   std::string text;
-  for (const SourceDatabase database : only_) text += fmt::format("{},", database);
-  for (const auto& [from, to] : renamed_) text += fmt::format("{}={},", from, to.number);
-  return match_ ? text + "match " + pattern_ : text;
+  const auto add = [&text](const std::string& word) { text += (text.empty() ? " --database " : ",") + word; };
+  for (const SourceDatabase database : only_) add(source_database_name(database));
+  for (const auto& [from, to] : renamed_) add(source_database_name(from) + "=" + name_of(to));
+  return match_ ? fmt::format("{} --match '{}'", text, pattern_) : text;
 }
 
 std::string describe(DatabaseSet databases) {

@@ -39,7 +39,7 @@ class Selection {
   // If so, functions are left alone.
   bool is_partial() const { return has_match() || has_only(); }
   bool skips(Misfit reason) const { return skipped_.contains(reason); }
-  // Equal for equal selections.
+  // As options, each behind a blank, without --skip. Equal for equal selections.
   std::string text() const;
 
  private:

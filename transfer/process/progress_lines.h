@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/reactor/clock.h"
 #include "transfer/base/progress.h"
@@ -21,10 +22,12 @@ class ProgressLines final : public Progress {
   void advance(std::uint64_t done, std::uint64_t total) override;
   void show(std::string_view state) override;
   void say(std::string_view text) override;
-  // A source is read twice, so a warning that is repeated right away is shown once.
+  // A source is read twice, so a warning that is repeated within some minutes is shown once.
   void warn(std::string_view text) override;
   // Takes the changing line away.
   void clear();
+  // The recent ones.
+  std::vector<std::string> warnings() const { return {warned_.begin(), warned_.end()}; }
 
  private:
   bool is_due(std::chrono::milliseconds log_interval);

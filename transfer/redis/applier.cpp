@@ -252,11 +252,10 @@ Result<void> Applier::commit(std::size_t index) {
   if (stands_alone) {
     for (const std::size_t shard : shards_) {
       const TargetShard& to = run_.target().shards[shard];
-      if (!to.info.is_durable || batch.bytes_for(shard) <= limits::kReplicaCommandBytesMax + limits::kMiB / 2)
-        continue;
+      if (!to.info.is_durable || batch.bytes_for(shard) <= durable_step_bytes_max()) continue;
       return Error{fmt::format(
           "the source has executed a command or transaction with {} for shard '{}', which takes {}",
-          format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(limits::kReplicaCommandBytesMax))};
+          format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(durable_step_bytes_max()))};
     }
     if (Result<void> sent = send(1); !sent) return sent;
   }

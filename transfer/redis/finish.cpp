@@ -102,7 +102,7 @@ class FinishCall {
 // the only way to keep its copy.
 Result<void> end_without_importer(Cluster& cluster, Progress& progress, const LoadSpec& spec) {
   const Error incomplete{"no importer runs, and not all shards have a whole copy: repeat `ringhold " +
-                         spec.title + "` with its options, or give it up with `ringhold import --abort`"};
+                         spec.title + "`, or give it up with `ringhold import --abort`"};
   Result<Target> target = survey(cluster);
   if (!target) return target.error();
   if (LoadRun::resumable(*target, spec.name) == nullptr || !is_readable_everywhere(*target))

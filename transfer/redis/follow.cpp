@@ -43,7 +43,8 @@ Report cut_over_report(const LoadCounts& counts) {
 std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
   for (const TargetShard& shard : target.shards) {
     const std::optional<LoadJob>& job = shard.status.job;
-    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands || job->spec.title != request.title)
+    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands ||
+        !job->spec.title.starts_with(request.title + " "))
       continue;
     Report report;
     const std::string text = fmt::format(
@@ -146,7 +147,7 @@ class FollowAttempt {
                      .databases = source_.targets(request_.selection),
                      .has_commands = true,
                      .has_functions = !request_.selection.is_partial(),
-                     .title = request_.title,
+                     .title = request_.command(),
                      .note = encode_source_note(source_.shape())},
             .existing = request_.existing,
             .patience = kFollowPatience};
