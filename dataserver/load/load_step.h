@@ -1,4 +1,4 @@
-// The steps of a load, as LOAD STEP and LOAD CLEAR carry them.
+// The steps of a load, as LOAD STEP and LOAD CLEAR carry them: in one argument, or cut into several.
 //
 //   step       u64 token | v number | bytes position | operation ... to the end
 //   operation  u8 1 key      | key | items

@@ -86,7 +86,13 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, const ShardUnits& uni
 }
 
 std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) {
-  StepReader step(context.args[3]);
+  // A step may be larger than --value-bytes-max, which bounds each argument.
+  const auto pieces = context.args.subspan(3);
+  std::string joined;
+  if (pieces.size() > 1) {
+    for (const std::string_view piece : pieces) joined += piece;
+  }
+  StepReader step(pieces.size() > 1 ? joined : pieces.front());
   const StepHead& head = step.head();
   if (!step.ok()) return kMalformedLoad;
   if (!job_ || !job_->is_open() || (head.token != job_->token && !broken(Bug::kOldRunAccepted)))

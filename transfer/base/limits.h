@@ -33,6 +33,8 @@ inline constexpr std::size_t kShardsAtOnce = 16;
 // A step holds up its shard for about a millisecond. Those of a merge are smaller, since clients wait.
 inline constinit Knob kStepBytes = 256 * kKiB;
 inline constexpr std::size_t kMergeStepShare = 8;
+// A larger step travels as several arguments, since servers and proxies limit the size of each.
+inline constexpr std::size_t kStepPieceBytes = kMiB;
 // Steps that are not acknowledged yet: for one shard, and for all.
 inline constinit Knob kStepWindowBytes = 4 * kMiB;
 inline constexpr std::size_t kStepWindowsBytes = 48 * kMiB;

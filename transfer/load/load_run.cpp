@@ -239,6 +239,7 @@ LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& 
   for (std::size_t index = 0; index < target_.shards.size(); ++index) {
     const TargetShard& shard = target_.shards[index];
     ShardFeed::Options feed{.token = token, .life = shard.info.life, .patience = options.patience};
+    feed.piece_bytes_max = std::clamp<std::uint64_t>(shard.info.value_bytes_max, 1, feed.piece_bytes_max);
     feed.may_leave = (target_.layout.units_of(index) & units_of(spec_.databases)).none();
     if (has_run(shard, spec_.run)) {
       feed.next_step = shard.status.job->next_step;

@@ -126,6 +126,11 @@ class SourceLoad {
         "nothing was loaded now: this command was completed at {}. To load once more, say --again",
         format_time(job.changed_at)));
     report_.fields.flag("loaded", false).time("completed", job.changed_at);
+    // A running source may have had writes since, so a script must not take this for a copy.
+    if (opened_.is_live) {
+      report_.failure = std::move(report_.lines.back());
+      report_.lines.pop_back();
+    }
     return std::move(report_);
   }
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <utility>
+#include <vector>
 
 namespace ringhold::transfer {
 
@@ -39,8 +40,13 @@ Error ShardFeed::send_on(RespConnection& connection) {
   std::size_t sent = 0;
   acknowledged_at_ = tasks.now();
   for (bool is_first = true;;) {
-    for (; sent < steps_.size(); ++sent)
-      connection.send({"LOAD", steps_[sent].needs_memory ? "STEP" : "CLEAR", shard_.id, steps_[sent].bytes});
+    for (; sent < steps_.size(); ++sent) {
+      std::vector<std::string_view> words = {"LOAD", steps_[sent].needs_memory ? "STEP" : "CLEAR", shard_.id};
+      const std::string_view bytes = steps_[sent].bytes;
+      for (std::size_t at = 0; at < bytes.size(); at += options_.piece_bytes_max)
+        words.push_back(bytes.substr(at, options_.piece_bytes_max));
+      connection.send(words);
+    }
     const auto has_work = [&] { return sent < steps_.size() || connection.can_receive(); };
     // A new step need not wait for a reply; after a while without one, only the reply counts.
     sent == 0 ? tasks.wait(has_work) : void(tasks.wait_for(has_work, limits::kReplySilenceMax / 2));

@@ -20,6 +20,7 @@ class ShardFeed {
     std::uint64_t next_step = 0;
     std::string position;
     std::uint64_t life = 0;  // ShardInfo::life
+    std::size_t piece_bytes_max = limits::kStepPieceBytes;
     bool may_leave = false;  // the shard has none of the job's units
     std::chrono::microseconds patience = limits::kShardPatience;
   };
