@@ -11,7 +11,7 @@ from harness import workspace
 from harness.case import case
 from harness.processes import run
 
-FOLDERS = ("client", "cluster", "cmake", "common", "dataserver", "docs", "packaging", "proxy", "scripts")
+FOLDERS = ("client", "cluster", "cmake", "common", "dataserver", "docs", "packaging", "proxy", "scripts", "transfer")
 FILES = ("CMakeLists.txt", "CMakePresets.json")
 PROGRAMS = ("ringhold", "ringhold-dataserver", "ringhold-proxy")
 

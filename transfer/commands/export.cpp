@@ -121,10 +121,11 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
       context.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
   if (!store) return store.error();
   if (request.from.empty()) {
-    const Result<Archived> archived = archive(context.cluster, **store, context.progress,
-                                              {.is_temporary = true,
-                                               .name = "export " + request.places.front(),
-                                               .is_stopping = [] { return false; }});
+    const Result<Archived> archived =
+        archive(context.cluster, **store, context.progress,
+                {.is_temporary = true, .name = "export " + request.places.front(), .is_stopping = [] {
+                   return false;
+                 }});
     if (!archived) return archived.error();
   }
   const auto source = ArchiveSource::open(context.tasks, **store, context.progress, context.cut());

@@ -1,5 +1,5 @@
-// A Network that connects to a Redis of somebody else: in plaintext, or by TLS with an ordinary certificate. It cannot
-// listen. No server links it.
+// A Network that connects to a Redis of somebody else: in plaintext, or by TLS with an ordinary certificate.
+// It cannot listen. No server links it.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,8 @@ struct RedisTls {
   std::string key_file;
 };
 
-// `tls`: nullopt for plaintext. The server's certificate must name the host. Its streams must be destroyed first.
+// `tls`: nullopt for plaintext. The server's certificate must name the host. Its streams must be destroyed
+// first.
 Result<std::unique_ptr<Network>> make_redis_network(Loop& loop, const std::optional<RedisTls>& tls);
 
 }  // namespace ringhold::transfer

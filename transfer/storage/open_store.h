@@ -18,6 +18,7 @@ struct S3Options {
 };
 
 // `location`: s3://BUCKET[/PREFIX], or a directory. It touches nothing yet.
-Result<std::unique_ptr<ObjectStore>> open_store(Tasks& tasks, const std::string& location, const S3Options& options);
+Result<std::unique_ptr<ObjectStore>> open_store(Tasks& tasks, const std::string& location,
+                                                const S3Options& options);
 
 }  // namespace ringhold::transfer
