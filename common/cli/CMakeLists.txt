@@ -2,6 +2,10 @@ ringhold_library(rh_config_file
   SOURCES config_file.cpp
   LINKS rh_base
   OPTIONS ${RINGHOLD_COLD_CODE})
+ringhold_library(rh_password
+  SOURCES password.cpp
+  LINKS rh_base
+  OPTIONS ${RINGHOLD_COLD_CODE})
 ringhold_library(rh_cli
   SOURCES command_line.cpp
   LINKS rh_config_file rh_reactor CLI11::CLI11
@@ -9,8 +13,4 @@ ringhold_library(rh_cli
 ringhold_library(rh_server_cli
   SOURCES server_flags.cpp
   LINKS rh_cli rh_net rh_process
-  OPTIONS ${RINGHOLD_COLD_CODE})
-ringhold_library(rh_password
-  SOURCES password.cpp
-  LINKS rh_base
   OPTIONS ${RINGHOLD_COLD_CODE})

@@ -36,6 +36,11 @@ bool Reader::is_intact() const {
   return rdb::little_endian(payload_.substr(checked)) == rdb::crc64(payload_.substr(0, checked));
 }
 
+bool Reader::has_odd_version() const {
+  constexpr std::uint64_t kOneByteMax = 255;
+  return payload_version(payload_) > kOneByteMax;
+}
+
 std::string_view Reader::body() const {
   return payload_.substr(0, payload_.size() - std::min(payload_.size(), kFooterBytes));
 }

@@ -30,6 +30,8 @@ class Reader {
 
   // Whether the checksum is right, and the version within the scope.
   bool is_intact() const;
+  // Whether its version is far beyond those that Redis and Valkey write.
+  bool has_odd_version() const;
   // Nullopt if the type byte is unknown, or not within the scope.
   std::optional<Type> type() const;
   // An error has offset and cause; the visitor has had what came before the mistake.

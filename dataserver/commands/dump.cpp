@@ -146,13 +146,17 @@ bool has_all_dumps(const CommandContext& context) {
 
 // The type of a payload that can be restored as a whole; nullopt after replying with an error.
 std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Reader& payload) {
-  if (!payload.is_intact()) return refuse(context, "ERR DUMP payload version or checksum are wrong");
+  constexpr std::string_view kNotIntact = "ERR DUMP payload version or checksum are wrong";
+  if (!payload.is_intact()) return refuse(context, kNotIntact);
   const std::optional<dumps::Type> type = payload.type();
   if (!type) return refuse(context, kBadData);
   if (*type == dumps::Type::kStream && !has_all_dumps(context))
     return refuse(context, "ERR streams cannot be restored");
   PayloadSize size(*type, context.store.options().value_bytes_max);
-  if (!payload.read(size) || !size.has_value) return refuse(context, size.refusal);
+  // A checksum that ends in a zero byte still holds when that byte is cut off; the version then shows the
+  // damage.
+  if (!payload.read(size) || !size.has_value)
+    return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
   if (!context.bounds.allows_value(size.bytes)) return refuse(context, kOutOfMemory);
   return type;
 }
