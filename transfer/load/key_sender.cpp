@@ -2,9 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <bit>
 #include <limits>
 #include <utility>
 
+#include "common/base/checksum.h"
 #include "common/base/text.h"
 
 namespace ringhold::transfer {
@@ -48,14 +50,37 @@ KeySender::KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selec
   for (std::size_t shard = 0; shard < run.shards(); ++shard) {
     const std::string_view stored = run.position(shard);
     const bool counts = !options_.position && stored.starts_with(kCountOfPieces);
-    applied_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max()
-                       : counts           ? parse_uint64(stored.substr(1)).value_or(0)
-                                          : 0);
+    const std::uint64_t count = counts ? parse_uint64(stored.substr(1, stored.find(':') - 1)).value_or(0) : 0;
+    applied_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max() : count);
+    if (count > 0) unproved_.emplace(count, stored);
   }
 }
 
 std::string KeySender::position() const {
-  return kCountOfPieces + std::to_string(pieces_);
+  return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_);
+}
+
+// Skipping by count is right only if the same pieces have come as when a shard got them.
+Result<void> KeySender::count_piece(const Record& piece) {
+  constexpr std::uint64_t kOddMultiplier = 0x9e3779b97f4a7c15;
+  const auto mix = [this](std::uint64_t number) {
+    order_ = (std::rotl(order_, 31) ^ number) * kOddMultiplier;
+  };
+  mix(checksum(piece.key));
+  mix(piece.database);
+  if (!piece.is_first || !piece.is_last) {
+    for (const std::string_view item : piece.items) mix(checksum(item));
+  }
+  ++pieces_;
+  for (; !unproved_.empty() && unproved_.begin()->first == pieces_; unproved_.erase(unproved_.begin())) {
+    if (unproved_.begin()->second != position()) return check_order();
+  }
+  return {};
+}
+
+Result<void> KeySender::check_order() {
+  has_other_order_ = !unproved_.empty();
+  return has_other_order_ ? Error{"the source gives its keys in another order than before"} : Result<void>();
 }
 
 void KeySender::advance(std::uint64_t done, std::uint64_t total) {
@@ -106,7 +131,8 @@ Result<void> KeySender::take_piece(const Record& piece, const BackupKey& about) 
         return sent;
     }
   }
-  const std::uint64_t number = pieces_++;
+  const std::uint64_t number = pieces_;
+  if (Result<void> counted = count_piece(piece); !counted) return counted;
   if (piece.is_first && piece.is_last) {
     if (is_wanted) writer.add_key(about, piece.key, piece.items);
     return {};

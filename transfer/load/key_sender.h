@@ -37,6 +37,11 @@ class KeySender final : public RecordSink {
 
   // Behind all records so far. What the run's writers still have belongs before it.
   std::string position() const;
+  // Call it after the last record. The error if the records that were skipped are not those that the shards
+  // have.
+  Result<void> check_order();
+  // If so, the load has to begin anew.
+  bool has_other_order() const { return has_other_order_; }
 
  private:
   struct OpenValue {
@@ -45,6 +50,7 @@ class KeySender final : public RecordSink {
   };
 
   Result<void> take_string(const Record& record, const BackupKey& about);
+  Result<void> count_piece(const Record& piece);
   Result<void> take_piece(const Record& piece, const BackupKey& about);
 
   Tasks& tasks_;
@@ -56,6 +62,10 @@ class KeySender final : public RecordSink {
   std::uint64_t pieces_ = 0;
   std::vector<std::uint64_t> applied_;  // by shard: it has the pieces before this one
   std::map<SourceKey, OpenValue> open_;
+  std::uint64_t order_ = 0;  // a digest of the pieces so far
+  std::multimap<std::uint64_t, std::string>
+      unproved_;  // the shards' positions that lie ahead, by their counts
+  bool has_other_order_ = false;
 };
 
 }  // namespace ringhold::transfer

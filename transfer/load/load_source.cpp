@@ -53,8 +53,12 @@ void report_counts(const LoadCounts& counts, Report& report) {
 // One attempt.
 class SourceLoad {
  public:
-  SourceLoad(Cluster& cluster, Progress& progress, const LoadRequest& request, Target target)
-      : cluster_(cluster), progress_(progress), request_(request), target_(std::move(target)) {}
+  SourceLoad(Cluster& cluster, Progress& progress, const LoadRequest& request, Target target, bool may_resume)
+      : cluster_(cluster),
+        progress_(progress),
+        request_(request),
+        target_(std::move(target)),
+        may_resume_(may_resume) {}
 
   Result<Report> run(const OpenSource& open) {
     const LoadJob* job = target_.open_job();
@@ -73,7 +77,8 @@ class SourceLoad {
     return request_.is_dry_run ? report_dry_run() : load();
   }
 
-  bool may_try_again() const { return run_ != nullptr && run_->has_lost_steps(); }
+  bool may_try_again() const { return has_other_order_ || (run_ != nullptr && run_->has_lost_steps()); }
+  bool has_other_order() const { return has_other_order_; }
 
  private:
   const Selection& selection() const { return opened_.selection ? *opened_.selection : request_.selection; }
@@ -168,7 +173,8 @@ class SourceLoad {
 
   Result<std::unique_ptr<LoadRun>> begin_or_resume() {
     const LoadJob* job = LoadRun::resumable(target_, options_.spec.name);
-    if (job != nullptr && !opened_.is_live && LoadNote::of(*job).fingerprint == note_.fingerprint &&
+    if (job != nullptr && may_resume_ && !opened_.is_live &&
+        LoadNote::of(*job).fingerprint == note_.fingerprint &&
         job->spec.has_functions == options_.spec.has_functions) {
       progress_.say("going on where this command was interrupted");
       note_ = LoadNote::of(*job);
@@ -191,6 +197,8 @@ class SourceLoad {
     KeySender sender(cluster_.tasks(), progress_, *run_, selection(), contents_.left_out,
                      {note_.deadlines_later_by, {}});
     Result<void> sent = opened_.source->read(sender);
+    if (sent) sent = sender.check_order();
+    has_other_order_ = sender.has_other_order();
     if (sent && !opened_.is_live && opened_.source->fingerprint() != note_.fingerprint)
       sent = Error{"the source has changed while it was read: repeat the command"};
     if (sent) sent = send_functions(*run_, functions_, sender.position());
@@ -210,6 +218,8 @@ class SourceLoad {
   Progress& progress_;
   const LoadRequest& request_;
   Target target_;
+  bool may_resume_;
+  bool has_other_order_ = false;
   OpenedSource opened_;
   Contents contents_;
   LoadNote note_;
@@ -233,15 +243,18 @@ std::uint64_t LoadRequest::name() const {
 
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const OpenSource& open) {
+  bool may_resume = true;
   for (int attempt = 1;; ++attempt) {
     Result<Target> target = survey(cluster);
     if (!target) return target.error();
     if (const Result<void> free = LoadRun::check_no_other_job(*target, request.name()); !free)
       return free.error();
-    SourceLoad load(cluster, progress, request, std::move(*target));
+    SourceLoad load(cluster, progress, request, std::move(*target), may_resume);
     Result<Report> report = load.run(open);
     if (report || !load.may_try_again() || attempt == limits::kLoadAttempts) return report;
-    progress.warn("a shard has lost a part of what it was sent: beginning again");
+    may_resume = !load.has_other_order();
+    progress.warn(may_resume ? "a shard has lost a part of what it was sent: beginning again"
+                             : "the source gives its keys in another order than before: beginning again");
   }
 }
 

@@ -269,7 +269,10 @@ class RestoreDrill {
     }
     site_.calm();
     bucket_.failures_percent = 0;
-    if (!loader_.wait()) loader_.demand(request);
+    if (loader_.wait()) return;
+    // What mislead() has begun ends by itself, a little after the proxy's deadline.
+    site_.run_for_ms(2500, 2500);
+    loader_.demand(request);
   }
 
   Site& site_;
