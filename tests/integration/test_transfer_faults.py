@@ -8,8 +8,9 @@ from harness import workspace
 from harness.case import case
 from harness.cluster import Cluster, standalone
 from harness.keyspace import ask, ballast, compare, contents, expect_same, expect_untouched, fill, plain_keys, send
+from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
-from harness.transfer import done, expect_words, periods, printed, refused
+from harness.transfer import Transfer, done, expect_words, periods, printed, refused
 
 
 def caches_with_files(count, spare=0):
@@ -162,3 +163,22 @@ def the_directory_of_a_running_server_is_refused():
         for place in (folder, folder / "raft"):
             expect_words(refused(server, "restore", place, "--replace")["error"], "a server is running")
         assert ask(server, "GET", "key") == b"1"
+
+
+@case(timeout=120)
+def a_repeated_restore_notices_another_order():
+    """A snapshot is passed on as it stands, but replayed if its log cannot be read. A large value then has other parts."""
+    archive = workspace.new_folder("archive")
+    with standalone("--data-dir", workspace.new_folder("data")) as source, standalone() as target:
+        send(source, *ballast(4), *(("RPUSH", f"list:{i}", *range(40_000)) for i in range(20)))
+        done(source, "backup", archive)
+        with Relay(target, up=3_000_000) as relay:
+            restore = Transfer(relay, "restore", archive, "--partial").start()
+            restore.wait_until(relay.is_holding, "it is loading")
+            restore.kill()
+            relay.cut()
+            for state in archive.glob("data/*/*.state"):
+                cut_in_half(state.with_suffix(""))
+            warnings = restore.start().report()["warnings"]
+        compare(target, source)
+        expect_words(" ".join(warnings), "another order")
