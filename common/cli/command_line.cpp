@@ -103,7 +103,8 @@ std::string describe_extra(const std::vector<std::string>& words, const std::vec
   for (const std::string& word : words) {
     if (word.size() < 2 || word.front() != '-') continue;
     const std::string name = word.substr(std::min(word.find_first_not_of('-'), word.size()));
-    return fmt::format("unknown option '{}'{}", printable(word),
+    // Its value may be a password.
+    return fmt::format("unknown option '{}'{}", printable(word.substr(0, word.find('='))),
                        name.size() < 2 ? "" : advice(name.substr(0, name.find('=')), known, "--"));
   }
   return fmt::format("unexpected argument '{}'", words.empty() ? "" : printable(words.front()));

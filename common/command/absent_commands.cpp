@@ -20,7 +20,7 @@ constexpr Absent kAbsent[] = {
      "acl|users"},
     {"servers.json says which replicas a shard has", "replicaof slaveof failover sync psync replconf"},
     {"databases may be on different shards", "move swapdb"},
-    {"DUMP and RESTORE carry keys to another server", "restore-asking migrate"},
+    {"DUMP and RESTORE carry keys to another server", "migrate"},
     {"Ringhold has no append-only file", "bgrewriteaof"},
     {"Ringhold has no modules", "module|load module|loadex module|unload"},
     {"Ringhold does not have it; SLOWLOG and /metrics show slow commands", "latency|graph monitor"},

@@ -124,6 +124,10 @@ void rewrite_short_form(const CommandRow& row, std::span<const std::string_view>
       rewritten.push_back(word);
       continue;
     }
+    if (word == "$*") {
+      rewritten.insert(rewritten.end(), args.begin() + 1, args.end());
+      continue;
+    }
     const std::optional<std::uint64_t> at = parse_uint64(word.substr(1));
     INVARIANT(at && *at < args.size());
     rewritten.push_back(args[*at]);

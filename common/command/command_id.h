@@ -435,6 +435,7 @@ enum class CommandId : std::uint16_t {
   kListGet,     // LGET list index
   kLremAll,     // LREM key value
   kRemove,      // REMOVE key
+  kRestoreAsking,
   kSetSeconds,  // SET key value seconds
   kSize,        // SIZE
   kTtlSet,      // TTL key seconds

@@ -142,7 +142,7 @@ struct CommandRow {
   std::string_view complexity;
   std::string_view deprecated_since;
   std::string_view replaced_by;
-  std::string_view rewrite;  // short forms: "SET $1 $2 EX $3"; empty for full commands
+  std::string_view rewrite;  // short forms: "SET $1 $2 EX $3", $* for all; empty for full commands
   // The level of the first release that supports it. It must not enter a shard's log until all replicas have
   // that level.
   ReleaseLevel level = kFirstLevel;

@@ -32,7 +32,8 @@ bool is_any_moving(const SlotSet& pinned, const ShardUnits& units) {
   const SlotSet wanted_elsewhere = units_where(topology->units(), [topology](std::uint32_t unit) {
     return topology->wanted_of_unit(unit) != topology->owner_of_unit(unit);
   });
-  return ((wanted_elsewhere | units.unsettled) & pinned).any();
+  // The units of other shards may be pinned there, and then never move.
+  return (((wanted_elsewhere & units.served) | units.unsettled) & pinned).any();
 }
 
 }  // namespace

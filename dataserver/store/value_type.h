@@ -23,7 +23,6 @@ struct ValueTypeRow {
   // The order of its items depends on the layout in memory, and so differs between replicas.
   bool is_unordered = false;
   bool can_be_sorted = false;  // by SORT
-  bool can_be_dumped = false;  // by DUMP, and read by RESTORE
   // Clients may wait on a key that exists, and have to learn that it is gone.
   bool wakes_on_removal = false;
 };
@@ -32,25 +31,23 @@ struct ValueTypeRow {
 constexpr ValueTypeRow make_type_row(ValueType type) {
   switch (type) {
     case ValueType::kString:
-      return {.name = "string", .plural = "strings", .can_be_dumped = true};
+      return {.name = "string", .plural = "strings"};
     case ValueType::kList:
-      return {.name = "list", .plural = "lists", .can_be_sorted = true, .can_be_dumped = true};
+      return {.name = "list", .plural = "lists", .can_be_sorted = true};
     case ValueType::kSet:
       return {.name = "set",
               .plural = "sets",
               .is_unordered = true,
-              .can_be_sorted = true,
-              .can_be_dumped = true};
+              .can_be_sorted = true};
     case ValueType::kZset:
       return {.name = "zset",
               .plural = "sorted sets",
               .has_pairs = true,
               .is_unordered = true,
-              .can_be_sorted = true,
-              .can_be_dumped = true};
+              .can_be_sorted = true};
     case ValueType::kHash:
       return {
-          .name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true, .can_be_dumped = true};
+          .name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true};
     case ValueType::kStream:
       return {.name = "stream", .plural = "streams", .backup_version = 5, .wakes_on_removal = true};
   }

@@ -4,6 +4,7 @@ from harness import certs, workspace
 from harness.case import case
 from harness.cluster import Cluster
 from harness.redis_releases import RELEASES, RealRedis
+from harness.wait import eventually
 
 LIBRARY = "#!lua name=travels\nredis.register_function('answer', function() return 42 end)"
 READS = {
@@ -71,3 +72,21 @@ def migrate_brings_every_type_and_dump_takes_it_back(release):
             theirs.execute_command("FUNCTION", "LOAD", LIBRARY)
             ours.execute_command("FUNCTION", "RESTORE", theirs.execute_command("FUNCTION", "DUMP"))
             assert ours.execute_command("FCALL", "answer", 1, "key") == 42
+
+
+@case(timeout=60)
+def migrate_from_a_node_of_a_redis_cluster():
+    """Such a node sends RESTORE-ASKING."""
+    own = certs.good()
+    options = ["--tls-cluster", "yes", "--tls-port", workspace.free_port(), "--tls-ca-cert-file", own.ca]
+    options += ["--tls-cert-file", own.cert("client"), "--tls-key-file", own.key("client")]
+    options += ["--cluster-enabled", "yes", "--cluster-port", workspace.free_port()]
+    with Cluster(2) as cluster, RealRedis("redis7", *options) as real, real.redis() as theirs, cluster.proxy.redis() as ours:
+        with real.connect() as connection:
+            connection.command("CLUSTER", "ADDSLOTSRANGE", 0, 16383)
+            eventually(lambda: b"cluster_state:ok" in connection.command("CLUSTER", "INFO"), "the node serves", 20)
+        theirs.set("key", "theirs", ex=1000)
+        ours.set("key", "ours")
+        theirs.migrate("127.0.0.1", cluster.proxy.port, ["key"], 0, 20000, replace=True)
+        assert (theirs.dbsize(), ours.get("key")) == (0, "theirs")
+        assert 900 < ours.ttl("key") <= 1000

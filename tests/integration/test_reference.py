@@ -74,7 +74,7 @@ def missing_commands_are_refused_and_listed():
             container = command.split("|")[0]
             described = command in known or {command.replace("|", " "), container} & missing
             # Redis's own tools use these, and no client.
-            assert described or container in ("REPLCONF", "PSYNC", "RESTORE-ASKING"), f"{command} is on no page"
+            assert described or container in ("REPLCONF", "PSYNC"), f"{command} is on no page"
 
 
 def missing_commands():

@@ -45,7 +45,7 @@ UnixMs convert_time(const Catalog& catalog, const Id128& cluster, UnixMs ClockMa
     }
   }
   const ClockMark* nearest = before != nullptr ? before : after;
-  if (nearest == nullptr || nearest->clock == nearest->time) return value;
+  if (nearest == nullptr) return value;
   const UnixMs converted = nearest->*to + (value - nearest->*from);
   return before != nullptr && after != nullptr && after->*to >= before->*to ? std::min(converted, after->*to)
                                                                             : converted;

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "common/base/text.h"
+#include "common/base/text.h"
 #include "common/formats/aof_manifest.h"
 #include "transfer/files/file_kinds.h"
 #include "transfer/files/input_file.h"
@@ -46,6 +47,16 @@ std::optional<FileKind> kind_by_name(std::string_view name) {
   if (name.ends_with(".manifest")) return FileKind::kManifest;
   if (name.ends_with(".aof")) return FileKind::kAof;
   return name.ends_with(".rdb") ? std::optional(FileKind::kRdb) : std::nullopt;
+}
+
+// The N of "appendonly.aof.N.incr.aof" and of "appendonly.aof.N.base.rdb", behind what stands before it.
+std::optional<std::pair<std::string_view, std::uint64_t>> number_of_part(std::string_view name) {
+  const std::size_t end = std::min(name.rfind(".incr.aof"), name.rfind(".base."));
+  const std::size_t point = end == std::string_view::npos || end == 0 ? end : name.rfind('.', end - 1);
+  if (point >= end) return std::nullopt;
+  const std::optional<std::uint64_t> number = parse_uint64(name.substr(point + 1, end - point - 1));
+  if (!number) return std::nullopt;
+  return std::pair(name.substr(0, point), *number);
 }
 
 Error is_ringholds(const std::string& path, std::string_view what) {
@@ -140,6 +151,26 @@ class FileFinder {
       const bool is_last_chance = found_.files.empty() && &name == &names->back();
       if (sample->kind == FileKind::kEmpty && !is_last_chance) continue;
       if (Result<void> added = add_data(*sample, /*is_listed_or_named_aof=*/true); !added) return added;
+    }
+    return check_no_later_part(manifest, directory, *names);
+  }
+
+  // A manifest that was cut at the end of a line, or copied before a rewrite began, looks whole.
+  Result<void> check_no_later_part(const Sample& manifest, const std::string& directory,
+                                   const std::vector<std::string>& listed) {
+    const auto last = number_of_part(listed.back());
+    const auto names = disk_.list_directory(directory.empty() ? "." : directory);
+    if (!last || !names) return {};
+    const bool ends_with_base = listed.back().find(".incr.aof") == std::string::npos;
+    for (const std::string& name : *names) {
+      const auto part = name.find(".incr.aof") == std::string::npos ? std::nullopt : number_of_part(name);
+      if (!part || part->first != last->first || (part->second <= last->second && !ends_with_base)) continue;
+      const Result<Sample> sample = take_sample(path_in(directory, name));
+      if (sample && sample->kind == FileKind::kEmpty) continue;
+      return Error{
+          fmt::format("{} does not name {}, which seems to have later writes: copy the whole directory again, "
+                      "or move that file away to import without it",
+                      manifest.path, path_in(directory, name))};
     }
     return {};
   }

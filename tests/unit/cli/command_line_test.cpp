@@ -227,7 +227,7 @@ TEST_CASE("command line: an error of a configuration file names file, line and c
 
 TEST_CASE("command line: words in capitals, and the option that was meant") {
   CHECK_FALSE(parse({"--log-level", "INFO", "--client-auth", "Optional"}).code);
-  check_refused(parse({"--adress=x"}), "unknown option '--adress=x'; did you mean '--addr'?");
+  check_refused(parse({"--adress=x"}), "unknown option '--adress'; did you mean '--addr'?");
   check_refused(parse({"--qqqqqqqqqqqqqq"}), "unknown option '--qqqqqqqqqqqqqq'; see");
 }
 

@@ -184,8 +184,8 @@ TEST_CASE("short forms have the keys, routing and kind of what they stand for") 
   for (const CommandRow& row : command_rows()) {
     if (!row.is_short_form()) continue;
     CAPTURE(row.name);
-    CHECK(row.arity > 0);
-    std::vector<std::string_view> args(static_cast<std::size_t>(row.arity), "1");
+    CHECK((row.arity > 0) != row.rewrite.ends_with("$*"));
+    std::vector<std::string_view> args(static_cast<std::size_t>(std::abs(row.arity)), "1");
     args[0] = row.name;
     std::vector<std::string_view> full;
     rewrite_short_form(row, args, full);

@@ -80,6 +80,24 @@ TEST_CASE_FIXTURE(LoadedShard, "load: clients see nothing of a database until th
   CHECK(call({"GET", "elsewhere"}, Database{4}) == "1");
 }
 
+TEST_CASE_FIXTURE(LoadedShard, "load: a job waits for this shard's slots to move, and not for another's") {
+  Topology topology;
+  topology.wanted.assign(kSlotCount, 0);
+  topology.wanted[7] = 1;
+  spec.databases = DatabaseSet(1);
+  const auto begin_at = [&](const SlotSet& served) {
+    const std::string encoded = encode_load_begin({spec, 0, {}});
+    const std::vector<std::string_view> args = {"LOAD", "BEGIN", "-", "11", encoded};
+    ByteBuffer out;
+    ReplyWriter reply(out, RespVersion::k2);
+    CommandContext context = state.begin_command(args, Database{}, /*is_write=*/true, now, 1, reply);
+    ShardLoader(store).execute(*find_command_row(args), context, {&topology, served, {}});
+    return std::string(out.view());
+  };
+  CHECK(begin_at(SlotSet().set(7)).find(kLoadMoving) == 1);
+  CHECK(begin_at(SlotSet().set(8)) == "+OK\r\n");
+}
+
 TEST_CASE_FIXTURE(LoadedShard, "load: a step is applied once, and in order") {
   spec.has_commands = true;
   start();

@@ -86,6 +86,20 @@ TEST_CASE_FIXTURE(FilesFixture, "files: a data directory is read as by Redis") {
   CHECK_MENTIONS(read(manifest), "a.1.incr.aof is missing");
 }
 
+TEST_CASE_FIXTURE(FilesFixture, "files: a manifest that lacks its last lines is refused") {
+  write("parts/a.2.base.rdb", rdb_of({{"a", "1"}}));
+  write("parts/a.2.incr.aof", aof_of("INCR a"));
+  write("parts/a.3.incr.aof", aof_of("INCR a"));
+  const std::string base = "file a.2.base.rdb seq 2 type b\n";
+  CHECK_MENTIONS(read(write("parts/a.manifest", base)), "which seems to have later writes");
+  const std::string manifest = write("parts/a.manifest", base + "file a.2.incr.aof seq 2 type i\n");
+  CHECK_MENTIONS(read(manifest), "a.3.incr.aof, which seems to have later writes");
+  // Redis creates the next file before it names it, and removes an old one after it has ceased to.
+  write("parts/a.3.incr.aof", "");
+  write("parts/a.1.incr.aof", aof_of("INCR a"));
+  CHECK(read(manifest) == "0:a=2");
+}
+
 TEST_CASE_FIXTURE(FilesFixture, "files: an RDB whose copy has failed is not passed over") {
   write("data/dump.rdb", "");
   CHECK_MENTIONS(read(dir.path("data")), "dump.rdb is no RDB or append-only file: it is empty");
