@@ -61,6 +61,11 @@ KeyScan::Options scan_options(const ClientOptions& options) {
   return scan;
 }
 
+ClusterWait wait_of(const ClientOptions& options) {
+  if (options.waits) return ClusterWait::kAll;
+  return options.waits_for_removed ? ClusterWait::kRemoved : ClusterWait::kNone;
+}
+
 int run_command(const Session& session, const ClientOptions& options) {
   std::vector<std::string> command = options.command;
   if (options.reads_last_argument) {
@@ -81,9 +86,10 @@ int run(int argc, char** argv) {
   }
   const auto session = prepare(options);
   if (!session) return report(session.error());
+  if (options.checks) return check_status(*session);
   if (options.status) return options.watch ? watch_status(*session, *options.watch) : run_status(*session);
   if (options.latency) return run_latency(*session, {options.count, options.interval});
-  if (options.cluster) return run_cluster(*session, options.command, options.waits);
+  if (options.cluster) return run_cluster(*session, options.command, wait_of(options));
   if (options.scan) return run_scan(*session, scan_options(options), options.interval);
   if (options.bigkeys) return run_bigkeys(*session, options.interval);
   if (options.stat) return run_stat(*session, {options.count, options.interval});

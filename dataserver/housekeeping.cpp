@@ -22,6 +22,7 @@ Housekeeping::Housekeeping(const World& world, LocalShard& shard, const LoadGaug
       free_timer_(world.scheduler.make_timer([this] { free_memory(); })) {}
 
 void Housekeeping::tick() {
+  shard_.memory().sample();
   if (!expiry_timer_->active()) expire();
   if (!free_timer_->active()) free_memory();
 }

@@ -16,8 +16,11 @@
 #include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
+#include "common/cli/memory_budget.h"
+#include "common/cli/password_file.h"
 #include "common/cli/server_flags.h"
 #include "common/disk/uv_disk.h"
+#include "common/loop/cgroup.h"
 #include "common/loop/graceful_stop.h"
 #include "common/loop/service_manager.h"
 #include "common/net/reactor.h"
@@ -31,7 +34,9 @@ namespace ringhold {
 namespace {
 
 // A replica needs for its next snapshot what it needed for the last one.
-constexpr std::chrono::minutes kFreedMemoryTime{10};
+constexpr std::chrono::seconds kFreedMemoryTime = std::chrono::minutes(10);
+// But it counts towards the limit of a cgroup.
+constexpr std::chrono::seconds kFreedMemoryTimeInCgroup{1};
 
 // For systemd: how long it may take to read the data, which is as long as it takes.
 constexpr std::chrono::hours kLoadingTime{24};
@@ -39,7 +44,10 @@ constexpr std::chrono::hours kLoadingTime{24};
 struct Flags : ServerFlags {
   std::string name;
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
-  std::uint64_t max_memory = 0;
+  std::optional<std::uint64_t> max_memory;
+  std::optional<std::uint64_t> script_memory;
+  std::string machine;
+  std::string zone;
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   std::optional<Eviction> eviction;
   std::string data_dir;
@@ -60,6 +68,21 @@ std::string data_folder(const Flags& flags) {
   return folder.empty() ? "." : folder;
 }
 
+// What the flags say, and else what fits into the cgroup.
+MemoryBudget budget_of(const Flags& flags, std::uint64_t limit) {
+  const MemoryBudget usual =
+      memory_budget(flags.data_dir.empty() ? ServerKind::kCache : ServerKind::kDurable, limit);
+  const MemoryBudget budget{flags.max_memory.value_or(usual.keys_bytes),
+                            flags.buffer_memory.value_or(usual.buffer_bytes),
+                            flags.script_memory.value_or(usual.script_bytes)};
+  if (limit == 0) return budget;
+  log::info("the cgroup allows {} MB: --max-memory is {}mb, --buffer-memory {}mb, --script-memory {}mb",
+            limit / limits::kMiB, budget.keys_bytes / limits::kMiB, budget.buffer_bytes / limits::kMiB,
+            budget.script_bytes / limits::kMiB);
+  if (budget.keys_bytes == 0) log::warn("with --max-memory 0, the kernel kills this server when it is full");
+  return budget;
+}
+
 DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authenticator> authenticator,
                                std::shared_ptr<const CertificateEnds> certificates) {
   DataServerOptions options;
@@ -67,7 +90,9 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.advertise = flags.advertise;
   options.name = flags.name;
   options.value_bytes_max = flags.value_bytes_max;
-  options.max_memory = flags.max_memory;
+  options.health_addr = flags.health_addr;
+  options.machine = flags.machine;
+  options.zone = flags.zone;
   options.archive_log_bytes_max = flags.archive_log_bytes_max;
   // A durable server must not lose keys, so it evicts none by default.
   options.eviction = flags.eviction.value_or(flags.data_dir.empty() ? Eviction::kLru : Eviction::kNone);
@@ -89,17 +114,24 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
 
 Result<void> serve(const Flags& flags) {
   prepare_process();
-  if (!flags.data_dir.empty()) keep_freed_memory(kFreedMemoryTime);
+  const std::uint64_t memory_limit = read_cgroup_limits().memory_bytes;
+  const MemoryBudget budget = budget_of(flags, memory_limit);
+  if (memory_limit != 0 || !flags.data_dir.empty())
+    keep_freed_memory(memory_limit != 0 ? kFreedMemoryTimeInCgroup : kFreedMemoryTime);
   give_memory_back_aside();
   const auto tls = TlsContext::load(flags.tls);
   if (!tls) return tls.error();
-  auto authenticator = load_password_file(flags.password_file);
-  if (!authenticator) return authenticator.error();
 
   const auto certificate_ends = std::make_shared<CertificateEnds>((*tls)->ends());
   ask_for_time(kLoadingTime);
-  Reactor reactor(std::make_shared<ProcessResources>(), *tls);
-  DataServer server(reactor.world(), options_from(flags, std::move(*authenticator), certificate_ends));
+  Reactor reactor(std::make_shared<ProcessResources>(budget.buffer_bytes), *tls);
+  PasswordFile passwords(reactor.world(), flags.password_file);
+  if (Result<void> read = passwords.start(); !read) return read;
+  DataServerOptions options = options_from(flags, passwords.authenticator(), certificate_ends);
+  options.process_memory = memory_limit;
+  options.max_memory = budget.keys_bytes;
+  options.script_memory = budget.script_bytes;
+  DataServer server(reactor.world(), std::move(options));
   Result<void> outcome;
   const auto end_with = [&reactor, &outcome](const std::string& why) {
     outcome = Error{why};
@@ -133,7 +165,10 @@ Result<void> serve(const Flags& flags) {
     reactor.network().use(std::move(context));
   });
   SignalWatch signals(reactor.loop());
-  signals.on(SIGHUP, [&certificates] { certificates.reload(); });
+  signals.on(SIGHUP, [&] {
+    certificates.reload();
+    passwords.reload();
+  });
   GracefulStop stop(reactor.loop(), [&server](GracefulStop::Done done) { server.stop(std::move(done)); },
                     {.limit = flags.backup.empty() ? limits::kStopTimeout : limits::kStopWithBackupTimeout,
                      .progress = [&server] { return server.backup_bytes(); }});
@@ -190,7 +225,14 @@ int run(int argc, char** argv) {
   line.text("name", flags.name, "The shard that this server is a replica of");
   line.size("value-bytes-max", flags.value_bytes_max,
             "The largest value that is accepted (with --data-dir: 16mb at most)");
-  line.size("max-memory", flags.max_memory, "The memory limit for keys and values (0: no limit)");
+  line.size("max-memory", flags.max_memory,
+            "The memory limit for keys and values; 0: none (default: by the cgroup's limit, else none)");
+  line.size("script-memory", flags.script_memory,
+            "The memory limit of Lua (default: 2gb, or less by the cgroup's limit)");
+  line.text("machine", flags.machine,
+            "The machine that it runs on (default: the host of its advertised address)");
+  line.text("zone", flags.zone,
+            "What fails together with its machine, such as a rack or a data centre (default: the machine)");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
   line.choice(
@@ -235,6 +277,13 @@ int run(int argc, char** argv) {
     return line.usage_error(fmt::format("--election-timeout must be between {}ms and {}s",
                                         limits::kElectionTimeoutMin.count(),
                                         limits::kElectionTimeoutMax.count()));
+  }
+  if (flags.script_memory && *flags.script_memory < limits::kMiB)
+    return line.usage_error("--script-memory must be at least 1mb");
+  for (const std::string* name : {&flags.machine, &flags.zone}) {
+    if (name->size() > limits::kZoneNameBytesMax || printable(*name, limits::kZoneNameBytesMax) != *name)
+      return line.usage_error(
+          fmt::format("--machine and --zone take up to {} printable characters", limits::kZoneNameBytesMax));
   }
   if (!flags.check_backup.empty()) return check(line, flags.check_backup);
   if (!flags.data_dir.empty() && !flags.backup.empty()) {

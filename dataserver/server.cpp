@@ -10,6 +10,7 @@
 #include "common/process/run_id.h"
 #include "common/reactor/beat.h"
 #include "common/reactor/drop_stream.h"
+#include "common/session/health_port.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/replica_acks.h"
@@ -72,6 +73,10 @@ class DataServer::Impl final : private AcceptHandler,
     Result<std::unique_ptr<Listener>> listener = world_.network.listen(options_.addr, listen, *this);
     if (!listener) return listener.error();
     listener_ = std::move(*listener);
+    if (options_.health_addr) {
+      if (const Result<void> opened = health_port_.listen(world_.network, *options_.health_addr); !opened)
+        return opened.error();
+    }
     process_.facts.addr = listener_->address();
     process_.facts.advertise = options_.advertise.value_or(listener_->address());
     shard_.placement().set_self(process_.facts.advertise);
@@ -154,10 +159,14 @@ class DataServer::Impl final : private AcceptHandler,
 
   void on_accept(std::unique_ptr<Stream> stream) override {
     if (stream->peer().protocol == Protocol::kPeer) return peer_acceptor_.take(std::move(stream));
+    accept_client(std::move(stream), {});
+  }
+
+  void accept_client(std::unique_ptr<Stream> stream, const HttpPages& pages) {
     const std::uint64_t id = next_id_++;
     const SessionEnvironment environment{
         world_,         *options_.authenticator, identity_,           process_.stats, process_.slowlog,
-        process_.turns, process_.audit,          process_.key_sample, *this,          {}};
+        process_.turns, process_.audit,          process_.key_sample, *this,          pages};
     DataSessionHost& host = *this;
     const auto& session = sessions_[id] = std::make_unique<DataSession>(
         id, process_.facts.addr, std::move(stream), environment, options_.reads, shard_, dispatcher_,
@@ -216,6 +225,10 @@ class DataServer::Impl final : private AcceptHandler,
     joiner_->members().invite(invitee, std::move(done));
   }
 
+  std::string why_not_caught_up() const override {
+    return joiner_ != nullptr ? joiner_->why_not_caught_up() : "";
+  }
+
   WorkerSnapshot snapshot(const ServerNeeds& needs) override {
     WorkerSnapshot snapshot = take_snapshot(needs, process_.stats, process_.slowlog, process_.key_sample);
     snapshot.connected_clients = sessions_.size();
@@ -248,6 +261,7 @@ class DataServer::Impl final : private AcceptHandler,
 
   void finish_sessions() {
     listener_.reset();
+    health_port_.close();
     relays_.clear();
     // Sessions end one after the other; each removes itself.
     for (const auto& [id, session] : sessions_) session->finish();
@@ -315,6 +329,9 @@ class DataServer::Impl final : private AcceptHandler,
        .relay = [this](std::unique_ptr<Stream> stream) { accept_relay(std::move(stream)); },
        .other = [this](std::unique_ptr<Stream> stream) { accept_peer(std::move(stream)); }}};
   std::unique_ptr<Listener> listener_;
+  HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
+    accept_client(std::move(stream), pages);
+  }};
   std::uint64_t next_id_ = 1;
   std::map<std::uint64_t, std::unique_ptr<DataSession>> sessions_;
   std::set<std::uint64_t> with_slow_replies_;  // sessions that have had one

@@ -10,8 +10,8 @@ ringhold_library(rh_dashboard
     ${CMAKE_CURRENT_BINARY_DIR}/manual.cpp)
 
 ringhold_library(rh_proxy
-  SOURCES admin_commands.cpp cluster_change.cpp control.cpp control_changes.cpp control_status.cpp key_use.cpp
-    proxy.cpp proxy_session.cpp worker.cpp
+  SOURCES admin_commands.cpp cluster_change.cpp control.cpp control_changes.cpp control_leaders.cpp control_status.cpp
+    key_use.cpp proxy.cpp proxy_session.cpp servers_file_keeper.cpp worker.cpp
   LINKS rh_upstream rh_cluster_admin rh_session rh_reactor)
 
 add_executable(ringhold-proxy main.cpp)

@@ -76,8 +76,9 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kClusterStatus:
     case CommandId::kMemberList:
     case CommandId::kMetrics:
-    case CommandId::kReady:
       return ask_for_status(question(row, args));
+    case CommandId::kReady:
+      return answer_ready(row, args);
     case CommandId::kMemberTransfer:
       return ask_shard_leader(row, args);
     case CommandId::kMemberAdd:
@@ -87,11 +88,14 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
       return;
     case CommandId::kClusterAdd:
     case CommandId::kClusterApply:
+    case CommandId::kClusterDrain:
     case CommandId::kClusterForget:
     case CommandId::kClusterPause:
     case CommandId::kClusterPlan:
     case CommandId::kClusterRemove:
-    case CommandId::kClusterResume: {
+    case CommandId::kClusterResume:
+    case CommandId::kClusterShow:
+    case CommandId::kClusterUndrain: {
       const Result<ClusterChange> wanted = cluster_change_of(row, args);
       wanted.ok() ? change(question(row, args), *wanted) : replies_.error("ERR " + wanted.error().message);
       return;
@@ -108,6 +112,15 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
   } else {
     gather_and_answer(question(row, args));
   }
+}
+
+void ProxyAdminCommands::answer_ready(const CommandRow& row, Args args) {
+  const std::optional<ReadyScope> scope = ready_scope_of(args);
+  if (!scope) return replies_.error("ERR syntax error");
+  if (worker_.host().is_stopping()) return replies_.error("NOTREADY this proxy is stopping");
+  if (scope == ReadyScope::kCluster) return ask_for_status(question(row, args));
+  worker_.topology() != nullptr ? replies_.write().simple("READY")
+                                : replies_.error("NOTREADY there is no topology yet");
 }
 
 ClusterCommandContext ProxyAdminCommands::cluster_context(const CommandRow& row, Args args,
@@ -148,9 +161,12 @@ void ProxyAdminCommands::change(const Question& asked, const ClusterChange& chan
     ByteBuffer out;
     ReplyWriter writer(out, client_.version);
     if (!outcome.ok()) {
-      writer.error("ERR " + outcome.error().message);
+      const std::string& why = outcome.error().message;
+      writer.error(why.starts_with(kTryAgain) ? why : "ERR " + why);
     } else {
-      asked.row.id == CommandId::kClusterPlan ? writer.bulk(*outcome) : writer.ok();
+      asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow
+          ? writer.bulk(*outcome)
+          : writer.ok();
     }
     answer(asked, out.view());
     replies_.release();

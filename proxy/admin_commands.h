@@ -39,6 +39,7 @@ class ProxyAdminCommands {
   void ask_shard_leader(const CommandRow& row, Args args);
   void change(const Question& asked, const ClusterChange& change);
   // Gets the cluster's status from the control loop, then answers.
+  void answer_ready(const CommandRow& row, Args args);
   void ask_for_status(const Question& asked);
   void answer_status(const Question& asked);
   ClusterStatus with_failovers(ClusterStatus status) const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,13 +14,16 @@
 
 namespace ringhold {
 
+// The beginning of an error that has a code of its own.
+inline constexpr std::string_view kTryAgain = "TRYAGAIN";
+
 struct ClusterChange {
   CommandId command = CommandId::kMemberAdd;
-  std::string shard;
+  std::string shard;                   // for DRAIN and UNDRAIN: the host
   std::vector<std::string> addresses;  // HOST:PORT
   std::string text;  // for PLAN and APPLY: the content of servers.json; empty: the proxy's present file
-  // For FORGET: the number of slots that the client confirms to lose; 0: not confirmed.
-  std::uint32_t slots = 0;
+  // For FORGET: the number of slots that the client confirms to lose.
+  std::optional<std::uint32_t> slots = {};
 };
 
 // Reads the command's arguments. Errors say what is wrong with them.

@@ -14,15 +14,19 @@ namespace {
 
 // The reports of all servers come nearly at once, and are added up together.
 constexpr std::chrono::milliseconds kReportPause{5};
+// A file that cannot be written mostly stays so.
+constexpr std::chrono::seconds kUpdateRetryPause{30};
 
 }  // namespace
 
 Control::Control(World world, ControlOptions options)
     : world_(world),
       options_(std::move(options)),
-      watch_(world_, options_.servers_file,
-             [this](const Result<ServersFile>& file, const std::string& /*text*/) { on_file(file); }),
-      reconciler_(world_.rng),
+      file_(world_, options_.servers_file,
+            [this](const Result<ServersFile>& file, control::Origin origin) { on_file(file, origin); }),
+      reconciler_(world_.rng, file_.basis()),
+      spread_timer_(world_.scheduler.make_timer([this] { spread_leaders(); })),
+      update_timer_(world_.scheduler.make_timer([this] { update_file(); })),
       tick_timer_(world_.scheduler.make_timer([this] { take(control::Tick{}); })),
       figures_timer_(world_.scheduler.make_timer([this] {
         for (const auto& [address, server] : servers_) server.link->ask_figures();
@@ -38,21 +42,23 @@ Control::Control(World world, ControlOptions options)
 
 Result<void> Control::start() {
   // Saving a file again applies it, if it was refused or not followed after the start.
-  watch_.on_saved_unchanged = [this] {
-    if (const auto& pending = reconciler_.pending(); pending && !pending->error.empty()) watch_.read();
-  };
-  Result<ServersFile> file = watch_.start();
+  file_.on_saved_unchanged([this] {
+    const auto& pending = reconciler_.pending();
+    if (pending ? !pending->error.empty() : !reconciler_.behind().empty())
+      file_.read(control::Origin::kConfirmed);
+  });
+  Result<ServersFile> file = file_.start();
   if (!file) return file.error();
-  take(control::FileRead{std::move(*file), /*at_start=*/true});
+  take(control::FileRead{std::move(*file), control::Origin::kStart});
   return {};
 }
 
 // --- what happens ---
 
-void Control::on_file(const Result<ServersFile>& file) {
+void Control::on_file(const Result<ServersFile>& file, control::Origin origin) {
   if (file) {
     log::info("{} has changed: {} shards", options_.servers_file, file->servers.size());
-    return take(control::FileRead{*file});
+    return take(control::FileRead{*file, origin});
   }
   log::error("{}", file.error().message);
   // The message names the file, and so does the pending edit.
@@ -60,6 +66,33 @@ void Control::on_file(const Result<ServersFile>& file) {
   if (const std::string prefix = options_.servers_file + ": "; why.starts_with(prefix))
     why.remove_prefix(prefix.size());
   take(control::FileBroken{std::string(why)});
+}
+
+void Control::on_file_status() {
+  file_.store_basis(reconciler_.stored_basis());
+  if (!update_timer_->active() && !reconciler_.behind().empty())
+    update_timer_->start(limits::kFileUpdateDelay);
+}
+
+void Control::update_file() {
+  file_.read_if_new();
+  const auto log_behind = [this](const std::string& why_not_updated) {
+    const std::string behind = reconciler_.behind();
+    if (behind.empty() || std::exchange(logged_behind_, why_not_updated) == why_not_updated) return;
+    log::warn("{}: {}; {}", options_.servers_file, behind, why_not_updated);
+  };
+  if (file_.is_saving()) return update_timer_->start(limits::kFileUpdateDelay);
+  const std::optional<ServersFile> update = reconciler_.update_of_file();
+  if (!update) return log_behind("it is not updated, since it may have an edit of its own");
+  file_.save(
+      format_servers_file(*update), control::Origin::kSaved, [this, log_behind](const Result<void>& saved) {
+        if (saved) {
+          logged_behind_.clear();
+          return log::info("{} was behind the running topology, and has been updated", options_.servers_file);
+        }
+        log_behind(saved.error().message);
+        update_timer_->start(kUpdateRetryPause);
+      });
 }
 
 void Control::on_topology_changed() {
@@ -70,6 +103,7 @@ void Control::on_topology_changed() {
   // Keys have moved with their slots: nobody should see the new slots beside the old figures for long.
   figures_timer_->start(limits::kHousekeepingInterval);
   take(control::TopologyTaken{topology});
+  if (!spread_timer_->active()) spread_timer_->start(limits::kSpreadInterval);
   if (on_topology) on_topology(topology);
   // From a link's callback: an edit may be sent on that very link, but only after this message has been
   // handled.
@@ -83,6 +117,7 @@ Control::Server* Control::server_of(const PeerLink& link) {
 
 void Control::on_link_up(PeerLink& link) {
   log::info("{} is up", link.address().text());
+  if (Server* server = server_of(link); server != nullptr) server->is_failure_logged = false;
   tell(link);
 }
 
@@ -99,8 +134,11 @@ void Control::on_link_down(PeerLink& link) {
 }
 
 void Control::on_link_failed(PeerLink& link) {
-  if (server_of(link) == nullptr) return;
-  log::warn("{} cannot be reached: {}", link.address().text(), link.down_reason());
+  Server* server = server_of(link);
+  if (server == nullptr) return;
+  // `ringhold status` has the present reason.
+  if (!std::exchange(server->is_failure_logged, true))
+    log::warn("{} cannot be reached: {}", link.address().text(), link.down_reason());
   tell(link);
 }
 
@@ -117,7 +155,13 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
     server->counted_at = now;
   }
   server->pong = pong;
-  if (pong.ping != 0) server->resident_bytes = pong.resident_bytes;
+  const std::optional<SiteFigures> before = std::exchange(server->site, pong.site);
+  if (pong.ping != 0) {
+    server->resident_bytes = pong.resident_bytes;
+  } else if (before) {
+    server->site->disk_free_bytes = before->disk_free_bytes;
+    server->site->disk_size_bytes = before->disk_size_bytes;
+  }
   // Older releases do not say which ping they answer.
   if (pong.ping == server->awaited_ping || link.peer_level() < kLevelOfNumberedPings) {
     server->awaited_ping = 0;
@@ -164,6 +208,7 @@ void Control::take(const control::Event& event) {
   if (output.servers_changed) sync_links();
   if (output.look_again_in) tick_timer_->start(*output.look_again_in);
   if (output.request) send(*output.request);
+  if (output.file_status_changed) on_file_status();
   if (output.take_up != nullptr) topology_.offer(output.take_up);
   if (!reconciler_.awaits(asked_))
     answer_asked(Error{"the connection to the authority was lost before it answered; see `ringhold status`"});
@@ -173,7 +218,8 @@ void Control::send(const control::EditRequest& request) {
   PeerLink& link = *servers_.at(request.to).link;
   write_message(link.output(),
                 EditMessage{request.number, request.expected, request.takeover,
-                            format_servers_file({request.specs}), request.founders, request.ask,
+                            format_servers_file({.servers = request.specs, .revision = request.revision}),
+                            request.founders, request.ask,
                             /*payload=*/{}, request.caches, request.change.forgotten, request.change.pace,
                             request.know_databases});
   link.flush();

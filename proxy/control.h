@@ -15,15 +15,15 @@
 #include <vector>
 
 #include "cluster/admin/cluster_status.h"
+#include "cluster/control/leaders.h"
 #include "cluster/control/reconciler.h"
 #include "cluster/peer/topology_holder.h"
-#include "cluster/topology/servers_watch.h"
 #include "cluster/upstream/peer_link.h"
 #include "common/process/server_commands.h"
-#include "common/reactor/file_saver.h"
 #include "common/reactor/world.h"
 #include "proxy/cluster_change.h"
 #include "proxy/key_use.h"
+#include "proxy/servers_file_keeper.h"
 
 namespace ringhold {
 
@@ -59,16 +59,20 @@ class Control final : private PeerLinkHandler {
   struct Server {
     std::unique_ptr<PeerLink> link;
     std::optional<PongMessage> pong;
-    double ops = 0;  // per second
+    std::optional<SiteFigures> site;  // the last one, also while the server is down
+    double ops = 0;                   // per second
     // The pong from which the next rate is counted.
     std::uint64_t counted_ops = 0;
     MonoTime counted_at{};
     std::uint64_t resident_bytes = 0;  // 0: not known
     std::uint64_t awaited_ping = 0;    // the number of the last one that it has not answered; 0: none
     bool holds_up_refresh = false;
+    bool is_failure_logged = false;  // since it was up
   };
 
-  void on_file(const Result<ServersFile>& file);
+  void on_file(const Result<ServersFile>& file, control::Origin origin);
+  void on_file_status();
+  void update_file();
   void on_topology_changed();
   void on_link_up(PeerLink& link) override;
   void on_link_down(PeerLink& link) override;
@@ -89,7 +93,9 @@ class Control final : private PeerLinkHandler {
   void send(const control::EditRequest& request);
 
   // Parts of change().
-  void save_text(const std::string& text, ChangeDone done);
+  void edit_file(const ClusterChange& change, ChangeDone done);
+  void apply(const std::string& text, ChangeDone done);
+  Result<std::string> outcome_of_apply() const;
   void ask(const control::ChangeAsked& change, ChangeDone done);
   void answer_asked(const Result<std::string>& outcome);
   void forget(const ClusterChange& change, ChangeDone done);
@@ -97,7 +103,12 @@ class Control final : private PeerLinkHandler {
   void note_left_shards(const Topology& before, const Topology& now);
   // How many keys the shard had when one of its servers was last heard of.
   std::optional<std::uint64_t> last_keys(const Shard& shard) const;
-  bool has_leader(const Shard& shard) const;
+  bool has_leader(const Shard& shard) const { return is_led(reconciler_.servers(), shard); }
+
+  // control_leaders.cpp
+  void spread_leaders();
+  control::ShardCandidates candidates_of(const Shard& shard) const;
+  void drain(const ClusterChange& change, ChangeDone done);
 
   void count_use(const PeerLink& link, const KeyFigures& figures);
   void report_figures();
@@ -106,16 +117,22 @@ class Control final : private PeerLinkHandler {
   void end_refresh();
   StoreFigures figures() const;
   ReplicaStatus replica_status(const Address& address) const;
+  // Of all its replicas, with what they and their leader have reported.
+  std::vector<ReplicaStatus> replica_statuses(const Shard& shard) const;
   void add_removed_without_leader(ClusterStatus& status) const;
   void add_figures(ShardStatus& status, const Shard& shard) const;
 
   World world_;
   ControlOptions options_;
-  ServersWatch watch_;
+  ServersFileKeeper file_;
   TopologyHolder topology_;
   control::Reconciler reconciler_;
   std::map<Address, Server> servers_;
+  control::LeaderPlan leader_plan_;
   KeyUse use_;
+  std::unique_ptr<Timer> spread_timer_;
+  std::unique_ptr<Timer> update_timer_;  // of the file
+  std::string logged_behind_;
   std::unique_ptr<Timer> tick_timer_;
   std::unique_ptr<Timer> figures_timer_;
   std::unique_ptr<Timer> report_timer_;  // of on_figures
@@ -127,7 +144,6 @@ class Control final : private PeerLinkHandler {
   std::uint64_t pings_ = 0;                               // numbered ones
   std::uint64_t peak_bytes_ = 0;                          // of all keys, as far as reports have shown it
   std::vector<std::unique_ptr<PeerLink>> retired_links_;  // for limits::kDepartedLinkTime
-  std::unique_ptr<FileSaver> saver_;                      // of servers.json
   std::vector<LeftShard> left_;                           // since the proxy's start, newest first
   std::vector<GivenUpShard> given_up_;                    // likewise
   std::uint64_t asked_ = 0;                               // the request that a client waits for; 0: none

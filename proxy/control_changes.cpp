@@ -1,57 +1,102 @@
 // Changes that are requested by commands. Everything that servers.json can express is written there, and then
 // applied like an edit by a person.
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <string>
 #include <utility>
 
+#include "common/base/database_name.h"
 #include "common/base/log.h"
 #include "proxy/control.h"
 
 namespace ringhold {
+
+namespace {
+
+constexpr const char* kChangeInProgress = "another change is in progress; try again";
+
+// " and the databases 1, 4"; empty if it has none.
+std::string databases_at(const Topology& topology, const Shard& shard) {
+  std::vector<std::string> names;
+  for (std::size_t i = 0; i < topology.databases.size(); ++i) {
+    if (&topology.shards[topology.databases[i]] == &shard)
+      names.push_back(name_of(Database{static_cast<std::uint8_t>(i + 1)}));
+  }
+  return names.empty() ? "" : fmt::format(" and the databases {}", fmt::join(names, ", "));
+}
+
+}  // namespace
 
 void Control::change(const ClusterChange& change, ChangeDone done) {
   if (topology_.current() == nullptr) return done(Error{"no topology is known yet"});
   switch (change.command) {
     case CommandId::kClusterPlan:
       return done(plan(change.text));
+    case CommandId::kClusterShow:
+      return done(format_servers_file(reconciler_.running_file()));
     case CommandId::kClusterApply:
-      if (!change.text.empty()) return save_text(change.text, std::move(done));
-      watch_.read();  // saving the unchanged file counts as an edit
-      return done(std::string("OK"));
+      return apply(change.text, std::move(done));
     case CommandId::kClusterPause:
       return ask({EditMessage::Pace::kPause, {}}, std::move(done));
     case CommandId::kClusterResume:
       return ask({EditMessage::Pace::kResume, {}}, std::move(done));
     case CommandId::kClusterForget:
       return forget(change, std::move(done));
+    case CommandId::kClusterDrain:
+    case CommandId::kClusterUndrain:
+      return drain(change, std::move(done));
     default:
-      break;
+      return edit_file(change, std::move(done));
   }
-  const auto specs = changed(reconciler_.wanted_specs(), change);
-  if (!specs) return done(specs.error());
-  save_text(format_servers_file({*specs}), std::move(done));
 }
 
-void Control::save_text(const std::string& text, ChangeDone done) {
-  if (const Result<ServersFile> file = parse_servers_file(text); !file) return done(file.error());
-  if (saver_ != nullptr) return done(Error{"another change is in progress; try again"});
-  saver_ = std::make_unique<FileSaver>(world_.disk);
-  saver_->replace(options_.servers_file, watch_.in_form_of_file(text),
-                  [this, done = std::move(done)](const Result<void>& saved) {
-                    world_.scheduler.defer([this] { saver_.reset(); });
-                    if (!saved.ok()) return done(saved.error());
-                    watch_.read();  // the next change starts from this one
-                    done(std::string("OK"));
-                  });
+void Control::edit_file(const ClusterChange& change, ChangeDone done) {
+  if (file_.is_saving()) return done(Error{kChangeInProgress});
+  file_.read_if_new();
+  Result<ServersFile> file = reconciler_.file_to_edit();
+  if (!file) return done(file.error());
+  Result<std::vector<ShardSpec>> specs = changed(std::move(file->servers), change);
+  if (!specs) return done(specs.error());
+  file->servers = std::move(*specs);
+  const std::string text = format_servers_file(*file);
+  if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return done(parsed.error());
+  file_.save(text, control::Origin::kCommand, [done = std::move(done)](const Result<void>& saved) {
+    done(saved ? Result<std::string>(std::string("OK")) : saved.error());
+  });
+}
+
+void Control::apply(const std::string& text, ChangeDone done) {
+  if (text.empty()) {
+    file_.read(control::Origin::kConfirmed);
+    return done(outcome_of_apply());
+  }
+  Result<ServersFile> file = parse_servers_file(text);
+  if (!file) return done(file.error());
+  if (std::string why = why_revision_refused(*topology_.current(), *file); !why.empty())
+    return done(Error{std::move(why)});
+  if (file_.is_saving()) return done(Error{kChangeInProgress});
+  file_.read_if_new();
+  file_.save(text, control::Origin::kConfirmed,
+             [this, file = std::move(*file), done = std::move(done)](const Result<void>& saved) {
+               // The revision keeps the older file, and any that are on their way here, from undoing it.
+               if (!saved && !file.revision) return done(saved.error());
+               if (!saved) take(control::FileRead{file, control::Origin::kGiven});
+               done(outcome_of_apply());
+             });
+}
+
+// What the authority says later is in the status.
+Result<std::string> Control::outcome_of_apply() const {
+  const std::optional<control::Pending>& pending = reconciler_.pending();
+  if (pending && !pending->error.empty()) return Error{fmt::format("servers.json: {}", pending->error)};
+  return std::string("OK");
 }
 
 void Control::ask(const control::ChangeAsked& change, ChangeDone done) {
+  if (asked_ != 0) return done(Error{kChangeInProgress});
   const control::Output output = reconciler_.step(world_.clock.turn_time(), change);
-  if (!output.request)
-    return done(
-        Error{"the authority cannot be reached at the moment, or some servers run a release that cannot move "
-              "slots; see `ringhold status`"});
+  if (!output.request) return done(Error{output.refusal});
   asked_ = output.request->number;
   asked_done_ = std::move(done);
   send(*output.request);
@@ -66,17 +111,23 @@ void Control::forget(const ClusterChange& change, ChangeDone done) {
   const Topology& topology = *topology_.current();
   const Shard* shard = topology.find_shard(change.shard);
   if (shard == nullptr) return done(Error{fmt::format("no such shard: '{}'", change.shard)});
-  if (!shard->leaves)
+  // No edit of the file can remove an authority that has no leader.
+  const bool is_lost_authority =
+      shard->name == topology.authority && shard->is_durable() && !has_leader(*shard);
+  if (!shard->leaves && !is_lost_authority)
     return done(Error{fmt::format("remove shard '{}' from servers.json first", change.shard)});
   const std::uint32_t slots = topology.slots_of(change.shard);
   if (change.slots == slots) return ask({EditMessage::Pace::kAsBefore, change.shard}, std::move(done));
   const std::optional<std::uint64_t> keys = last_keys(*shard);
   const std::string count =
       keys ? fmt::format("; it had {} keys when it was last heard of", *keys) : std::string();
-  done(
-      Error{fmt::format("shard '{0}' still has {1} slots{2}. Forgetting it loses all their keys for good; to "
-                        "do that, run CLUSTER FORGET {0} {1}",
-                        change.shard, slots, count)});
+  const std::string_view rescue =
+      is_lost_authority ? ". If one of its replicas still has its directory, --force-new-group keeps the keys"
+                        : "";
+  done(Error{
+      fmt::format("shard '{0}' still has {1} slots{2}{3}. Forgetting it loses all their keys for good; to "
+                  "do that, run CLUSTER FORGET {0} {1}{4}",
+                  change.shard, slots, databases_at(topology, *shard), count, rescue)});
 }
 
 Result<std::string> Control::plan(const std::string& text) {
@@ -98,12 +149,6 @@ std::optional<std::uint64_t> Control::last_keys(const Shard& shard) const {
   return last ? std::optional(last->keys) : std::nullopt;
 }
 
-bool Control::has_leader(const Shard& shard) const {
-  const control::ServerFacts* leader =
-      find(reconciler_.servers(), leader_or_first(reconciler_.servers(), shard));
-  return leader != nullptr && leader->is_up && leader->leads;
-}
-
 // For `ringhold status`, because a common mistake is to stop servers too early.
 void Control::note_left_shards(const Topology& before, const Topology& now) {
   constexpr std::size_t kKept = 16;
@@ -111,7 +156,8 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
   std::erase_if(left_, is_back);
   std::erase_if(given_up_, is_back);
   for (const Shard& shard : before.shards) {
-    if (!shard.leaves || now.find_shard(shard.name) != nullptr) continue;
+    const bool may_be_forgotten = shard.name == before.authority && shard.is_durable() && !has_leader(shard);
+    if ((!shard.leaves && !may_be_forgotten) || now.find_shard(shard.name) != nullptr) continue;
     std::vector<std::string> replicas;
     for (const Address& address : shard.replicas) replicas.push_back(address.text());
     // Only a leader can hand over slots.

@@ -21,6 +21,16 @@ FollowerLag lag_of(const PongMessage& leader, const Id128& replica) {
   return {replica, 0, false};
 }
 
+void add_site(ReplicaStatus& replica, const Address& address, const SiteFigures& site) {
+  replica.machine = site.machine.empty() ? address.host : site.machine;
+  replica.zone = site.zone.empty() ? replica.machine : site.zone;
+  if (replica.state != "up") return;
+  replica.is_draining = site.is_draining;
+  replica.has_lost_directory = site.has_lost_directory;
+  replica.disk_free_bytes = site.disk_free_bytes;
+  replica.disk_size_bytes = site.disk_size_bytes;
+}
+
 }  // namespace
 
 ReplicaStatus Control::replica_status(const Address& address) const {
@@ -50,24 +60,36 @@ ReplicaStatus Control::replica_status(const Address& address) const {
   return status;
 }
 
+std::vector<ReplicaStatus> Control::replica_statuses(const Shard& shard) const {
+  const auto leader = servers_.find(leader_or_first(reconciler_.servers(), shard));
+  const bool has_report = leader != servers_.end() && leader->second.pong;
+  std::vector<ReplicaStatus> replicas;
+  for (const Address& address : shard.replicas) {
+    ReplicaStatus& replica = replicas.emplace_back(replica_status(address));
+    const auto found = servers_.find(address);
+    if (found == servers_.end()) continue;
+    const Server& server = found->second;
+    if (server.site) add_site(replica, address, *server.site);
+    if (!has_report || !server.pong) continue;
+    const PongMessage& report = *leader->second.pong;
+    replica.lag = std::max<std::int64_t>(0, static_cast<std::int64_t>(report.applied - server.pong->applied));
+    const FollowerLag lag = lag_of(report, server.pong->replica);
+    replica.lag_bytes = lag.bytes;
+    // Operators may stop a leader when they see a follower, so a replica without a committed vote is not
+    // shown as one.
+    if (leader->second.link->leads() && !lag.votes && replica.role == "follower") replica.role = "learner";
+  }
+  return replicas;
+}
+
 // Adds the figures that the shard's leader has reported.
 void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   const auto found = servers_.find(leader_or_first(reconciler_.servers(), shard));
   if (found == servers_.end() || !found->second.pong) return;
   const PongMessage& leader = *found->second.pong;
   const PeerLink& link = *found->second.link;
-  for (std::size_t k = 0; k < shard.replicas.size(); ++k) {
-    ReplicaStatus& replica = status.replicas[k];
-    const auto server = servers_.find(shard.replicas[k]);
-    if (server == servers_.end() || !server->second.pong) continue;
-    replica.lag =
-        std::max<std::int64_t>(0, static_cast<std::int64_t>(leader.applied - server->second.pong->applied));
-    const FollowerLag lag = lag_of(leader, server->second.pong->replica);
-    replica.lag_bytes = lag.bytes;
-    // Operators may stop a leader when they see a follower, so a replica without a committed vote is not
-    // shown as one.
-    if (link.leads() && !lag.votes && replica.role == "follower") replica.role = "learner";
-  }
+  if (link.leads() && leader.version >= topology_.current()->edited_at())
+    status.unlisted_replicas = leader.site.unlisted_members;
   if (find(reconciler_.servers(), found->first)->knows_keys()) status.keys = leader.keys;
   status.bytes = leader.bytes;
   if (!leader.eviction.empty()) status.max_bytes = leader.max_memory;
@@ -108,13 +130,14 @@ ClusterStatus Control::status() const {
     std::string twins = control::duplicates_in(reconciler_.servers(), topology->specs(), /*running=*/nullptr);
     if (!twins.empty()) status.pending = PendingEdit{options_.servers_file, std::move(twins), ""};
   }
+  if (std::string behind = reconciler_.behind(); !behind.empty())
+    status.behind = PendingEdit{options_.servers_file, "", std::move(behind)};
   status.left = left_;
   status.given_up = given_up_;
   if (topology == nullptr) return status;
   for (std::size_t i = 0; i < status.shards.size(); ++i) {
     const Shard& shard = topology->shards[i];
-    for (std::size_t k = 0; k < shard.replicas.size(); ++k)
-      status.shards[i].replicas[k] = replica_status(shard.replicas[k]);
+    status.shards[i].replicas = replica_statuses(shard);
     add_figures(status.shards[i], shard);
     const auto leader = servers_.find(leader_or_first(reconciler_.servers(), shard));
     // Several shards may wait for the same.

@@ -17,7 +17,10 @@
 
 #include "common/base/log.h"
 #include "common/cli/command_line.h"
+#include "common/cli/memory_budget.h"
+#include "common/cli/password_file.h"
 #include "common/cli/server_flags.h"
+#include "common/loop/cgroup.h"
 #include "common/loop/graceful_stop.h"
 #include "common/loop/process.h"
 #include "common/loop/service_manager.h"
@@ -39,7 +42,10 @@ struct Flags : ServerFlags {
   std::optional<Address> one_redis;
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
-  std::uint32_t threads = std::min(usable_cores(), kThreadsDefaultMax);
+  CgroupLimits cgroup = read_cgroup_limits();
+  std::uint32_t threads =
+      std::min({usable_cores(), kThreadsDefaultMax, cgroup.cores != 0 ? cgroup.cores : kThreadsDefaultMax});
+  std::string stop_delay = "0s";
 };
 
 ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticator> authenticator,
@@ -48,6 +54,8 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
   options.addr = flags.addr;
   options.advertise = flags.advertise;
   options.one_redis = flags.one_redis;
+  options.health_addr = flags.health_addr;
+  options.stop_delay = *parse_duration(flags.stop_delay);
   options.servers_file = flags.servers;
   options.conns = flags.conns;
   options.deadline = flags.deadline;
@@ -102,12 +110,20 @@ Result<void> serve(const Flags& flags) {
                     "such as the server.crt that {} creates",
                     flags.tls.cert_file, role_name((*tls)->role()), make_certs_command())};
   }
-  auto authenticator = load_password_file(flags.password_file);
-  if (!authenticator) return authenticator.error();
+  const std::uint64_t buffer_bytes =
+      flags.buffer_memory.value_or(memory_budget(ServerKind::kProxy, flags.cgroup.memory_bytes).buffer_bytes);
+  if (flags.cgroup.memory_bytes != 0) {
+    log::info("the cgroup allows {} MB: --buffer-memory is {}mb", flags.cgroup.memory_bytes / limits::kMiB,
+              buffer_bytes / limits::kMiB);
+  }
+  if (flags.cgroup.cores != 0)
+    log::info("the cgroup allows the time of {} cores: --threads is {}", flags.cgroup.cores, flags.threads);
 
   const auto certificate_ends = std::make_shared<CertificateEnds>((*tls)->ends());
-  const auto resources = std::make_shared<ProcessResources>();
+  const auto resources = std::make_shared<ProcessResources>(buffer_bytes);
   Reactor control(resources, *tls);
+  PasswordFile passwords(control.world(), flags.password_file);
+  if (Result<void> read = passwords.start(); !read) return read;
   Workers workers;
   std::vector<World> worlds;
   for (std::uint32_t i = 0; i < flags.threads; ++i) {
@@ -115,7 +131,7 @@ Result<void> serve(const Flags& flags) {
     worlds.push_back(workers.back()->world());
   }
   Proxy proxy(control.world(), std::move(worlds),
-              options_from(flags, std::move(*authenticator), certificate_ends));
+              options_from(flags, passwords.authenticator(), certificate_ends));
   const auto address = proxy.start();
   if (!address) return address.error();
 
@@ -124,9 +140,12 @@ Result<void> serve(const Flags& flags) {
     use_everywhere(context, control, workers);
   });
   SignalWatch signals(control.loop());
-  signals.on(SIGHUP, [&certificates] { certificates.reload(); });
+  signals.on(SIGHUP, [&] {
+    certificates.reload();
+    passwords.reload();
+  });
   GracefulStop stop(control.loop(), [&proxy](GracefulStop::Done done) { proxy.stop(std::move(done)); },
-                    {.limit = limits::kStopTimeout});
+                    {.limit = limits::kStopTimeout + *parse_duration(flags.stop_delay)});
   proxy.on_shutdown_request([&stop] { stop.request(); });
 
   const WorkerThreads threads(workers);
@@ -143,9 +162,14 @@ int run(int argc, char** argv) {
                "HOST:PORT of a second address that behaves like a single Redis server");
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
-  line.number("threads", flags.threads, {1, 64}, "Worker threads (default: one per core, at most 16)");
+  line.number("threads", flags.threads, {1, 64},
+              "Worker threads (default: one per core that the cgroup allows, at most 16)");
+  line.text("stop-delay", flags.stop_delay,
+            "After SIGTERM, for how long it goes on serving while it reports that it is not ready");
   if (const auto code = line.parse(argc, argv)) return *code;
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
+  if (const auto delay = parse_duration(flags.stop_delay); !delay)
+    return line.usage_error(fmt::format("--stop-delay {}: {}", flags.stop_delay, delay.error().message));
   const auto served = serve(flags);
   if (served) return 0;
   line.complain(served.error().message);

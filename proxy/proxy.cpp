@@ -1,6 +1,7 @@
 #include "proxy/proxy.h"
 
 #include <algorithm>
+#include <atomic>
 #include <mutex>
 #include <utility>
 
@@ -48,6 +49,10 @@ class Proxy::Impl final : private WorkerHost {
       if (!second) return second;
       log::info("applications that were written for one Redis connect to {}", second->text());
     }
+    if (options_.health_addr) {
+      if (const Result<void> third = workers_.front()->listen_for_health(*options_.health_addr); !third)
+        return third.error();
+    }
     if (const Result<void> started = control_.start(); !started) return started.error();
     facts_.kind = "proxy";
     facts_.version = RINGHOLD_VERSION;
@@ -63,12 +68,10 @@ class Proxy::Impl final : private WorkerHost {
 
   void stop(std::function<void()> done) {
     done_ = std::move(done);
-    stopping_ = workers_.size();
-    for (const auto& worker : workers_) {
-      worker->post([this, &worker = *worker] {
-        worker.stop([this] { world_.scheduler.post([this] { on_worker_stopped(); }); });
-      });
-    }
+    is_stopping_ = true;
+    if (options_.stop_delay.count() == 0) return stop_workers();
+    stop_timer_ = world_.scheduler.make_timer([this] { stop_workers(); });
+    stop_timer_->start(options_.stop_delay);
   }
 
   void on_shutdown_request(std::function<void()> callback) { on_shutdown_request_ = std::move(callback); }
@@ -85,6 +88,15 @@ class Proxy::Impl final : private WorkerHost {
     for (std::size_t i = 0; address.ok() && i < workers_.size(); ++i)
       address = workers_[i]->listen(*address, first_database);
     return address;
+  }
+
+  void stop_workers() {
+    stopping_ = workers_.size();
+    for (const auto& worker : workers_) {
+      worker->post([this, &worker = *worker] {
+        worker.stop([this] { world_.scheduler.post([this] { on_worker_stopped(); }); });
+      });
+    }
   }
 
   void on_worker_stopped() {
@@ -116,6 +128,7 @@ class Proxy::Impl final : private WorkerHost {
       if (on_shutdown_request_) on_shutdown_request_();
     });
   }
+  bool is_stopping() const override { return is_stopping_; }
   const std::vector<std::unique_ptr<Worker>>& workers() const override { return workers_; }
   const ProcessFacts& facts() const override { return facts_; }
   ScriptTexts& scripts() override { return scripts_; }
@@ -142,7 +155,9 @@ class Proxy::Impl final : private WorkerHost {
   mutable std::mutex figures_mutex_;
   StoreFigures figures_;
   StoreFigures at_reset_;
-  std::size_t stopping_ = 0;
+  std::atomic<bool> is_stopping_ = false;
+  std::unique_ptr<Timer> stop_timer_;
+  std::size_t stopping_ = 0;  // workers
   std::function<void()> done_;
   std::function<void()> on_shutdown_request_;
 };

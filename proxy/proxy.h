@@ -25,6 +25,10 @@ struct ProxyOptions {
   std::optional<Address> advertise;
   // A second address that behaves like a single Redis server: its database 0 is a whole database.
   std::optional<Address> one_redis;
+  std::optional<Address> health_addr;
+  // For how long stop() only reports that the proxy is not ready, so that load balancers can turn away from
+  // it.
+  std::chrono::milliseconds stop_delay{0};
   std::string servers_file = "cluster/servers.json";
   std::uint32_t conns = 10;  // connections per data server, distributed over the workers
   std::chrono::milliseconds spare_links_within{2000};  // see ShardUpstream
@@ -47,7 +51,8 @@ class Proxy {
   // Reads servers.json and listens on every worker. Call it on the control loop's thread before the other
   // loops run. Errors include a missing or invalid file; after the start, such a file is ignored.
   Result<Address> start();
-  // Stops accepting, answers what is in flight, closes, then calls `done` on the control loop.
+  // Reports that it is not ready, and after stop_delay stops accepting, answers what is in flight and closes;
+  // then calls `done` on the control loop.
   void stop(std::function<void()> done);
   void on_shutdown_request(std::function<void()> callback);
   // The topologies that the control part and each worker use now, or null. For the simulator, which has all

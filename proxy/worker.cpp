@@ -99,13 +99,14 @@ void Worker::add_memory_parameters() {
   config_.add(std::move(policy));
 }
 
-void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database) {
+void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database,
+                    const HttpPages& pages) {
   if (stream->peer().protocol == Protocol::kPeer) return;  // nobody peers with a proxy
   const std::uint64_t id = next_id_;
   next_id_ += place_.count;
   const SessionEnvironment environment{
-      world_, *options_.authenticator, identity_,     stats_, slowlog_, turns_, audit_, keys_,
-      *this,  options_.pages,          first_database};
+      world_, *options_.authenticator, identity_, stats_, slowlog_, turns_, audit_, keys_, *this,
+      pages,  first_database};
   auto session = std::make_unique<ProxySession>(id, local, std::move(stream), environment, *this);
   ProxySession& made = *session;
   sessions_.emplace(id, std::move(session));
@@ -128,6 +129,7 @@ ProxySession* Worker::find_session(std::uint64_t id) {
 void Worker::stop(std::function<void()> done) {
   done_ = std::move(done);
   client_ports_.clear();
+  health_port_.close();
   for (const auto& [id, session] : sessions_) session->finish();
   report_if_done();
 }

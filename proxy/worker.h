@@ -19,6 +19,7 @@
 #include "common/process/config_table.h"
 #include "common/process/server_commands.h"
 #include "common/reactor/world.h"
+#include "common/session/health_port.h"
 #include "common/session/resp_session.h"
 #include "proxy/cluster_change.h"
 #include "proxy/proxy.h"
@@ -52,6 +53,7 @@ class WorkerHost {
   virtual void post_change(Worker& asker, const ClusterChange& change,
                            std::function<void(const Result<std::string>&)> answer) = 0;
   virtual void post_shutdown_request() = 0;
+  virtual bool is_stopping() const = 0;
   virtual const std::vector<std::unique_ptr<Worker>>& workers() const = 0;
   virtual const ProcessFacts& facts() const = 0;
   // Figures of all keys in the cluster, as last reported by the data servers.
@@ -76,6 +78,10 @@ class Worker final : private SessionOwner {
   // Call it before the loop runs. `first_database`: the initial database of clients that connect to
   // `address`.
   Result<Address> listen(const Address& address, Database first_database = {});
+  // Likewise, at one worker.
+  Result<void> listen_for_health(const Address& address) {
+    return health_port_.listen(world_.network, address);
+  }
 
   // From any thread: runs `task` on this worker's loop.
   void post(std::function<void()> task) { world_.scheduler.post(std::move(task)); }
@@ -99,14 +105,15 @@ class Worker final : private SessionOwner {
   struct ClientPort final : AcceptHandler {
     ClientPort(Worker& owner, Database first) : worker(owner), first_database(first) {}
     void on_accept(std::unique_ptr<Stream> stream) override {
-      worker.accept(std::move(stream), listener->address(), first_database);
+      worker.accept(std::move(stream), listener->address(), first_database, worker.options_.pages);
     }
 
     Worker& worker;
     Database first_database;
     std::unique_ptr<Listener> listener;
   };
-  void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database);
+  void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database,
+              const HttpPages& pages);
   void on_session_closed(RespSession& session) override;
   // The session with this id, or null.
   ProxySession* find_session(std::uint64_t id);
@@ -140,6 +147,9 @@ class Worker final : private SessionOwner {
   Set<std::uint64_t> max_memory_;
   Set<std::string> eviction_;
   std::vector<std::unique_ptr<ClientPort>> client_ports_;
+  HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
+    accept(std::move(stream), *options_.health_addr, {}, pages);
+  }};
   std::unique_ptr<Timer> sample_timer_;
   std::uint64_t next_id_;
   std::map<std::uint64_t, std::unique_ptr<ProxySession>> sessions_;

@@ -21,7 +21,8 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr std::string_view kVerbs[] = {"add", "apply", "forget", "pause", "plan", "remove", "resume"};
+constexpr std::string_view kVerbs[] = {"add",  "apply",  "drain",  "forget", "pause",
+                                       "plan", "remove", "resume", "show",   "undrain"};
 constexpr int kLookPauseMs = 200;
 
 Result<std::string> read_file(const std::string& path) {
@@ -70,9 +71,40 @@ std::string why_waiting(const Json& status) {
                                                 : printable(waits[0].get<std::string>(), kSentenceBytesMax);
 }
 
-// Until nothing is to move, the file is in force, and the proxy has had the time to hear how many keys each
-// shard has now.
-int wait_for_moves(const Session& session) {
+// The first shard, or replicas of one, that the topology no longer lists and that are still needed; else
+// empty. `is_strict`: a shard that cannot say so may have such replicas.
+std::string removed_but_needed(const Json& status, bool is_strict) {
+  for (const Json& shard : list_of(status, "shards")) {
+    const std::optional<double> unlisted = number_of(shard, "unlisted_replicas");
+    const std::string name = text_of(shard, "name");
+    if (field(shard, "leaves") == true) return fmt::format("shard {} still has keys", name);
+    if (unlisted > 0.0) return fmt::format("shard {} still has replicas that are no longer listed", name);
+    if (is_strict && !unlisted && number_of(shard, "slots") > 0.0)
+      return fmt::format("shard {} has no leader", name);
+  }
+  return {};
+}
+
+// Asks the proxy that took the change for as long as that one lives: behind the same address may be others.
+Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
+  const std::vector<std::string> command = {"CLUSTER", "STATUS"};
+  auto reply = connection->call(command);
+  if (!reply) {
+    auto opened = Connection::open(session.tls, session.connection);
+    if (!opened) return opened.error();
+    connection = std::move(*opened);
+    reply = connection->call(command);
+  }
+  if (!reply) return reply.error();
+  Json status = parse_document(reply->text);
+  if (!status.is_object()) return Error{"the server's status is not a JSON object"};
+  return status;
+}
+
+// Until the file is in force, what is waited for is over, and the proxy has had the time to hear how many
+// keys each shard has now. `revision`: that of the file; 0 if it has none.
+int wait_for_change(const Session& session, std::unique_ptr<Connection> connection, ClusterWait wait,
+                    double revision) {
   catch_interrupts();
   StandLine line;
   double all = 0;
@@ -80,24 +112,56 @@ int wait_for_moves(const Session& session) {
   for (int looks = 0; !interrupted(); ++looks) {
     // The proxy has just read the file.
     if (looks > 0) (void)::poll(nullptr, 0, kLookPauseMs);
-    const auto connection = Connection::open(session.tls, session.connection);
-    if (!connection) return report(connection.error());
-    const auto reply = (*connection)->call(std::vector<std::string>{"CLUSTER", "STATUS"});
-    if (!reply) return report(reply.error());
-    const Json status = parse_document(reply->text);
-    if (!status.is_object()) return report(Error{"the server's status is not a JSON object"});
+    const Result<Json> asked = status_at(session, connection);
+    if (!asked) return report(asked.error());
+    const Json& status = *asked;
     const Json& pending = field(status, "pending");
-    if (const std::string error = text_of(pending, "error"); !error.empty()) return report(Error{error});
+    const bool has_revision = revision > 0 && number_of(status, "revision") >= revision;
+    if (const std::string error = text_of(pending, "error"); !error.empty() && !has_revision)
+      return report(Error{error});
+    if (revision > 0 && !has_revision && pending.is_null())
+      return report(Error{"the revision was not applied: see the proxy's log, and try again"});
     const double left = number_of(field(status, "migration"), "slots").value_or(0);
     all = std::max(all, left);
-    calm_looks = left == 0 && pending.is_null() ? calm_looks + 1 : 0;
+    const std::string needed = removed_but_needed(status, wait == ClusterWait::kRemoved);
+    const bool is_over = needed.empty() && (left == 0 || wait == ClusterWait::kRemoved);
+    calm_looks = is_over && (has_revision || pending.is_null()) ? calm_looks + 1 : 0;
     if (calm_looks > 1 && looks > 1) return kExitOk;
+    const std::string why = why_waiting(status);
     line.say(left > 0 ? fmt::format("{} {} of {} slots have yet to move", bar(left, all), count_text(left),
                                     count_text(all))
                       : "",
-             why_waiting(status));
+             why.empty() && left == 0 ? needed : why);
   }
   return kExitFailed;
+}
+
+// Repeats the command while it is answered with TRYAGAIN.
+int drain(const Session& session, Connection& connection, const std::vector<std::string>& words) {
+  constexpr int kLooksMax = 5 * 60 * 1000 / kLookPauseMs;
+  constexpr std::string_view kTryAgain = "TRYAGAIN ";
+  catch_interrupts();
+  std::string why;
+  {
+    StandLine line;
+    for (int looks = 0; looks < kLooksMax && !interrupted(); ++looks) {
+      const auto reply = connection.call(words);
+      if (!reply) return report(reply.error());
+      if (reply->is_error() && !reply->text.starts_with(kTryAgain)) return report(Error{reply->text});
+      why = reply->is_error() ? printable(reply->text.substr(kTryAgain.size()), kSentenceBytesMax) : "";
+      if (why.empty()) break;
+      line.say("", why);
+      (void)::poll(nullptr, 0, kLookPauseMs);
+    }
+  }
+  const std::string host = printable(words.back());
+  if (!why.empty() || interrupted())
+    return report(Error{fmt::format(
+        "{0} must not be stopped yet: {1}. `ringhold cluster undrain {0}` ends the drain", host, why)});
+  const bool as_json = session.output.format == OutputFormat::kJson;
+  return print(as_json ? "\"OK\"\n" : fmt::format("{} has no leaders, and may be stopped\n", host))
+             ? kExitOk
+             : kExitFailed;
 }
 
 }  // namespace
@@ -108,15 +172,18 @@ bool is_about_cluster(const std::vector<std::string>& words) {
                      [&words](std::string_view verb) { return equals_ignore_case(words[1], verb); });
 }
 
-int run_cluster(const Session& session, std::vector<std::string> words, bool waits) {
+int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait) {
   const bool plans = equals_ignore_case(words[1], "plan");
+  double revision = 0;
   if ((plans || equals_ignore_case(words[1], "apply")) && words.size() == 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
     words[2] = std::move(*text);
+    revision = number_of(parse_document(words[2]), "revision").value_or(0);
   }
-  const auto connection = Connection::open(session.tls, session.connection);
+  auto connection = Connection::open(session.tls, session.connection);
   if (!connection) return report(connection.error());
+  if (equals_ignore_case(words[1], "drain")) return drain(session, **connection, words);
   const auto reply = (*connection)->call(words);
   if (!reply) return report(reply.error());
   if (reply->is_error()) return report(Error{reply->text});
@@ -125,8 +192,10 @@ int run_cluster(const Session& session, std::vector<std::string> words, bool wai
     const Json plan = parse_document(reply->text);
     return print(as_json ? reply->text + "\n" : plan_text(plan)) ? kExitOk : kExitFailed;
   }
-  if (waits) {
-    if (const int code = wait_for_moves(session); code != kExitOk) return code;
+  if (equals_ignore_case(words[1], "show")) return print(reply->text) ? kExitOk : kExitFailed;
+  if (wait != ClusterWait::kNone) {
+    if (const int code = wait_for_change(session, std::move(*connection), wait, revision); code != kExitOk)
+      return code;
   }
   return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;
 }

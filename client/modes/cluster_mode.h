@@ -1,6 +1,8 @@
-// `ringhold cluster plan|apply|add|remove|pause|resume|forget`: what a servers.json would do, and doing it.
+// `ringhold cluster plan|apply|add|remove|pause|resume|forget|show|drain|undrain`: what a servers.json would
+// do, and doing it.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -11,8 +13,14 @@ namespace ringhold::client {
 // Whether these are the client's own words, rather than a command that is sent as it is.
 bool is_about_cluster(const std::vector<std::string>& words);
 
-// `words` begin with "cluster". `waits`: returns when the cluster has become what was asked for, and nothing
-// moves any more. Returns the exit code.
-int run_cluster(const Session& session, std::vector<std::string> words, bool waits);
+// When the command returns.
+enum class ClusterWait : std::uint8_t {
+  kNone,
+  kRemoved,  // the servers that are no longer listed may be stopped
+  kAll,      // the cluster has become what was asked for, and nothing moves any more
+};
+
+// `words` begin with "cluster". Returns the exit code.
+int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait);
 
 }  // namespace ringhold::client

@@ -8,6 +8,7 @@
 
 #include "client/editor/completion.h"
 #include "client/editor/line_editor.h"
+#include "client/modes/cluster_mode.h"
 #include "client/modes/interrupt.h"
 #include "client/modes/live_connection.h"
 #include "client/modes/message_mode.h"
@@ -108,6 +109,15 @@ class Interactive {
 
   static bool is(const std::string& arg, std::string_view word) { return equals_ignore_case(arg, word); }
 
+  // The command for a server has the content of the file in place of its name, and does not wait for a drain.
+  static bool needs_cluster_mode(const std::vector<std::string>& args) {
+    if (!is_about_cluster(args)) return false;
+    const bool names_file =
+        args.size() == 3 && args[2] != "-" && args[2].find_first_of("{[") == std::string::npos;
+    return is(args[1], "show") || is(args[1], "drain") ||
+           (names_file && (is(args[1], "plan") || is(args[1], "apply")));
+  }
+
   bool take_own_word(const std::vector<std::string>& args) {
     if (is(args[0], "help") || args[0] == "?") {
       show(render_help(std::span(args).subspan(1), {colours_, Terminal::size().columns}));
@@ -117,6 +127,9 @@ class Interactive {
       connect_to(args);
     } else if (is(args[0], "status")) {
       show_status(args);
+    } else if (needs_cluster_mode(args)) {
+      (void)run_cluster(connection_.session(), args, ClusterWait::kNone);
+      interrupted() = false;
     } else if (is_transfer(args)) {
       complain(fmt::format(
           "{0} is a command for the shell: leave with Ctrl-D, and see ringhold {0} --help{1}", args[0],

@@ -23,9 +23,13 @@ constexpr const char* kSummary =
     "Sends commands to Ringhold (or any Redis) over TLS.\n\n"
     "ringhold [OPTIONS] COMMAND [ARG...]  runs one command; its arguments are sent unchanged\n"
     "ringhold [OPTIONS]                   reads commands: from a pipe, or from a terminal with line editing\n"
-    "ringhold [OPTIONS] status [OPTIONS]  shows the cluster; --json prints JSON, --watch keeps refreshing\n"
+    "ringhold [OPTIONS] status [OPTIONS]  shows the cluster; --json prints JSON, --watch keeps refreshing,\n"
+    "                                     --check exits with 1 if something needs attention\n"
     "ringhold [OPTIONS] cluster plan|apply FILE, add SHARD ADDRESS..., remove SHARD, pause, resume,\n"
     "                   forget SHARD     previews or changes the topology; --wait waits until it is done\n"
+    "ringhold [OPTIONS] cluster show      prints the running topology as a servers.json\n"
+    "ringhold [OPTIONS] cluster drain|undrain HOST  moves leaders off a machine, and says when it may be "
+    "stopped\n"
     "ringhold backup DIR|s3://BUCKET      backs the cluster up; with --follow, every write from then on\n"
     "ringhold restore DIR|s3://BUCKET     brings a backup back; with --to, as it was at a given time\n"
     "ringhold import FILE|redis://HOST    copies the keys of an RDB or AOF file, or of a running Redis\n"
@@ -45,9 +49,9 @@ constexpr const char* kSummary =
     "Exit: 0; 1 on an error reply or a lost connection; 2 on bad usage.";
 
 // The options that take no value.
-constexpr std::string_view kFlags[] = {"-h",       "--help",    "--version", "--json", "--raw",
-                                       "--no-raw", "--latency", "--wait",    "--scan", "--bigkeys",
-                                       "--stat",   "--stdin",   "-x",        "--tls"};
+constexpr std::string_view kFlags[] = {
+    "-h",     "--help",    "--version", "--json",  "--raw", "--no-raw", "--latency", "--wait",
+    "--scan", "--bigkeys", "--stat",    "--stdin", "-x",    "--tls",    "--check",   "--wait-removed"};
 
 // What the words of the command line are. The command's own words never count as options: LRANGE k 0 -1.
 struct Words {
@@ -176,6 +180,10 @@ void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
       "auto: on a terminal, unless NO_COLOR is set");
   line.text("watch", texts.watch, "With 'status': again every so many seconds, 1 if none is given");
   line.flag("wait", options.waits, "With 'cluster apply' and the like: wait until all slots have moved");
+  line.flag("wait-removed", options.waits_for_removed,
+            "With 'cluster apply' and the like: wait until the servers that were removed may be stopped");
+  line.flag("check", options.checks,
+            "With 'status': print only what needs attention, and exit with 1 if anything does");
   line.flag("latency", options.latency, "Time PINGs until Ctrl-C: min, average, p50, p99, max");
   line.flag("scan", options.scan, "Print all keys, one per line");
   line.text("pattern", options.pattern, "With --scan: only keys that match, as in KEYS");
@@ -313,7 +321,10 @@ std::string describe_misuse(const ClientOptions& options, const Words& words) {
   if (options.bigkeys && options.count > 0)
     return "--count is of no use to --bigkeys, which looks at all keys";
   if (options.watch && !words.status) return "--watch belongs to 'status'";
-  if (options.waits && !words.cluster) return "--wait belongs to 'cluster apply' and the like";
+  if (options.checks && (!words.status || options.watch))
+    return "--check belongs to 'status', without --watch";
+  if ((options.waits || options.waits_for_removed) && !words.cluster)
+    return "--wait belongs to 'cluster apply' and the like";
   if ((options.count > 0 || options.interval.count() > 0) && !command && modes.empty()) {
     return "--count and --interval need a COMMAND, --latency, --scan or --stat";
   }

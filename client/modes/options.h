@@ -41,8 +41,10 @@ struct ClientOptions {
   std::chrono::milliseconds interval{0};           // between them; 0: not given
   bool status = false;                             // `ringhold status`
   std::optional<std::chrono::milliseconds> watch;  // `status --watch`
+  bool checks = false;                             // `status --check`
   bool cluster = false;                            // `ringhold cluster plan`, apply and so on, in `command`
   bool waits = false;                              // ... --wait
+  bool waits_for_removed = false;                  // ... --wait-removed
   bool transfer = false;                           // `ringhold backup`, restore and so on, in `command`
   std::vector<std::string> command;                // empty: from stdin
 

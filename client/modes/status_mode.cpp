@@ -12,6 +12,7 @@
 #include "client/editor/terminal.h"
 #include "client/modes/interrupt.h"
 #include "client/text/characters.h"
+#include "client/text/status_fields.h"
 #include "client/text/status_view.h"
 #include "client/text/text_table.h"
 #include "common/base/wrapping.h"
@@ -210,6 +211,23 @@ int run_status(const Session& session) {
   const auto text = render(session, *document);
   if (!text) return report(text.error());
   return print(*text) ? kExitOk : kExitFailed;
+}
+
+int check_status(const Session& session) {
+  const auto connection = Connection::open(session.tls, session.connection);
+  if (!connection) return report(connection.error());
+  const auto document = ask_status(**connection, session.connection.address);
+  if (!document) return report(document.error());
+  const Json status = parse_document(*document);
+  if (!field(status, "warnings").is_array())
+    return report(
+        Error{fmt::format("the release of {} does not report warnings", session.connection.address.text())});
+  const std::vector<Json>& warnings = list_of(status, "warnings");
+  std::string text = warnings.empty() ? "nothing needs attention\n" : "";
+  for (const Json& warning : warnings) text += text_of(warning, "text") + "\n";
+  return print(session.output.format == OutputFormat::kJson ? *document + "\n" : text) && warnings.empty()
+             ? kExitOk
+             : kExitFailed;
 }
 
 int watch_status(const Session& session, std::chrono::milliseconds interval) {

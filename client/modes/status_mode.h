@@ -15,4 +15,7 @@ int run_status(const Session& session);
 // the last picture behind; elsewhere one after the other. A server that does not answer is asked again.
 int watch_status(const Session& session, std::chrono::milliseconds interval);
 
+// Prints the warnings alone, or as JSON the whole status; kExitFailed if there are any.
+int check_status(const Session& session);
+
 }  // namespace ringhold::client

@@ -24,6 +24,7 @@ struct Layout {
   bool operations = true;
   bool memory = true;
   bool lag = false;
+  bool zone = false;
 };
 void make_narrower(Layout& layout, int step) {
   switch (step) {
@@ -34,7 +35,7 @@ void make_narrower(Layout& layout, int step) {
       layout.role = false;
       break;
     case 2:
-      layout.hits = false;
+      layout.hits = layout.zone = false;
       break;
     case 3:
       layout.slots = false;
@@ -143,6 +144,7 @@ class Builder {
     for (std::size_t i = 0; i < replicas.size(); ++i) {
       std::vector<Cell> row = {{i == 0 ? dash_if_empty(text_of(shard, "name")) : "", Colour::kBold}};
       if (layout_.address) row.push_back({dash_if_empty(text_of(replicas[i], "addr"))});
+      if (layout_.zone) row.push_back({dash_if_empty(text_of(replicas[i], "zone"))});
       if (layout_.role) row.push_back({dash_if_empty(text_of(replicas[i], "role"))});
       const std::string state = state_of(replicas[i]).word;
       row.push_back({dash_if_empty(state), state_colour(state)});
@@ -156,6 +158,7 @@ class Builder {
     if (shards_ < 2) return;
     std::vector<Cell> row = {{"total", Colour::kDim}};
     if (layout_.address) row.emplace_back();
+    if (layout_.zone) row.emplace_back();
     if (layout_.role) row.emplace_back();
     row.emplace_back();
     if (layout_.lag) row.emplace_back();
@@ -168,6 +171,7 @@ class Builder {
   static std::vector<Column> titles(const Layout& layout) {
     std::vector<Column> columns = {{"shard"}};
     if (layout.address) columns.push_back({"address"});
+    if (layout.zone) columns.push_back({"zone"});
     if (layout.role) columns.push_back({"role"});
     columns.push_back({"state"});
     if (layout.lag) columns.push_back({"lag", true});
@@ -211,6 +215,15 @@ Layout full_layout(const std::vector<Json>& shards) {
   layout.hits = std::any_of(shards.begin(), shards.end(), [](const Json& shard) {
     return number_of(shard, "hits").value_or(0) + number_of(shard, "misses").value_or(0) > 0;
   });
+  // A zone that is not set is the host in the address.
+  for (const Json& shard : shards) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      const std::string zone = text_of(replica, "zone");
+      const std::string address = text_of(replica, "addr");
+      layout.zone = layout.zone || !(zone.empty() || address.starts_with(zone + ":") ||
+                                     address.starts_with("[" + zone + "]"));
+    }
+  }
   return layout;
 }
 

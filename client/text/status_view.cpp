@@ -116,8 +116,11 @@ std::string headline(const Json& status, const std::vector<Json>& shards, const 
   constexpr int kWholeIdColumns = 100;
   constexpr std::size_t kShortId = 8;
   if (style.columns > 0 && style.columns < kWholeIdColumns && id.size() > kShortId) id.resize(kShortId);
-  std::vector<std::string> parts = {id.empty() ? "no cluster" : "cluster " + id,
-                                    fmt::format("epoch {}", count_text(number_of(status, "epoch")))};
+  std::vector<std::string> parts = {
+      id.empty() ? (field(status, "pending").is_null() ? "no cluster" : "no topology yet") : "cluster " + id,
+      fmt::format("epoch {}", count_text(number_of(status, "epoch")))};
+  if (const auto revision = number_of(status, "revision"))
+    parts.push_back(fmt::format("revision {:.0f}", *revision));
   if (const std::string authority = text_of(status, "authority"); !authority.empty()) {
     parts.push_back("authority " + authority);
   }
@@ -242,6 +245,19 @@ std::string job_text(const Json& job, const StatusStyle& style) {
          "\n";
 }
 
+// The warnings that no other part shows.
+std::string warnings_text(const Json& status, const StatusStyle& style) {
+  constexpr std::string_view kKinds[] = {"directory", "disk", "draining", "zone", "replicas", "behind"};
+  std::string text;
+  for (const Json& warning : list_of(status, "warnings")) {
+    if (std::find(std::begin(kKinds), std::end(kKinds), text_of(warning, "kind")) == std::end(kKinds))
+      continue;
+    const std::string line = fitted(text_of(warning, "text"), style.columns);
+    text += (style.colours ? coloured(line, Colour::kYellow) : line) + "\n";
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
 // What servers.json asks for and the cluster does not do (yet), in words.
 std::string pending_text(const Json& pending, const StatusStyle& style) {
   if (!pending.is_object()) return "";
@@ -276,6 +292,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += times_text(shards, style);
   out += differences_text(shards, style);
   out += reasons_text(shards, style);
+  out += warnings_text(status, style);
   for (const std::string& text : {moves_text(field(status, "migration")),
                                   left_text(field(status, "left"), field(status, "given_up"))}) {
     if (!text.empty()) out += "\n" + text;

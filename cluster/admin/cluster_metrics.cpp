@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "cluster/admin/cluster_warnings.h"
+#include "common/base/text.h"
+
 namespace ringhold {
 
 namespace {
@@ -48,6 +51,14 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
                [](const ShardStatus& shard) { return std::optional<double>(is_up(shard) ? 1 : 0); });
   write_shards(out, status, "ringhold_shard_slots", Kind::kGauge, "Slots of the shard, of 16384.",
                [](const ShardStatus& shard) { return std::optional<double>(shard.slots); });
+  write_shards(out, status, "ringhold_shard_replicas", Kind::kGauge,
+               "Replicas that the topology lists for the shard.",
+               [](const ShardStatus& shard) { return std::optional<double>(shard.replicas.size()); });
+  write_shards(out, status, "ringhold_shard_zone_majority", Kind::kGauge,
+               "Whether the shard has several replicas, and most of them in one zone.",
+               [](const ShardStatus& shard) {
+                 return std::optional<double>(zone_of_majority(shard).empty() ? 0 : 1);
+               });
   out.family("ringhold_slots_to_move", Kind::kGauge, "Slots that are still to be moved to another shard.")
       .sample(slots_in(status.moves));
   write_shards(out, status, "ringhold_shard_keys", Kind::kGauge, "Keys of the shard.",
@@ -76,6 +87,9 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
   out.family("ringhold_servers_file_pending", Kind::kGauge,
              "Whether servers.json has a change that is not applied yet.")
       .sample(status.pending && !refused ? 1 : 0);
+  out.family("ringhold_servers_file_behind", Kind::kGauge,
+             "Whether servers.json lacks an edit that was made elsewhere.")
+      .sample(status.behind ? 1 : 0);
   write_archive_metrics(out, archive_of(status.shards));
 }
 
@@ -94,6 +108,12 @@ void add_archive_info(std::vector<std::pair<std::string, std::string>>& fields, 
   fields.emplace_back("archive_age_seconds", std::to_string(archive.age_ms ? *archive.age_ms / 1000 : -1));
   fields.emplace_back("archive_follows", archive.follows ? "1" : "0");
   fields.emplace_back("load_job_open", has_open_job ? "1" : "0");
+}
+
+std::optional<ReadyScope> ready_scope_of(std::span<const std::string_view> args) {
+  if (args.size() == 1) return ReadyScope::kCluster;
+  return args.size() == 2 && equals_ignore_case(args[1], "self") ? std::optional(ReadyScope::kSelf)
+                                                                 : std::nullopt;
 }
 
 Result<void> check_ready(const ClusterStatus& status) {

@@ -1,7 +1,10 @@
 // The cluster as one process sees it: metrics for Prometheus, and the check behind READY.
 #pragma once
 
+#include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -22,5 +25,9 @@ void add_archive_info(std::vector<std::pair<std::string, std::string>>& fields, 
 
 // An error if some shard does not answer; it names them.
 Result<void> check_ready(const ClusterStatus& status);
+
+// What READY asks about: the whole way to the keys, or with SELF the process alone. Nullopt: other arguments.
+enum class ReadyScope : std::uint8_t { kCluster, kSelf };
+std::optional<ReadyScope> ready_scope_of(std::span<const std::string_view> args);
 
 }  // namespace ringhold

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "cluster/admin/cluster_warnings.h"
 #include "common/base/database_name.h"
 #include "common/base/ids.h"
 
@@ -20,10 +21,19 @@ Json number_or_null(const std::optional<T>& value) {
 }
 
 Json replica_json(const ReplicaStatus& replica) {
-  return {{"addr", replica.addr},       {"role", replica.role},
-          {"state", replica.state},     {"term", replica.term},
-          {"lag", replica.lag},         {"lag_bytes", replica.lag_bytes},
-          {"differs", replica.differs}, {"differences", replica.differences}};
+  return {{"addr", replica.addr},
+          {"role", replica.role},
+          {"state", replica.state},
+          {"term", replica.term},
+          {"lag", replica.lag},
+          {"lag_bytes", replica.lag_bytes},
+          {"differs", replica.differs},
+          {"differences", replica.differences},
+          {"machine", replica.machine},
+          {"zone", replica.zone},
+          {"draining", replica.is_draining},
+          {"disk_free_bytes", replica.disk_size_bytes == 0 ? Json(nullptr) : Json(replica.disk_free_bytes)},
+          {"disk_size_bytes", replica.disk_size_bytes == 0 ? Json(nullptr) : Json(replica.disk_size_bytes)}};
 }
 
 Json failover_json(const std::optional<ShardStatus::Failover>& failover) {
@@ -58,7 +68,9 @@ Json shard_json(const ShardStatus& shard) {
           {"release_level", shard.release_level},
           {"max_bytes", number_or_null(shard.max_bytes)},
           {"databases", databases_json(shard.databases)},
-          {"backup_age_ms", number_or_null(shard.archive.age_ms)}};
+          {"backup_age_ms", number_or_null(shard.archive.age_ms)},
+          {"leaves", shard.leaves},
+          {"unlisted_replicas", number_or_null(shard.unlisted_replicas)}};
 }
 
 // The totals of the shards whose figures are known, and the names of the others.
@@ -117,6 +129,18 @@ Json pending_json(const std::optional<PendingEdit>& pending) {
   return {{"file", pending->file}, {"error", pending->error}, {"note", pending->note}};
 }
 
+Json behind_json(const std::optional<PendingEdit>& behind) {
+  if (!behind) return nullptr;
+  return {{"file", behind->file}, {"note", behind->note}};
+}
+
+Json warnings_json(const ClusterStatus& status) {
+  Json list = Json::array();
+  for (const ClusterWarning& warning : warnings_of(status))
+    list.push_back({{"kind", warning.kind}, {"text", warning.text}});
+  return list;
+}
+
 Json archive_json(const ArchiveStatus& archive) {
   return {{"age_ms", number_or_null(archive.age_ms)}, {"follows", archive.follows}};
 }
@@ -156,10 +180,12 @@ ClusterStatus status_of_topology(const Topology* topology) {
   status.generation = topology->version.generation;
   status.authority = topology->authority;
   status.paused = topology->paused;
+  status.revision = topology->revision;
   for (const Shard& shard : topology->shards) {
     ShardStatus entry;
     entry.name = shard.name;
     entry.weight = shard.weight;
+    entry.leaves = shard.leaves;
     entry.slots = topology->slots_of(shard.name);
     for (const Address& replica : shard.replicas)
       entry.replicas.push_back({replica.text(), "unknown", "unknown", 0});
@@ -221,7 +247,10 @@ std::string cluster_status_json(const ClusterStatus& status) {
                          {"given_up", given_up_json(status.given_up)},
                          {"pending", pending_json(status.pending)},
                          {"backup", archive_json(archive_of(status.shards))},
-                         {"job", job_json(status.shards)}};
+                         {"job", job_json(status.shards)},
+                         {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
+                         {"behind", behind_json(status.behind)},
+                         {"warnings", warnings_json(status)}};
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

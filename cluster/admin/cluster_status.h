@@ -10,6 +10,7 @@
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
+#include "common/base/limits.h"
 #include "common/base/release_level.h"
 
 namespace ringhold {
@@ -28,6 +29,20 @@ struct ReplicaStatus {
   // Its keys differ from those of other replicas; how often that was found since its start.
   bool differs = false;
   std::uint64_t differences = 0;
+  // As it has last said; empty if it has never been heard.
+  std::string machine = {};
+  std::string zone = {};
+  bool is_draining = false;
+  bool has_lost_directory = false;
+  // Of the disk with its data; 0 if it keeps none, or that is not known.
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t disk_size_bytes = 0;
+
+  // Whether it votes, and has so much of the log that it could take over at once.
+  bool is_fit_to_lead() const {
+    return state == "up" && (role == "leader" || role == "follower") && !differs &&
+           lag_bytes <= limits::kTransferLagBytesMax;
+  }
 };
 
 // The newest backup that `ringhold backup` has made.
@@ -78,6 +93,9 @@ struct ShardStatus {
   std::vector<DatabaseFigures> databases = {};  // whole ones that have keys
   ArchiveStatus archive = {};
   std::optional<JobStatus> job = {};
+  bool leaves = false;  // servers.json no longer lists it
+  // Members that were taken off its list, and have not left yet; nullopt: no leader has said.
+  std::optional<std::uint64_t> unlisted_replicas = {};
 };
 
 // Slots that still have to move from one shard to another, with their keys.
@@ -121,6 +139,8 @@ struct ClusterStatus {
   std::vector<LeftShard> left;
   std::vector<GivenUpShard> given_up;
   std::optional<PendingEdit> pending;
+  std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
+  std::uint64_t revision = 0;
 };
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.
@@ -135,15 +155,7 @@ std::uint32_t slots_in(const std::vector<MoveStatus>& moves);
 // `ringhold cluster plan`.
 std::string move_plan_json(const std::vector<MoveStatus>& moves);
 
-// {"cluster", "epoch", "generation", "authority", "shards": [{"name", "share", "slots", "keys", "bytes",
-// "ops", "hits", "misses", "expired", "evicted", "weight", "replicas": [{"addr", "role", "state", "term",
-// "lag", "lag_bytes", "differs", "differences"}], "last_failover": null | {"ago_ms", "took_ms"},
-// "time_ahead_ms", "release_level", "backup_age_ms"}], "total": {"keys", "bytes", "ops", "without": [names of
-// the shards whose figures are not known]}, "migration": null | {"slots", "moves": [{"from", "to", "slots",
-// "keys", "bytes"}], "paused", "waits": [why slots do not move]}, "left": [{"name", "replicas"}], "given_up":
-// [{"name", "replicas", "keys"}], "pending": null | {"file", "error", "note"}, "backup": {"age_ms": null |
-// number, "follows"}, "job": null | {"title", "phase", "error"}} on one line. "share" is the part of all
-// slots, 0..1. Text that is not UTF-8 is shown with replacement characters.
+// One line of JSON; docs/client.md describes it. Text that is not UTF-8 is shown with replacement characters.
 std::string cluster_status_json(const ClusterStatus& status);
 
 }  // namespace ringhold

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "cluster/control/lost_authority.h"
 #include "cluster/topology/servers_file.h"
 #include "common/reactor/draw_id.h"
 
@@ -33,6 +34,10 @@ Decision found(const Decider& decider, const EditMessage& edit, const ServersFil
 // with a durable one that has slots.
 std::string successor_of(const Topology& current, const Topology& next) {
   if (next.find_shard(current.authority) != nullptr) return {};
+  if (current.find_shard(current.authority)->is_durable()) {
+    const Shard* successor = successor_of_lost_authority(current);
+    return successor == nullptr ? std::string() : successor->name;
+  }
   const auto stays = std::find_if(next.shards.begin(), next.shards.end(), [&current](const Shard& shard) {
     return current.find_shard(shard.name) != nullptr;
   });
@@ -88,8 +93,9 @@ std::optional<Answer> why_not_decided(const Decider& decider, const EditMessage&
     return Answer{EditStatus::kNotAuthority, fmt::format("shard '{}' decides the topology, not {}", authority,
                                                          decider.self.address.text())};
   }
-  // Topologies that only settled hand-overs are not conflicting edits.
-  if (edit.expected < current.edited_at() || edit.expected > current.version) {
+  // Topologies that only settled hand-overs are not conflicting edits, and a higher revision replaces any.
+  const bool is_outdated = edit.expected < current.edited_at() && next.revision == current.revision;
+  if (is_outdated || edit.expected > current.version) {
     return Answer{EditStatus::kConflict,
                   fmt::format("the topology has changed to {}, but the edit was made for {}",
                               current.version.text(), edit.expected.text())};
@@ -99,6 +105,8 @@ std::optional<Answer> why_not_decided(const Decider& decider, const EditMessage&
 
 Decision succeed(const Decider& decider, const EditMessage& edit, const ServersFile& file, Rng& rng) {
   const Topology& current = *decider.topology;
+  if (std::string why = why_revision_refused(current, file); !why.empty())
+    return Answer{EditStatus::kRefused, std::move(why)};
   // A cache that was restarted cannot know what it had decided before; a log does.
   const bool new_generation = edit.takeover || (!decider.has_decided && !decider.self.keeps_log);
   Result<Topology> edited = edit_topology(

@@ -4,7 +4,7 @@
 // shard with the smallest name creates the first one. A cache that was restarted cannot know whether an
 // earlier decision of its own is still being spread; so its first decision after each start begins a new
 // generation. So does a takeover: the authority is down, the operator has removed it from servers.json, and
-// the remaining shard with the smallest name decides.
+// the remaining shard with the smallest name decides. For a durable authority, see lost_authority.h.
 #pragma once
 
 #include <string>

@@ -15,7 +15,13 @@ Output Reconciler::step(MonoTime now, const Event& event) {
 }
 
 void Reconciler::on(const FileRead& event) {
-  file_ = wanted_ = event;
+  wanted_ = event;
+  if (event.origin == Origin::kSaved && file_ && file_->file == event.file)
+    wanted_->origin = Origin::kConfirmed;
+  if (event.origin != Origin::kGiven) file_ = wanted_;
+  if (topology_ == nullptr && !first_file_) first_file_ = event.file;
+  tell_basis_of_wanted();
+  out_.file_status_changed = true;
   agreed_ = {};
   // An unanswered edit must end first, because its result is the topology for the next one.
   if (under_way_) under_way_->superseded = true;
@@ -30,7 +36,11 @@ void Reconciler::on(const FileBroken& event) {
 }
 
 void Reconciler::on(const TopologyTaken& event) {
-  topology_ = event.topology;
+  const bool is_first = std::exchange(topology_, event.topology) == nullptr;
+  if (is_first) authority_led_at_ = now_;
+  is_first ? begin_basis() : basis_.on_topology(*topology_);
+  tell_basis_of_wanted();
+  out_.file_status_changed = true;
   recalled_.reset();
   list_servers();
 }
@@ -41,6 +51,9 @@ void Reconciler::on(const ServerSaid& event) {
   const ServerFacts before = std::exchange(found->second, event.facts);
   found->second.held = event.facts.holds ? event.facts.holds : before.held;
   const ServerFacts& now = found->second;
+  if (topology_ != nullptr && before.is_up && before.leads &&
+      is_replica_of(before, *topology_->find_shard(topology_->authority)))
+    authority_led_at_ = now_;
   if (!now.is_up) {
     const bool was_asked = before.is_up && under_way_ && under_way_->request.to == event.address;
     if (was_asked) lose_request();
@@ -107,7 +120,9 @@ void Reconciler::pursue() {
   if (under_way_ || (topology_ == nullptr && recall())) return;
   if (topology_ != nullptr && (pursue_founders() || pursue_leavers() || pursue_databases())) return;
   if (!wanted_ && file_ && is_taken_back_request_made()) {
-    wanted_ = file_;
+    wanted_ = FileRead{file_->file};
+    basis_.catch_up();
+    tell_basis_of_wanted();
     list_servers();
   }
   if (!wanted_) {
@@ -117,23 +132,9 @@ void Reconciler::pursue() {
   }
   if (topology_ == nullptr) {
     pursue_founding();
-  } else if (!resolve_wanted()) {
-    return;
-  } else if (!differs_from_topology(wanted_->file)) {
-    settle("");
-  } else if (wanted_->at_start) {
-    note_startup_difference();
-  } else {
+  } else if (resolve_wanted() && is_wanted_an_edit()) {
     pursue_edit();
   }
-}
-
-std::vector<ShardSpec> Reconciler::wanted_specs() const {
-  if (wanted_ && !wanted_->at_start) {
-    if (Result<ServersFile> edit = resolve_short_form(*topology_, wanted_->file); edit.ok())
-      return std::move(edit->servers);
-  }
-  return topology_->specs();
 }
 
 // The wanted edit is over: made, or, with an error, given up.
@@ -141,6 +142,7 @@ void Reconciler::settle(std::string error) {
   wanted_.reset();
   pending_.reset();
   awaited_.clear();
+  out_.file_status_changed = true;
   agreed_ = error.empty() ? version() : TopologyVersion{};
   if (error.empty()) return;
   out_.remarks.push_back({error, /*is_error=*/true});

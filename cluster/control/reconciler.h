@@ -6,30 +6,40 @@
 //
 //   file read at start ── no topology anywhere: found the cluster, once every listed server has said that it
 //   knows none
-//                      └─ a topology is known: it stands; a difference is shown, and made only when the file
-//                      is edited again
+//                      └─ a topology is known: it stands, unless the file has a higher revision; a difference
+//                      is shown, and made only when the file is saved again
 //                      └─ servers come back that remember one: the newest is taken up, once every server of
 //   the file and of that topology has answered, or after limits::kRecallPatience
 //   file changed later ── an edit: compare-and-set against the topology at hand, at the authority, until it
-//   is applied or refused
+//   is applied or refused; refused, too, if it would undo an edit that the file has missed (file_basis.h)
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "cluster/control/file_basis.h"
 #include "cluster/control/servers.h"
 
 namespace ringhold::control {
 
 // --- what happens ---
 
+// Where the content of a servers.json comes from.
+enum class Origin : std::uint8_t {
+  kSaved,      // somebody has saved the file
+  kStart,      // the file had it when the proxy started
+  kConfirmed,  // the file was saved unchanged, or by CLUSTER APPLY
+  kCommand,    // CLUSTER ADD or the like has edited the file
+  kGiven,      // CLUSTER APPLY has brought a revision that cannot be saved; the file is unchanged
+};
 struct FileRead {
   ServersFile file;
-  bool at_start = false;
+  Origin origin = Origin::kSaved;
 };
 struct FileBroken {
   std::string why;
@@ -46,8 +56,7 @@ struct ServerSaid {
 struct EditAnswered {
   EditResultMessage result;
 };
-// A client has sent CLUSTER PAUSE, RESUME or FORGET. If the output has no request, that is not possible at
-// the moment.
+// A client has sent CLUSTER PAUSE, RESUME or FORGET. If the output has no request, it has a refusal.
 struct ChangeAsked {
   EditMessage::Pace pace = EditMessage::Pace::kAsBefore;
   std::string forgotten;
@@ -69,11 +78,14 @@ struct EditRequest {
   std::vector<std::string> caches = {};  // of kMovingEdit, as in EditMessage
   ChangeAsked change = {};               // likewise
   bool know_databases = false;           // likewise
+  std::optional<std::uint64_t> revision = {};
 };
 
 struct Output {
-  bool servers_changed = false;  // servers() has changed
+  bool servers_changed = false;      // servers() has changed
+  bool file_status_changed = false;  // behind(), update_of_file() or stored_basis() may have changed
   std::optional<EditRequest> request;
+  std::string refusal;                              // of ChangeAsked
   TopologyPtr take_up;                              // adopt this one, which servers have restored
   std::optional<MonoTime::duration> look_again_in;  // Tick then, if not before
   // A line for the log. pending() has the same text while it applies.
@@ -93,8 +105,9 @@ struct Pending {
 
 class Reconciler {
  public:
-  // `rng` draws the ids of new shards.
-  explicit Reconciler(Rng& rng) : rng_(rng) {}
+  // `rng` draws the ids of new shards. `stored_basis`: what stored_basis() was in the proxy's last life.
+  explicit Reconciler(Rng& rng, std::string stored_basis = {})
+      : rng_(rng), stored_basis_(std::move(stored_basis)) {}
 
   Output step(MonoTime now, const Event& event);
 
@@ -108,8 +121,19 @@ class Reconciler {
   // The topology that an edit would produce, or why it is not possible. Precondition: there is a running
   // topology.
   Result<Topology> preview(const ServersFile& file) const;
-  // The shards after the wanted edit or, without one, of the running topology. Precondition: there is one.
-  std::vector<ShardSpec> wanted_specs() const;
+
+  // The file and the running topology: reconciler_file.cpp.
+  // What the file lacks of others' edits, as a sentence; empty if it is not behind.
+  std::string behind() const;
+  // The new content for a file that is behind and has no edit of its own; else nullopt.
+  std::optional<ServersFile> update_of_file() const;
+  // The running topology as a file. Precondition, also of the next: there is one.
+  ServersFile running_file() const;
+  // What CLUSTER ADD and the like change: the edit that is waiting, or else the running topology. An error if
+  // saving that would drop somebody's edit.
+  Result<ServersFile> file_to_edit() const;
+  // To be kept for the next start; empty if nothing is known.
+  std::string stored_basis() const { return basis_.encode(); }
 
  private:
   struct UnderWay {
@@ -145,11 +169,18 @@ class Reconciler {
   // Names the founders of new shards if the authority does not.
   bool pursue_founders();
 
+  // Whether the wanted content is an edit that may be applied; if not, it is settled: reconciler_file.cpp.
+  bool is_wanted_an_edit();
+  void settle_difference_at_start();
+  void begin_basis();
+  void tell_basis_of_wanted();
+  // In the long form; nullopt if the file is broken, or no topology is known.
+  std::optional<ServersFile> resolved_file() const;
+
   // Edits: reconciler_edits.cpp. Converts the wanted edit to the long form, with the names of the running
   // topology; refuses it if that is not possible.
   bool resolve_wanted();
   bool differs_from_topology(const ServersFile& file) const;
-  void note_startup_difference();
   void pursue_edit();
   void pursue_takeover(const Shard& authority, const Address& asked);
   // Whether to wait for a server that the edit adds to identify itself.
@@ -167,14 +198,15 @@ class Reconciler {
   bool would_strand_keys();
   // Reassigns the slots of removed caches that died before they had handed over their keys.
   bool pursue_leavers();
-  // Whether the file lists databases that some server does not support yet.
+  // Whether the file has databases or a revision, and some server does not support that yet.
   bool is_ahead_of_servers();
   // Has the whole databases assigned to shards once all servers support them.
   bool pursue_databases();
   // The server that decides in place of a dead authority that the wanted edit removes; null if the edit keeps
   // the authority, or keeps no shard.
   const Address* takeover_candidate() const;
-  void on_conflict(const std::string& message);
+  void on_conflict(const std::string& message, TopologyVersion expected);
+  void forget_authority(const ChangeAsked& change);
 
   void request(const Address& to, TopologyVersion expected, const std::vector<ShardSpec>& specs,
                bool takeover, EditAsk ask);
@@ -194,13 +226,17 @@ class Reconciler {
   MonoTime now_{};
   Output out_;
   Servers servers_;
-  TopologyPtr topology_;            // the running one; null: none
-  std::optional<FileRead> file_;    // its content; nullopt: it is invalid or missing
-  std::optional<FileRead> wanted_;  // an edit, or the first list of a cluster, that is not settled yet
+  TopologyPtr topology_;                   // the running one; null: none
+  std::optional<FileRead> file_;           // its content; nullopt: it is invalid or missing
+  std::optional<FileRead> wanted_;         // an edit, or the first list of a cluster, that is not settled yet
+  std::optional<ServersFile> first_file_;  // its content at the start, until there is a topology
+  std::string stored_basis_;               // likewise
+  FileBasis basis_;
   std::optional<UnderWay> under_way_;
   std::vector<EditRequest> lost_;  // recent requests for one topology whose answers were lost
   TopologyVersion agreed_;         // the last topology that matched the present file; none: there was none
   MonoTime led_since_{};           // when a server last reported a new leadership
+  MonoTime authority_led_at_{};    // when the authority last had a leader, or the first topology came
   TopologyPtr recalled_;           // the newest that servers have restored; null once a topology is in use
   MonoTime recalled_at_{};         // when the first server showed it
   std::optional<MonoTime> names_founders_at_;  // nullopt: no shard needs a founder

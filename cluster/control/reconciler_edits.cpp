@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/control/founders.h"
+#include "cluster/control/lost_authority.h"
 #include "cluster/control/reconciler.h"
 #include "common/base/limits.h"
 
@@ -26,14 +27,6 @@ bool Reconciler::resolve_wanted() {
 bool Reconciler::differs_from_topology(const ServersFile& file) const {
   const Result<ServersFile> resolved = resolve_short_form(*topology_, file);
   return !resolved || !describe_difference(topology_->specs(), resolved->servers).empty();
-}
-
-void Reconciler::note_startup_difference() {
-  const auto difference = describe_difference(topology_->specs(), wanted_->file.servers);
-  settle(
-      fmt::format("it differed from the running topology {} when this proxy started: {}; to apply it, save "
-                  "the file again, or run `ringhold cluster apply`",
-                  topology_->version.text(), fmt::join(difference, ", ")));
 }
 
 bool Reconciler::is_newcomer_awaited() {
@@ -138,10 +131,15 @@ bool Reconciler::pursue_databases() {
 bool Reconciler::is_ahead_of_servers() {
   const bool have_places =
       topology_ != nullptr ? !topology_->databases.empty() : control::know_databases(servers_);
-  if (have_places || !names_databases(wanted_->file.servers)) return false;
-  wait_for(
-      "\"databases\" takes effect once all servers and proxies are up and run a release that supports "
-      "databases 1 to 15");
+  if (!have_places && names_databases(wanted_->file.servers)) {
+    wait_for(
+        "\"databases\" takes effect once all servers and proxies are up and run a release that supports "
+        "databases 1 to 15");
+  } else if (wanted_->file.revision && !(have_places && know_revisions(servers_, topology_.get()))) {
+    wait_for("a file with \"revision\" takes effect once all servers run a release that supports it");
+  } else {
+    return false;
+  }
   look_again_in(limits::kTakeoverAfter);
   return true;
 }
@@ -166,8 +164,12 @@ void Reconciler::pursue_takeover(const Shard& authority, const Address& asked) {
   const Address* candidate = takeover_candidate();
   if (candidate != nullptr && now_ - dead.down_since >= limits::kTakeoverAfter && server(*candidate).is_up)
     return request_wanted(*candidate, topology_->version, /*takeover=*/true);
-  wait_for(fmt::format("shard '{}' at {}, which decides the topology, is down ({})", authority.name,
-                       asked.text(), dead.why_down));
+  const std::string advice =
+      authority.is_durable()
+          ? fmt::format("; if it is lost for good: `ringhold cluster forget {}`", authority.name)
+          : "";
+  wait_for(fmt::format("shard '{}' at {}, which decides the topology, is down ({}){}", authority.name,
+                       asked.text(), dead.why_down, advice));
   if (candidate != nullptr) look_again_in(limits::kTakeoverAfter);
 }
 
@@ -200,6 +202,7 @@ void Reconciler::request_wanted(const Address& to, TopologyVersion expected, boo
       topology_ == nullptr ? know_databases(servers_) : why_keys_stay(wanted_->file.servers).empty();
   request(to, expected, wanted_->file.servers, takeover,
           keys_can_move ? EditAsk::kMovingEdit : EditAsk::kEdit);
+  under_way_->request.revision = out_.request->revision = wanted_->file.revision;
   pending_ = Pending{"", "being applied"};
 }
 
@@ -227,12 +230,35 @@ bool Reconciler::is_taken_back_request_made() const {
 }
 
 void Reconciler::on(const ChangeAsked& event) {
-  if (under_way_ || topology_ == nullptr || !why_keys_stay(topology_->specs()).empty()) return;
-  const Address& to = leader_or_first(servers_, *topology_->find_shard(topology_->authority));
-  if (!server(to).is_up) return;
+  if (topology_ == nullptr) return;
+  const Shard& authority = *topology_->find_shard(topology_->authority);
+  const Address& to = leader_or_first(servers_, authority);
+  if (event.forgotten == authority.name && authority.is_durable() && !is_led(servers_, authority))
+    return forget_authority(event);
+  if (under_way_ || !server(to).is_up || !why_keys_stay(topology_->specs()).empty()) {
+    out_.refusal =
+        "the authority cannot be reached at the moment, or some servers run a release that cannot move "
+        "slots; "
+        "see `ringhold status`";
+    return;
+  }
   request(to, version(), topology_->specs(), /*takeover=*/false, EditAsk::kMovingEdit);
   under_way_->superseded = true;  // it does not come from the file
   under_way_->request.change = event;
+  out_.request = under_way_->request;
+}
+
+// The request does not depend on the file, so that all proxies ask the same shard for the same.
+void Reconciler::forget_authority(const ChangeAsked& change) {
+  out_.refusal = why_authority_stays(servers_, *topology_, now_ - authority_led_at_);
+  if (!out_.refusal.empty()) return;
+  if (under_way_) lose_request();
+  std::vector<ShardSpec> specs = topology_->specs();
+  std::erase_if(specs, [&change](const ShardSpec& spec) { return spec.name == change.forgotten; });
+  request(leader_or_first(servers_, *successor_of_lost_authority(*topology_)), version(), specs,
+          /*takeover=*/true, EditAsk::kMovingEdit);
+  under_way_->superseded = true;  // it does not come from the file
+  under_way_->request.change = change;
   out_.request = under_way_->request;
 }
 
@@ -265,7 +291,7 @@ void Reconciler::on(const EditAnswered& event) {
     case EditStatus::kRefused:
       return settle(result.message);
     case EditStatus::kConflict:
-      return on_conflict(result.message);
+      return on_conflict(result.message, edit.request.expected);
     case EditStatus::kNotAuthority:
       wait_for(result.message);
       if (version() != edit.request.expected) return pursue();
@@ -277,10 +303,9 @@ void Reconciler::on(const EditAnswered& event) {
   }
 }
 
-// The authority has sent its topology before this answer. If it matches the file, there is no conflict.
-void Reconciler::on_conflict(const std::string& message) {
-  if (wanted_ && !differs_from_topology(wanted_->file)) return settle("");
-  if (is_lost_request_made()) return pursue();  // nobody else has changed anything
+// The authority has sent its topology before this answer, and the edit is judged again by that.
+void Reconciler::on_conflict(const std::string& message, TopologyVersion expected) {
+  if (version() != expected) return pursue();
   settle(fmt::format("{}; check the difference, and save the file again to apply it all the same", message));
 }
 

@@ -13,7 +13,7 @@ namespace ringhold::control {
 
 namespace {
 
-// Of very many only the first: the text is logged each time that another server has answered.
+// Of very many only the first.
 std::string name_some(const std::vector<std::string>& all) {
   constexpr std::size_t kNamed = 20;
   if (all.size() <= kNamed) return fmt::format("{}", fmt::join(all, ", "));
@@ -59,7 +59,8 @@ bool Reconciler::recall() {
   const std::string version = recalled_->version.text();
   const auto waited = now_ - recalled_at_;
   if (!missing.empty() && waited < limits::kRecallPatience) {
-    wait_for(fmt::format("restoring topology {}; waiting for {}", version, name_some(missing)));
+    wait_for(fmt::format("restoring topology {}", version));
+    pending_->note += "; waiting for " + name_some(missing);
     look_again_in(limits::kRecallPatience - waited);
     return true;
   }
@@ -89,9 +90,13 @@ const Servers::value_type* Reconciler::holder_of_newest(const Id128& cluster) co
 // Precondition for creating a cluster: every listed server has reported that it has no topology.
 void Reconciler::pursue_founding() {
   std::vector<std::string> missing;
+  bool are_all_tried = true;
+  bool has_answer = false;
   for (const ShardSpec& shard : wanted_->file.servers) {
     for (const Address& address : shard.replicas) {
       const ServerFacts& one = server(address);
+      are_all_tried = are_all_tried && (one.is_up || one.was_tried);
+      has_answer = has_answer || one.is_up;
       if (!one.is_up) {
         missing.push_back(fmt::format("shard '{}' at {} ({})", shard.name, address.text(), one.why_down));
       } else if (!one.version.is_none() || !one.has_introduced_itself()) {
@@ -100,8 +105,13 @@ void Reconciler::pursue_founding() {
     }
   }
   if (!missing.empty()) {
-    return wait_for(fmt::format("the cluster will be created once every server has answered; waiting for {}",
-                                name_some(missing)));
+    // Until some have answered, there may well be a cluster. The log has a line for each server already.
+    const std::string_view why = are_all_tried && has_answer
+                                     ? "the cluster will be created once every server has answered"
+                                     : "no server has shown a topology yet";
+    if (are_all_tried) wait_for(std::string(why));
+    pending_ = Pending{"", fmt::format("{}; waiting for {}", why, name_some(missing))};
+    return;
   }
   if (std::string why = why_not_founded(); !why.empty()) return wait_for(std::move(why));
   if (is_ahead_of_servers()) return;

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
 #include "common/base/limits.h"
 
@@ -39,6 +40,11 @@ const Address& leader_or_first(const Servers& servers, const Shard& shard) {
     if (is_replica_of(item.second, shard)) consider(item);
   }
   return best == nullptr ? shard.replicas.front() : best->first;
+}
+
+bool is_led(const Servers& servers, const Shard& shard) {
+  const ServerFacts* leader = find(servers, leader_or_first(servers, shard));
+  return leader != nullptr && leader->is_up && leader->leads;
 }
 
 std::string caches_that_get_keys(const Servers& servers, const Topology& next) {
@@ -100,6 +106,19 @@ bool know_databases(const Servers& servers) {
   return std::all_of(servers.begin(), servers.end(), [](const auto& item) {
     return item.second.is_up && item.second.level >= kLevelOfDatabases;
   });
+}
+
+bool know_revisions(const Servers& servers, const Topology* running) {
+  if (running != nullptr && running->revision != 0) return true;
+  std::set<Id128> upgraded;
+  for (const auto& [address, server] : servers) {
+    if (server.is_up && server.level < kLevelOfRevisions) return false;
+    if (server.held && server.held->log_level >= kLevelOfRevisions) upgraded.insert(server.held->shard);
+  }
+  return running == nullptr ||
+         std::all_of(running->shards.begin(), running->shards.end(), [&upgraded](const Shard& shard) {
+           return !shard.is_durable() || upgraded.contains(shard.id);
+         });
 }
 
 bool names_databases(const std::vector<ShardSpec>& specs) {

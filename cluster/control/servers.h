@@ -54,6 +54,8 @@ const ServerFacts* find(const Servers& servers, const Address& address);
 const Address* leader_of(const Servers& servers, const Id128& shard);
 // The shard's leader, at whichever address, or its first replica if no server reports to lead it.
 const Address& leader_or_first(const Servers& servers, const Shard& shard);
+// Whether a server that is up reports to lead the shard.
+bool is_led(const Servers& servers, const Shard& shard);
 // Whether the server reports to have the shard's log, even if the topology lists it elsewhere.
 bool is_replica_of(const ServerFacts& server, const Shard& shard);
 
@@ -66,6 +68,8 @@ std::string who_cannot_move_keys(const Servers& servers, const Topology& running
                                  const std::vector<ShardSpec>& next, MonoTime now);
 // Whether all servers are up and support whole databases.
 bool know_databases(const Servers& servers);
+// Whether all servers that are up support revisions, and all replicas of `running`, which may be null.
+bool know_revisions(const Servers& servers, const Topology* running);
 bool names_databases(const std::vector<ShardSpec>& specs);
 // The names of the caches in `running` that are up, or were until a moment ago.
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);

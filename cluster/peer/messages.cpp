@@ -16,6 +16,8 @@ constexpr std::uint64_t kNoVote = std::uint64_t{1} << 63U;
 // Of PongMessage.
 constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
+constexpr std::uint8_t kIsDraining = 1;
+constexpr std::uint8_t kHasLostDirectory = 2;
 
 // Enumerators are sent as bytes; an unknown value makes the message invalid.
 template <typename Enum>
@@ -86,6 +88,38 @@ TransferFigures read_transfers(WireReader& in) {
   return transfers;
 }
 
+void write_site(WireWriter& out, const SiteFigures& site) {
+  out.bytes(site.machine);
+  out.bytes(site.zone);
+  out.u8(static_cast<std::uint8_t>((site.is_draining ? kIsDraining : 0) |
+                                   (site.has_lost_directory ? kHasLostDirectory : 0)));
+  for (const std::uint64_t figure : {site.disk_free_bytes, site.disk_size_bytes, site.unlisted_members})
+    out.varint(figure);
+  out.varint(site.sightings.size());
+  for (const Sighting& sighting : site.sightings) {
+    out.bytes(sighting.address);
+    out.bytes(sighting.ip);
+  }
+}
+
+bool read_site(WireReader& in, SiteFigures& site) {
+  site.machine = in.bytes();
+  site.zone = in.bytes();
+  const std::uint8_t flags = in.u8();
+  site.is_draining = (flags & kIsDraining) != 0;
+  site.has_lost_directory = (flags & kHasLostDirectory) != 0;
+  for (std::uint64_t* figure : {&site.disk_free_bytes, &site.disk_size_bytes, &site.unlisted_members})
+    *figure = in.varint();
+  const std::uint64_t sightings = in.varint();
+  if (sightings > limits::kReplicasMax) return false;
+  site.sightings.resize(sightings);
+  for (Sighting& sighting : site.sightings) {
+    sighting.address = in.bytes();
+    sighting.ip = in.bytes();
+  }
+  return in.ok();
+}
+
 }  // namespace
 
 void write_version(WireWriter& out, const TopologyVersion& version) {
@@ -131,6 +165,7 @@ void write_message(ByteBuffer& out, const WelcomeMessage& message) {
   writer.varint(static_cast<std::uint64_t>(message.log_time));
   write_leader(writer, message.leadership, message.level != kFirstLevel);
   write_level(writer, message.level);
+  if (message.level != kFirstLevel && !message.address.empty()) writer.bytes(message.address);
 }
 
 bool read_message(std::string_view body, WelcomeMessage& message) {
@@ -141,6 +176,7 @@ bool read_message(std::string_view body, WelcomeMessage& message) {
   message.log_time = static_cast<UnixMs>(in.varint());
   message.leadership = read_leader(in);
   message.level = read_level(in);
+  message.address = in.left() > 0 ? in.bytes() : std::string_view();
   return in.ok();
 }
 
@@ -171,6 +207,31 @@ bool read_message(std::string_view body, JoinMessage& message) {
   message.replica = in.id();
   message.address = in.bytes();
   message.level = read_level(in);
+  return in.ok();
+}
+
+void write_message(ByteBuffer& out, const TransferMessage& message) {
+  const FrameWriter frame(out, type_of(PeerMessage::kTransfer));
+  WireWriter writer(out);
+  writer.varint(message.term);
+  writer.bytes(message.address);
+}
+
+bool read_message(std::string_view body, TransferMessage& message) {
+  WireReader in(body);
+  message.term = in.varint();
+  message.address = in.bytes();
+  return in.ok();
+}
+
+void write_message(ByteBuffer& out, const DrainMessage& message) {
+  const FrameWriter frame(out, type_of(PeerMessage::kDrain));
+  WireWriter(out).u8(message.is_draining ? 1 : 0);
+}
+
+bool read_message(std::string_view body, DrainMessage& message) {
+  WireReader in(body);
+  message.is_draining = in.u8() != 0;
   return in.ok();
 }
 
@@ -280,7 +341,8 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_transfers = message.transfers != TransferFigures{};
+  const bool has_site = message.site != SiteFigures{};
+  const bool has_transfers = message.transfers != TransferFigures{} || has_site;
   const bool has_tail = message.differs || message.differences > 0 || message.ping != 0 ||
                         message.resident_bytes > 0 || has_transfers;
   const bool is_first = message.log_level == kFirstLevel && message.waits.empty() &&
@@ -307,6 +369,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   for (const std::uint64_t figure : {message.differences, message.ping, message.resident_bytes})
     writer.varint(figure);
   if (has_transfers) write_transfers(writer, message.transfers);
+  if (has_site) write_site(writer, message.site);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -356,7 +419,8 @@ bool read_message(std::string_view body, PongMessage& message) {
   for (std::uint64_t* figure : {&message.differences, &message.ping, &message.resident_bytes})
     *figure = in.left() > 0 ? in.varint() : 0;
   message.transfers = in.left() > 0 ? read_transfers(in) : TransferFigures{};
-  return in.ok();
+  message.site = {};
+  return in.left() > 0 ? read_site(in, message.site) : in.ok();
 }
 
 void write_message(ByteBuffer& out, const TopologyMessage& message) {

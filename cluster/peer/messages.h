@@ -69,6 +69,8 @@ enum class PeerMessage : std::uint8_t {
   kEvent = 32,
   kCheck = 33,       // between replicas, from kLevelOfDigests on
   kBusySignal = 34,  // also between replicas
+  kTransfer = 35,
+  kDrain = 36,
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The
@@ -108,6 +110,7 @@ struct WelcomeMessage {
   UnixMs log_time = 0;  // of the accepting side, now
   LeaderMessage leadership;
   ReleaseLevel level = kOwnLevel;  // what the accepting side supports
+  std::string address = {};        // the one that it advertises, if that has a host name
 };
 
 // Asks to add the sender to `shard`, for which it has a data directory. Only the leader acts on it; the
@@ -122,6 +125,18 @@ struct JoinMessage {
 // Asks a server without a shard to join the sender's shard, as if started with --join.
 struct InviteMessage {
   std::string address;  // where the sender accepts links
+};
+
+// Asks the leader of that term to hand the leadership to another replica. From kLevelOfTransfers on.
+struct TransferMessage {
+  std::uint64_t term = 0;
+  std::string address;
+};
+
+// Marks the server as one that should not lead, until it restarts; or takes the mark away. It only reports
+// the mark, and proxies move the leaders. From kLevelOfTransfers on.
+struct DrainMessage {
+  bool is_draining = true;
 };
 
 // Gives a script to a data server, so that later commands can refer to it by its SHA-1. From kLevelOfScripts
@@ -181,6 +196,27 @@ struct TransferFigures {
   bool operator==(const TransferFigures&) const = default;
 };
 
+// Another replica of the shard has connected from a new IP address, which name servers may not know yet.
+struct Sighting {
+  std::string address;  // HOST:PORT, as it advertises
+  std::string ip;
+  bool operator==(const Sighting&) const = default;
+};
+
+// Where a server runs, and how it is there.
+struct SiteFigures {
+  std::string machine;  // empty: the host of its address
+  std::string zone;     // empty: the machine
+  bool is_draining = false;
+  bool has_lost_directory = false;
+  // Of the disk with its data; only in answers to numbered pings.
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t disk_size_bytes = 0;
+  std::uint64_t unlisted_members = 0;  // of a leader: the members that its topology no longer lists
+  std::vector<Sighting> sightings;
+  bool operator==(const SiteFigures&) const = default;
+};
+
 struct PongMessage {
   TopologyVersion version;
   UnixMs log_time = 0;
@@ -218,6 +254,7 @@ struct PongMessage {
   std::uint64_t ping = 0;
   std::uint64_t resident_bytes = 0;
   TransferFigures transfers = {};
+  SiteFigures site = {};
 };
 
 struct TopologyMessage {
@@ -340,6 +377,8 @@ void write_message(ByteBuffer& out, const LeaderMessage& message);
 void write_message(ByteBuffer& out, const ViaMessage& message);
 void write_message(ByteBuffer& out, const JoinMessage& message);
 void write_message(ByteBuffer& out, const InviteMessage& message);
+void write_message(ByteBuffer& out, const TransferMessage& message);
+void write_message(ByteBuffer& out, const DrainMessage& message);
 void write_message(ByteBuffer& out, const ScriptMessage& message);
 void write_message(ByteBuffer& out, const EndWaitMessage& message);
 void write_message(ByteBuffer& out, const RefusalMessage& message);
@@ -367,6 +406,8 @@ bool read_message(std::string_view body, LeaderMessage& message);
 bool read_message(std::string_view body, ViaMessage& message);
 bool read_message(std::string_view body, JoinMessage& message);
 bool read_message(std::string_view body, InviteMessage& message);
+bool read_message(std::string_view body, TransferMessage& message);
+bool read_message(std::string_view body, DrainMessage& message);
 bool read_message(std::string_view body, ScriptMessage& message);
 bool read_message(std::string_view body, EndWaitMessage& message);
 bool read_message(std::string_view body, RefusalMessage& message);

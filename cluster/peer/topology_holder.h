@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "cluster/peer/messages.h"
+#include "cluster/peer/sightings.h"
 #include "cluster/topology/topology.h"
 
 namespace ringhold {
@@ -41,6 +42,9 @@ class TopologyHolder {
   // The same for a topology from within this process.
   void offer(TopologyPtr topology);
 
+  // Where the topology's servers have been seen.
+  Sightings& sightings() { return sightings_; }
+
   // Called after each change, with the previous topology (null at first).
   std::function<void(const TopologyPtr& before)> on_change;
 
@@ -51,6 +55,7 @@ class TopologyHolder {
   TopologyPtr current_;
   TopologyPtr remembered_;
   std::string encoded_;  // the newest
+  Sightings sightings_;
 };
 
 }  // namespace ringhold

@@ -167,6 +167,9 @@ class Driver final : public ArchiveAccess, private TransportHandler {
 
   // Whether another replica has just said that it is busy, so that entries and reads may have to wait for it.
   bool has_busy_peer() const { return transport_ != nullptr && transport_->has_busy_peer(); }
+  std::vector<Sighting> sightings() const {
+    return transport_ != nullptr ? transport_->sightings() : std::vector<Sighting>();
+  }
 
   // ArchiveAccess. Precondition: started.
   std::optional<raft::SnapshotMeta> pin_newest(const Id128& reader) override;

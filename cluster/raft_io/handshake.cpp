@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "cluster/peer/messages.h"
 #include "common/base/limits.h"
 #include "common/wire/codec.h"
@@ -81,12 +83,23 @@ bool read_message(std::string_view body, RaftPing& message) {
 
 void write_message(ByteBuffer& out, const RaftPong& message) {
   const FrameWriter frame(out, static_cast<std::uint8_t>(PeerMessage::kRaftPong));
-  WireWriter(out).varint(static_cast<std::uint64_t>(message.wall));
+  WireWriter writer(out);
+  writer.varint(static_cast<std::uint64_t>(message.wall));
+  if (!message.moved.empty()) writer.varint(message.moved.size());
+  for (const MovedReplica& replica : message.moved) {
+    writer.id(replica.id.value);
+    writer.bytes(replica.ip);
+  }
 }
 
 bool read_message(std::string_view body, RaftPong& message) {
   WireReader in(body);
   message.wall = static_cast<UnixMs>(in.varint());
+  message.moved.resize(in.left() > 0 ? std::min<std::uint64_t>(in.varint(), limits::kReplicasMax) : 0);
+  for (MovedReplica& replica : message.moved) {
+    replica.id.value = in.id();
+    replica.ip = in.bytes();
+  }
   return in.ok();
 }
 

@@ -10,6 +10,7 @@
 #include <limits>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cluster/raft/types.h"
 #include "cluster/raft_io/message_codec.h"
@@ -50,8 +51,14 @@ struct RaftHello {
 struct RaftPing {
   bool wanted = true;
 };
+// A replica that has lately connected from a new IP address.
+struct MovedReplica {
+  raft::ReplicaId id;
+  std::string ip;
+};
 struct RaftPong {
   UnixMs wall = 0;  // the wall clock of the answering replica: see ClockWatch
+  std::vector<MovedReplica> moved = {};
 };
 
 struct RaftWelcome {

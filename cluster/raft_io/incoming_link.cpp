@@ -69,7 +69,8 @@ bool IncomingLink::handle_ping(const Frame& frame) {
   if (!read_message(frame.body, ping)) return refuse("it sent a malformed ping");
   // After a long command, the time at which this turn began would look like a wrong clock.
   const auto in_turn = world_.clock.now() - world_.clock.turn_time();
-  write_message(stream_->output(), RaftPong{world_.clock.wall_ms() + in_turn / std::chrono::milliseconds(1)});
+  write_message(stream_->output(), RaftPong{world_.clock.wall_ms() + in_turn / std::chrono::milliseconds(1),
+                                            host_->moved_replicas()});
   if (std::exchange(hello_.wanted, ping.wanted) != ping.wanted) host_->on_wanted_changed(*this);
   return true;
 }

@@ -29,6 +29,7 @@ class IncomingLinkHost {
   virtual Result<void> admit(IncomingLink& link, const RaftHello& hello) = 0;
   // A message from the replica that opened the link. The host may retire the link during this call.
   virtual void on_incoming_message(raft::Message message) = 0;
+  virtual std::vector<MovedReplica> moved_replicas() const { return {}; }
   // hello().wanted has changed.
   virtual void on_wanted_changed(IncomingLink& link) = 0;
   // The link was refused and is closing. For the log.
@@ -47,6 +48,9 @@ class IncomingLink final : private StreamHandler {
   bool open() const { return state_ == State::kOpen; }
   // The other replica's RaftHello, with later changes. Precondition: open().
   const RaftHello& hello() const { return hello_; }
+
+  // The IP address from which it has connected.
+  const std::string& ip() const { return stream_->peer().address.host; }
 
   // Handles the bytes that have already been received.
   void start() { process(); }

@@ -48,6 +48,7 @@ void OutgoingLink::handle_pong(const RaftPong& pong) {
   const auto took = world_.clock.now() - pinged_at_;
   const bool is_prompt = pings_ == 1 && took < limits::kClockAnswerMax;
   pings_ = std::max(pings_ - 1, 0);
+  for (const MovedReplica& replica : pong.moved) host_->on_moved(replica);
   if (is_prompt) host_->on_clock(*this, pong.wall, pinged_at_ + took / 2);
 }
 
@@ -66,7 +67,11 @@ void OutgoingLink::connect() {
   refused_ = false;
   unsent_before_ = 0;
   pings_ = 0;
-  stream_ = world_.network.connect(addresses_[attempt_ % addresses_.size()], Protocol::kPeer, *this);
+  const std::size_t ways = addresses_.size() + (ip_.empty() ? 0 : 1);
+  const std::size_t way = (attempt_ + (is_ip_first_ && !ip_.empty() ? addresses_.size() : 0)) % ways;
+  stream_ = way < addresses_.size()
+                ? world_.network.connect(addresses_[way], Protocol::kPeer, *this)
+                : world_.network.connect_at(addresses_.front(), ip_, Protocol::kPeer, *this);
 }
 
 void OutgoingLink::on_connected() {

@@ -38,6 +38,8 @@ class OutgoingLinkHost {
   virtual void on_messages_lost(OutgoingLink& link) = 0;
   // The other replica's wall clock showed `wall` at about the time `at`, within a few milliseconds.
   virtual void on_clock(OutgoingLink& link, UnixMs wall, MonoTime at) = 0;
+  // The other replica has seen a third one at a new IP address.
+  virtual void on_moved(const MovedReplica& /*replica*/) {}
 };
 
 struct OutgoingLinkOptions {
@@ -62,6 +64,11 @@ class OutgoingLink final : private StreamHandler {
 
   // The addresses to try, one after the other. Without any, the link waits for one.
   void set_addresses(std::vector<Address> addresses) { addresses_ = std::move(addresses); }
+  // An IP address for the first of these, to be tried before them or after them. Empty: there is none.
+  void set_ip(std::string ip, bool comes_first) {
+    ip_ = std::move(ip);
+    is_ip_first_ = comes_first;
+  }
   // Whether the other replica is a member. If not, it only gets answers.
   void set_wanted(bool wanted);
   // Drops the present connection, if any, and connects to the first address.
@@ -111,6 +118,8 @@ class OutgoingLink final : private StreamHandler {
   std::deque<raft::Message> waiting_;  // until the stream has room
   std::size_t waiting_bytes_ = 0;      // as frames
   std::vector<Address> addresses_;
+  std::string ip_;
+  bool is_ip_first_ = false;
   std::size_t attempt_ = 0;  // index of the address that is tried
   State state_ = State::kDown;
   bool wanted_ = false;

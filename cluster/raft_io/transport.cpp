@@ -102,6 +102,63 @@ void Transport::set_addresses(raft::ReplicaId id, Peer& peer) {
   for (const auto& link : peer.links) link->set_addresses(addresses);
 }
 
+// --- New IP addresses ---
+
+bool Transport::is_connected(raft::ReplicaId id) const {
+  return std::any_of(incoming_.begin(), incoming_.end(), [&](const auto& entry) {
+    return entry.second->open() && entry.second->hello().from == id;
+  });
+}
+
+bool Transport::has_moved_lately(const Peer& peer) const {
+  return peer.moved_at && world_.clock.turn_time() - *peer.moved_at < limits::kMovedReportTime;
+}
+
+// Behind a translation of addresses, a replica cannot be reached where it is seen. But it is always seen at
+// the same address there, so only a change puts that address first.
+void Transport::note_ip(raft::ReplicaId id, const std::string& ip, bool is_reported) {
+  const auto found = peers_.find(id);
+  if (found == peers_.end() || Address{ip}.is_named()) return;
+  Peer& peer = found->second;
+  const Result<Address> address = parse_address(peer.claimed.empty() ? peer.address : peer.claimed);
+  if (!address || !address->is_named()) return;
+  const bool has_moved = peer.ip != ip && (!peer.ip.empty() || is_reported);
+  peer.ip = ip;
+  if (has_moved) peer.moved_at = world_.clock.turn_time();
+  offer_ip(id, peer);
+  if (!has_moved) return;
+  log::info("the replica {} has the IP address {} now", address->text(), ip);
+  for (const auto& link : peer.links) link->redial();
+}
+
+void Transport::offer_ip(raft::ReplicaId id, Peer& peer) {
+  const bool is_useful = has_moved_lately(peer) || is_connected(id);
+  for (const auto& link : peer.links)
+    link->set_ip(is_useful ? peer.ip : std::string(), has_moved_lately(peer));
+}
+
+void Transport::on_moved(const MovedReplica& replica) {
+  const auto found = peers_.find(replica.id);
+  if (found != peers_.end() && !found->second.links[0]->up() && !is_connected(replica.id))
+    note_ip(replica.id, replica.ip, /*is_reported=*/true);
+}
+
+std::vector<MovedReplica> Transport::moved_replicas() const {
+  std::vector<MovedReplica> moved;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.listed && has_moved_lately(peer) && is_connected(id) && moved.size() < limits::kReplicasMax)
+      moved.push_back({id, peer.ip});
+  }
+  return moved;
+}
+
+std::vector<Sighting> Transport::sightings() const {
+  std::vector<Sighting> sightings;
+  for (const MovedReplica& replica : moved_replicas())
+    sightings.push_back({peers_.at(replica.id).address, replica.ip});
+  return sightings;
+}
+
 // --- Levels ---
 
 void Transport::set_log_level(ReleaseLevel level) {
@@ -180,6 +237,7 @@ Result<void> Transport::admit(IncomingLink& link, const RaftHello& hello) {
                     hello.from.value.hex(), limits::kRaftNonMembersMax)};
   drop_predecessor(link);
   note_claim(hello);
+  note_ip(hello.from, link.ip(), /*is_reported=*/false);
   remove_if_forgotten(hello.from);
   return {};
 }
@@ -233,6 +291,7 @@ void Transport::on_refused(const std::string& who, const std::string& reason) {
 void Transport::on_incoming_closed(IncomingLink& link) {
   const raft::ReplicaId from = link.hello().from;
   retire_incoming(link.number());
+  if (const auto found = peers_.find(from); found != peers_.end()) offer_ip(from, found->second);
   remove_if_forgotten(from);
 }
 

@@ -9,6 +9,9 @@
 // members yet, and one that was just removed may ask for votes. A RaftHello contains the sender's address,
 // and this replica connects to it for as long as the sender considers this one a member. If a member has
 // moved, the address from its RaftHello is tried first, because the list may be outdated.
+//
+// A replica that is listed by name may come back at another IP address while name servers still give the old
+// one. So the others connect to where its connections come from, and tell each other of that.
 #pragma once
 
 #include <array>
@@ -20,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/peer/messages.h"
 #include "cluster/raft/messages.h"
 #include "cluster/raft_io/incoming_link.h"
 #include "cluster/raft_io/outgoing_link.h"
@@ -95,6 +99,9 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   // The release level that another replica last reported; the first level if it has not connected yet.
   ReleaseLevel level_of(raft::ReplicaId peer) const;
 
+  // The members that have lately connected from a new IP address.
+  std::vector<Sighting> sightings() const;
+
   // By id.
   std::vector<PeerState> peers() const;
   const TransportFigures& figures() const { return figures_; }
@@ -103,8 +110,10 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
  private:
   struct Peer {
     bool listed = false;
-    std::string address;  // as listed
-    std::string claimed;  // from its RaftHello
+    std::string address;               // as listed
+    std::string claimed;               // from its RaftHello
+    std::string ip;                    // where it was last seen, if it is listed by name
+    std::optional<MonoTime> moved_at;  // when that was news
     std::array<std::unique_ptr<OutgoingLink>, 2> links;
   };
 
@@ -114,6 +123,8 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   }
   void on_messages_lost(OutgoingLink& link) override;
   void on_clock(OutgoingLink& link, UnixMs wall, MonoTime at) override;
+  void on_moved(const MovedReplica& replica) override;
+  std::vector<MovedReplica> moved_replicas() const override;
   Result<void> admit(IncomingLink& link, const RaftHello& hello) override;
   void on_incoming_message(raft::Message message) override;
   void on_wanted_changed(IncomingLink& link) override;
@@ -124,6 +135,10 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   void remove_if_forgotten(raft::ReplicaId id);
   void set_addresses(raft::ReplicaId id, Peer& peer);
   void note_claim(const RaftHello& hello);
+  void note_ip(raft::ReplicaId id, const std::string& ip, bool is_reported);
+  void offer_ip(raft::ReplicaId id, Peer& peer);
+  bool has_moved_lately(const Peer& peer) const;
+  bool is_connected(raft::ReplicaId id) const;
   bool is_wanted_by(raft::ReplicaId id) const;
   std::size_t non_members() const;
   void drop_predecessor(const IncomingLink& link);

@@ -19,6 +19,9 @@ namespace {
 constexpr std::string_view kExample = R"({"servers": [{"name": "a", "replicas": ["127.0.0.1:9444"]}]})";
 constexpr std::string_view kShortExample = R"([{"addr": "127.0.0.1:9444"}])";
 
+// All programs that handle JSON keep the numbers up to this one exact.
+constexpr std::uint64_t kRevisionMax = (std::uint64_t{1} << 53U) - 1;
+
 // From the tree to its meaning. Each function reads one kind of value; the first error ends all.
 class FileReader {
  public:
@@ -93,8 +96,15 @@ Result<const JsonValue*> FileReader::find_servers(const JsonValue& root) {
                         member.value.description());
       }
       file_.epoch = *epoch;
+    } else if (member.name == "revision") {
+      const std::uint64_t* revision = member.value.number();
+      if (revision == nullptr || *revision == 0 || *revision > kRevisionMax) {
+        return error_at(member.value.line, "\"revision\" is {}; write a whole number from 1 to {}",
+                        member.value.description(), kRevisionMax);
+      }
+      file_.revision = *revision;
     } else if (member.name != "$schema") {
-      return unknown_member(member, R"("servers", "epoch", "$schema")");
+      return unknown_member(member, R"("servers", "epoch", "revision", "$schema")");
     }
   }
   if (servers == nullptr) {
@@ -278,6 +288,7 @@ Result<ServersFile> parse_servers_file(std::string_view bytes) {
 std::string format_servers_file(const ServersFile& file) {
   std::string text = "{\n";
   if (file.epoch) text += fmt::format("  \"epoch\": {},\n", *file.epoch);
+  if (file.revision) text += fmt::format("  \"revision\": {},\n", *file.revision);
   text += "  \"servers\": [";
   const char* separator = "\n";
   for (const ShardSpec& shard : file.servers) {

@@ -26,8 +26,9 @@ struct ShardSpec {
 
 struct ServersFile {
   std::vector<ShardSpec> servers;      // ascending by name, whatever the file's order
-  std::optional<std::uint64_t> epoch;  // "epoch": written by proxies, later
+  std::optional<std::uint64_t> epoch;  // of the topology from which a proxy has written the file
   bool short_form = false;
+  std::optional<std::uint64_t> revision = {};  // from 1 on; a higher one replaces the running topology
   bool operator==(const ServersFile&) const = default;
 };
 
@@ -38,8 +39,8 @@ struct ServersFile {
 // was saved, in any encoding that read_text knows.
 Result<ServersFile> parse_servers_file(std::string_view bytes);
 
-// The long form, with one line per shard and a newline at the end. Parsing it gives the same servers and
-// epoch.
+// The long form, with one line per shard and a newline at the end. Parsing it gives the same servers,
+// epoch and revision.
 std::string format_servers_file(const ServersFile& file);
 
 // 1..limits::kShardNameBytesMax of letters, digits and . : _ - [ ], so that an address is a name too.

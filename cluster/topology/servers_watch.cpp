@@ -62,6 +62,10 @@ void ServersWatch::read() {
   report(read_content());
 }
 
+bool ServersWatch::is_as_reported(std::uint64_t reports) const {
+  return reports == reports_ && same(world_.disk.read_file(path_, limits::kServersFileBytesMax), content_);
+}
+
 std::string ServersWatch::in_form_of_file(std::string_view text) const {
   const auto before = content_ ? read_text(*content_) : Result<TextFile>(content_.error());
   return write_text(text, before ? before->form : TextForm());
@@ -77,6 +81,7 @@ void ServersWatch::read_if_new() {
 
 void ServersWatch::report(Result<std::string> content) {
   content_ = std::move(content);
+  ++reports_;
   auto file = interpret(path_, content_);
   if (!file) file = Error{file.error().message + "; the running topology is unchanged"};
   on_change_(file, content_.ok() ? *content_ : "");

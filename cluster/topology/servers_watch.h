@@ -34,6 +34,11 @@ class ServersWatch {
   Result<ServersFile> start();
   // Reads the file now, and reports it even if it has not changed: for an owner that has just written it.
   void read();
+  // Reads the file now instead of after the pause, and reports it if it has changed.
+  void read_if_new();
+  // How often a content has been reported; and whether the file still has the one of that count.
+  std::uint64_t reports() const { return reports_; }
+  bool is_as_reported(std::uint64_t reports) const;
   // Converts `text` (UTF-8, with '\n') to the encoding and line ends of the present file, for an owner that
   // is about to write it.
   std::string in_form_of_file(std::string_view text) const;
@@ -43,7 +48,6 @@ class ServersWatch {
 
  private:
   void on_sign_of_change();
-  void read_if_new();
   Result<std::string> read_content();
   void report(Result<std::string> content);
 
@@ -52,7 +56,8 @@ class ServersWatch {
   OnChange on_change_;
   std::unique_ptr<FileWatch> watch_;
   std::unique_ptr<Timer> debounce_;
-  std::optional<MonoTime> changing_since_;       // the first sign that has not been followed by a read
+  std::optional<MonoTime> changing_since_;  // the first sign that has not been followed by a read
+  std::uint64_t reports_ = 0;
   std::string stamp_;                            // Disk::file_stamp before the last read
   Result<std::string> content_ = std::string();  // what was read last, or why it could not be read
 };

@@ -74,6 +74,8 @@ struct Topology {
   // The version that was made by the last edit; later ones only settled hand-overs. None while is_at_rest().
   TopologyVersion edited = {};
   bool paused = false;  // no further slot starts moving until CLUSTER RESUME
+  // The highest "revision" of a servers.json that was applied; 0: none. It needs `databases`.
+  std::uint64_t revision = 0;
 
   // The number of units that have an owner: all slots and, unless `databases` is empty, the whole databases.
   std::uint32_t units() const { return kSlotCount + static_cast<std::uint32_t>(databases.size()); }
@@ -123,7 +125,8 @@ struct ShardNews {
   bool keys_can_move = false;
   // The names of the caches that are up, whose keys can move.
   std::vector<std::string> caches;
-  // A removed shard that will never come back: its slots get new owners without their keys.
+  // A removed shard, or the authority, that will never come back: its slots get new owners without their
+  // keys.
   std::string forgotten;
   // Whether all servers also support whole databases.
   bool know_databases = false;
@@ -143,6 +146,10 @@ struct ShardNews {
 Result<Topology> edit_topology(const Topology& current, const ServersFile& file, Rng& rng,
                                bool new_generation, const ShardNews& news = {});
 
+// Why the revision of `file`, which is in the long form, forbids applying it; empty if it has none, a higher
+// one, or changes nothing.
+std::string why_revision_refused(const Topology& current, const ServersFile& file);
+
 // --- slots that move with their keys: cluster/control/README.md ---
 
 // An attempt of a shard to hand over slots. Later attempts are greater.
@@ -161,6 +168,9 @@ struct HandOver {
   SlotSet slots;
   bool operator==(const HandOver&) const = default;
 };
+
+// For each of the shards, whether it has slots to give or to get.
+std::vector<bool> shards_in_moves(const Topology& topology);
 
 // Whether `from` owns all these slots, and they should move to `to`.
 bool are_to_move(const Topology& topology, const SlotSet& slots, const Id128& from, const Id128& to);

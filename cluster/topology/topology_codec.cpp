@@ -98,6 +98,7 @@ class PayloadWriter {
     if (format_ < 4) return;
     run(topology.databases.data(), topology.databases.size());
     run(topology.wanted.data() + slots, topology.wanted.size() - slots);
+    if (format_ >= 5) number(topology.revision);
   }
 
  private:
@@ -179,6 +180,7 @@ class PayloadReader {
         run(topology.wanted.data() + kSlotCount, kWholeDatabases);
       }
     }
+    if (format_ >= 5) topology.revision = number<std::uint64_t>();
     if (stream_.peek() != std::istringstream::traits_type::eof()) {
       throw cereal::Exception("bytes after the end");
     }
@@ -229,9 +231,10 @@ std::string seal_topology_payload(std::string_view payload, std::uint32_t format
 }
 
 std::string encode_topology(const Topology& topology) {
-  const std::uint32_t format = !topology.databases.empty() ? kTopologyFormat
-                               : topology.is_at_rest()     ? kTopologyFormatAtRest
-                                                           : kTopologyFormatOneDatabase;
+  const std::uint32_t format = topology.revision != 0        ? kTopologyFormat
+                               : !topology.databases.empty() ? kTopologyFormatNoRevision
+                               : topology.is_at_rest()       ? kTopologyFormatAtRest
+                                                             : kTopologyFormatOneDatabase;
   PayloadWriter writer(format);
   writer.topology(topology);
   return seal_topology_payload(std::move(writer).take(), format);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cluster/topology/topology.h"
+#include "common/base/bug.h"
 #include "common/reactor/draw_id.h"
 
 namespace ringhold {
@@ -185,7 +186,7 @@ std::set<std::string_view> keepers_of(const Topology& topology, const ShardNews&
   for (const Shard& shard : topology.shards) {
     const bool is_cache = news.keys_can_move &&
                           std::find(news.caches.begin(), news.caches.end(), shard.name) != news.caches.end();
-    const bool is_gone = shard.leaves && shard.name == news.forgotten;
+    const bool is_gone = shard.name == news.forgotten && (shard.leaves || shard.name == topology.authority);
     if (shard.is_durable() ? !is_never_founded(shard, news.founders) && !is_gone : is_cache)
       keepers.insert(shard.name);
   }
@@ -231,6 +232,7 @@ Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases) {
   if (has_databases) first.databases.assign(kWholeDatabases, kNoOwner);
   deal_databases(first);
   first.authority = first.shards.front().name;
+  if (has_databases) first.revision = file.revision.value_or(0);
   return first;
 }
 
@@ -240,7 +242,10 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   const std::set<std::string_view> keepers = keepers_of(current, news);
   const bool is_stuck = news.keys_can_move && waits_for_nobody(current, keepers);
   const bool gets_databases = news.know_databases && current.databases.empty();
-  if (describe_difference(current.specs(), file.servers).empty() && !is_stuck && !gets_databases)
+  const bool has_databases = gets_databases || !current.databases.empty();
+  const std::uint64_t revision = has_databases ? std::max(current.revision, file.revision.value_or(0)) : 0;
+  if (describe_difference(current.specs(), file.servers).empty() && !is_stuck && !gets_databases &&
+      revision == current.revision)
     return current;
   if (auto free = check_addresses(current, file.servers); !free) return free.error();
   Topology next;
@@ -251,6 +256,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   const TopologyVersion number = current.is_at_rest() ? TopologyVersion{} : next.version;
   next.edited = number;
   next.paused = current.paused;
+  next.revision = revision;
   for (const ShardSpec& spec : file.servers) {
     const Shard* same = current.find_shard(spec.name);
     next.shards.push_back({spec.name, same == nullptr ? draw_id(rng) : same->id, spec.weight, spec.replicas,
@@ -265,6 +271,28 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   keep_in_place(current, keepers, next);
   next.authority = choose_authority(current, next, news);
   return next;
+}
+
+std::string why_revision_refused(const Topology& current, const ServersFile& file) {
+  if (!file.revision || *file.revision > current.revision) return {};
+  if (*file.revision < current.revision && broken(Bug::kLowerRevisionApplied)) return {};
+  const std::vector<std::string> difference = describe_difference(current.specs(), file.servers);
+  if (difference.empty()) return {};
+  return fmt::format(
+      "it has revision {}, but the cluster runs {}; to apply it all the same ({}), give it revision {}",
+      *file.revision,
+      *file.revision == current.revision ? "that revision with other content"
+                                         : fmt::format("revision {}", current.revision),
+      fmt::join(difference, ", "), current.revision + 1);
+}
+
+std::vector<bool> shards_in_moves(const Topology& topology) {
+  std::vector<bool> is_in_move(topology.shards.size());
+  for (std::uint32_t unit = 0; unit < topology.wanted.size(); ++unit) {
+    const std::uint16_t owner = topology.owner_of_unit(unit);
+    if (topology.wanted[unit] != owner) is_in_move[owner] = is_in_move[topology.wanted[unit]] = true;
+  }
+  return is_in_move;
 }
 
 bool are_to_move(const Topology& topology, const SlotSet& slots, const Id128& from, const Id128& to) {

@@ -12,6 +12,12 @@
 
 namespace ringhold {
 
+namespace {
+
+constexpr std::chrono::milliseconds kSightingLookInterval{200};
+
+}  // namespace
+
 PeerLink::PeerLink(World world, PeerLinkOptions options, TopologyHolder& topology, PeerLinkHandler& handler)
     : world_(world),
       options_(std::move(options)),
@@ -39,7 +45,25 @@ void PeerLink::connect() {
   ++generation_;
   said_goodbye_ = false;
   unsent_before_ = 0;
-  stream_ = world_.network.connect(options_.via.value_or(options_.address), Protocol::kPeer, *this);
+  std::string sighted = sighted_ip();
+  ip_ = sighted == failed_ip_ && !ip_.empty() ? std::string() : std::move(sighted);
+  stream_ = ip_.empty()
+                ? world_.network.connect(options_.via.value_or(options_.address), Protocol::kPeer, *this)
+                : world_.network.connect_at(options_.address, ip_, Protocol::kPeer, *this);
+  // Nothing answers at an address that is no longer in use.
+  if (options_.address.is_named()) timer_->start(kSightingLookInterval);
+}
+
+std::string PeerLink::sighted_ip() const {
+  return options_.via ? std::string()
+                      : topology_.sightings().ip_of(options_.address, world_.clock.turn_time());
+}
+
+bool PeerLink::has_server_moved(MonoTime now) const {
+  const std::string sighted = sighted_ip();
+  if (sighted.empty() || sighted == ip_ || sighted == failed_ip_) return false;
+  const bool is_another = !welcome_.address.empty() && welcome_.address != options_.address.text();
+  return !up() || is_another || now - heard_at_ > limits::kPingInterval * 3 / 2;
 }
 
 void PeerLink::on_connected() {
@@ -60,6 +84,11 @@ void PeerLink::on_timer() {
     connect();
     return;
   }
+  if (has_server_moved(now)) {
+    reconnect_delay_ = limits::kReconnectDelayMin;
+    return fail("it has a new IP address");
+  }
+  if (state_ == State::kConnecting) return timer_->start(kSightingLookInterval);
   // While a large value leaves, the answer to a ping waits behind it; that it leaves is a sign of life.
   const std::size_t unsent_now = unsent();
   if (unsent_now < std::exchange(unsent_before_, unsent_now)) heard_at_ = now;
@@ -136,6 +165,7 @@ Result<void> PeerLink::handle(const Frame& frame) {
       refuses_keys_ = pong.refuses_keys;
       refuses_data_ = pong.refuses_data;
       note_log_time(pong.log_time);
+      topology_.sightings().record(pong.site.sightings, world_.clock.turn_time());
       // One that has come since the last ping may be on its way there by another link.
       if (pong.version < pinged_version_) show_topology();
       handler_.on_link_pong(*this, pong);
@@ -164,6 +194,9 @@ Result<void> PeerLink::handle_welcome(std::string_view body) {
     return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome_.cluster.hex(),
                              topology_.cluster().hex())};
   }
+  if (!ip_.empty() && welcome_.address != options_.address.text())
+    return Error{fmt::format("another server answers at {}", ip_)};
+  if (!ip_.empty()) failed_ip_.clear();
   state_ = State::kUp;
   reconnect_delay_ = limits::kReconnectDelayMin;
   peer_version_ = welcome_.version;
@@ -236,6 +269,7 @@ void PeerLink::on_closed(const Error& why) {
 void PeerLink::go_down(const std::string& reason) {
   if (state_ == State::kDown || state_ == State::kRetired) return;
   const bool was_up = state_ == State::kUp;
+  if (!was_up && !ip_.empty()) failed_ip_ = ip_;
   state_ = State::kDown;
   refuses_keys_ = refuses_data_ = false;
   retired_ = std::move(stream_);

@@ -4,7 +4,8 @@
 // connecting … While up it pings, estimates the server's log time, and keeps both sides' topologies equal: a
 // side that sees an older topology sends its own. It fails if connecting is refused or times out, after a
 // Refusal, after limits::kPeerSilenceMax of silence, and on invalid frames. It then keeps the reason as a
-// text, and tries again after a growing pause.
+// text, and tries again after a growing pause. If other servers have seen this one at a new IP address, it
+// tries that address and the name by turns.
 #pragma once
 
 #include <cstdint>
@@ -119,6 +120,10 @@ class PeerLink final : private StreamHandler {
   enum class State { kDelayed, kConnecting, kGreeting, kUp, kDown, kRetired };
 
   void connect();
+  // The IP address at which others have seen the server; empty if there is none, or this link is relayed.
+  std::string sighted_ip() const;
+  // Whether the present connection, or attempt, goes to where the server no longer is.
+  bool has_server_moved(MonoTime now) const;
   void on_connected() override;
   void on_input() override;
   void on_drained() override;
@@ -146,6 +151,8 @@ class PeerLink final : private StreamHandler {
   FrameParser parser_;
   std::uint64_t link_;
   std::uint64_t generation_ = 0;
+  std::string ip_;         // the sighted address that the last attempt went to; empty: it looked the name up
+  std::string failed_ip_;  // one at which the server was not found
   WelcomeMessage welcome_;
   TopologyVersion peer_version_;
   TopologyPtr remembered_;

@@ -197,6 +197,14 @@ constexpr std::array kBugs = {
            "keys expire while an import follows their source"},
     BugRow{Bug::kSelectLostOnResume, "select-lost-on-resume",
            "an import that goes on forgets the selected database"},
+    BugRow{Bug::kStaleFileApplied, "stale-file-applied",
+           "an edit of a file that is behind undoes the edits that it lacks"},
+    BugRow{Bug::kUpdateHidesStaleEdit, "update-hides-stale-edit",
+           "after a proxy has updated its file, an edit of the earlier content passes"},
+    BugRow{Bug::kLowerRevisionApplied, "lower-revision-applied",
+           "a file of an earlier revision is applied when it arrives late"},
+    BugRow{Bug::kRevisionIgnoredAtStart, "revision-ignored-at-start",
+           "a proxy does not apply the higher revision that it starts with"},
 };
 }  // namespace
 

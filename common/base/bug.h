@@ -126,6 +126,11 @@ enum class Bug {
   kJobNotInSnapshot,          // a snapshot lacks the job of a load
   kExpiredWhileLoading,       // keys expire while an import follows their source
   kSelectLostOnResume,        // an import that goes on forgets the selected database
+  // Several copies of servers.json: cluster/control
+  kStaleFileApplied,        // an edit of a file that is behind undoes the edits that it lacks
+  kUpdateHidesStaleEdit,    // after a proxy has updated its file, an edit of the earlier content passes
+  kLowerRevisionApplied,    // a file of an earlier revision is applied when it arrives late
+  kRevisionIgnoredAtStart,  // a proxy does not apply the higher revision that it starts with
 };
 
 struct BugRow {

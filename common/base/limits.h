@@ -103,6 +103,10 @@ inline constexpr auto kLookupPatience = std::chrono::milliseconds(100);
 // remembers.
 inline constexpr std::size_t kLookupsMax = 32;
 inline constexpr std::size_t kHostNamesMax = 8192;
+// A replica that has connected from a new IP address is reported to others for this long: longer than name
+// servers usually cache the old one. A report counts for a few pings.
+inline constexpr auto kMovedReportTime = std::chrono::minutes(10);
+inline constexpr auto kSightingTime = std::chrono::seconds(2);
 // A closing stream whose peer does not read is cut off after this long.
 inline constexpr auto kCloseTimeout = std::chrono::seconds(5);
 
@@ -132,6 +136,9 @@ inline constexpr auto kCertificateWarning = std::chrono::hours(30 * 24);
 // --- Connections ---
 inline constexpr std::uint32_t kConnectionsMax = 20000;            // --connections-max
 inline constexpr std::uint32_t kConnectionsPerAddressMax = 20000;  // --connections-per-address-max
+// At --health-addr, where anybody may connect: probes and a few Prometheus servers.
+inline constexpr std::uint32_t kHealthConnectionsMax = 256;
+inline constexpr std::uint32_t kHealthConnectionsPerAddressMax = 32;
 inline constexpr int kListenBacklog = 511;
 // Descriptors kept free for files and for connections to data servers; accepting stops short of them.
 inline constexpr int kReservedDescriptors = 64;
@@ -287,6 +294,32 @@ inline constexpr std::size_t kTopologyBytesMax = 8 * kMiB;
 inline constexpr auto kFileDebounce = std::chrono::milliseconds(100);
 // ... or once it has been changing for this long, so that continuous writing cannot delay it for ever.
 inline constexpr auto kFileDebounceMax = std::chrono::seconds(1);
+// A proxy updates a file that is behind after this time, in which the same edit usually reaches all copies.
+inline constexpr auto kFileUpdateDelay = std::chrono::seconds(1);
+// The lists of shards that a proxy keeps to judge an edit of an old file. Beyond this it drops some, and may
+// overlook a change that was made and taken back again.
+inline constexpr std::size_t kFileBasisListsMax = 32;
+// A durable authority can be forgotten when it has had no leader for this long: by then all that it has
+// decided is known wherever it can be.
+inline constexpr auto kAuthorityLostAfter = std::chrono::seconds(10);
+inline constexpr std::size_t kZoneNameBytesMax = 255;  // also of a machine: a host's name
+
+// --- Spreading leaders ---
+inline constexpr auto kSpreadInterval = std::chrono::milliseconds(500);
+// Leaders are spread only when none has changed, and no replica has come up, for this long: all proxies then
+// see the same, and choose the same.
+inline constexpr auto kSpreadCalmTime = std::chrono::seconds(2);
+// Each transfer makes all proxies open new connections.
+inline constexpr std::size_t kTransfersAtOnce = 32;
+// A replica that lacks more of the log would keep writes waiting while it takes over.
+inline constexpr std::uint64_t kTransferLagBytesMax = 4 * kMiB;
+// A replica that did not take the leadership, or did not keep it for kLeaderProvenAfter, is passed over for
+// twice as long each time.
+inline constexpr auto kTransferPauseMin = std::chrono::seconds(10);
+inline constexpr auto kTransferPauseMax = std::chrono::minutes(10);
+inline constexpr auto kLeaderProvenAfter = std::chrono::seconds(15);
+// The warnings in a status; it says how many more there are.
+inline constexpr std::size_t kWarningsMax = 100;
 
 // --- Between replicas ---
 // One message with entries: an entry of the maximum size, with room for a higher maximum, or many small ones.

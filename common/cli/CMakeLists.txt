@@ -11,6 +11,6 @@ ringhold_library(rh_cli
   LINKS rh_config_file rh_reactor CLI11::CLI11
   OPTIONS ${RINGHOLD_COLD_CODE})
 ringhold_library(rh_server_cli
-  SOURCES server_flags.cpp
-  LINKS rh_cli rh_net rh_process
+  SOURCES memory_budget.cpp password_file.cpp server_flags.cpp
+  LINKS rh_cli rh_password rh_net rh_process
   OPTIONS ${RINGHOLD_COLD_CODE})

@@ -198,6 +198,16 @@ void CommandLine::size(const std::string& name, std::uint64_t& target, const std
   });
 }
 
+void CommandLine::size(const std::string& name, std::optional<std::uint64_t>& target,
+                       const std::string& help) {
+  option(name, "", help, [&target](const std::string& text) -> Result<void> {
+    const auto value = parse_size(text);
+    if (!value) return value.error();
+    target = *value;
+    return {};
+  });
+}
+
 void CommandLine::duration(const std::string& name, std::chrono::milliseconds& target,
                            const std::string& help) {
   option(name, text_of(target), help, [&target](const std::string& text) -> Result<void> {

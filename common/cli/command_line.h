@@ -39,6 +39,7 @@ class CommandLine {
   void number(const std::string& name, std::uint32_t& target, std::pair<std::uint32_t, std::uint32_t> range,
               const std::string& help);
   void size(const std::string& name, std::uint64_t& target, const std::string& help);
+  void size(const std::string& name, std::optional<std::uint64_t>& target, const std::string& help);
   // Zero is refused.
   void duration(const std::string& name, std::chrono::milliseconds& target, const std::string& help);
   void address(const std::string& name, Address& target, const std::string& help);

@@ -82,7 +82,7 @@ Result<std::string> read_password_file(const std::string& path) {
   if (!file.ok()) return Error{fmt::format("{}: {}", path, std::strerror(errno))};
   struct stat status {};
   if (fstat(file.get(), &status) != 0) return Error{fmt::format("{}: {}", path, std::strerror(errno))};
-  if (S_ISREG(status.st_mode) && (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
+  if (S_ISREG(status.st_mode) && is_open_to_others(status.st_mode)) {
     return Error{fmt::format("{} can be read by others; run: chmod 600 {}", path, path)};
   }
   auto line = read_saved_line(file.get());

@@ -8,6 +8,12 @@
 
 namespace ringhold {
 
+// Whether a file of that mode is unfit for passwords. Its group may read it: that is how Kubernetes gives a
+// Secret to a process.
+inline bool is_open_to_others(unsigned mode) {
+  return (mode & 0037U) != 0;
+}
+
 // The first line of the file at `path`, in UTF-8 whatever the file was saved as. A file that others may read
 // is refused.
 Result<std::string> read_password_file(const std::string& path);

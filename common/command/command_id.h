@@ -256,6 +256,7 @@ enum class CommandId : std::uint16_t {
   kClusterAdd,
   kClusterApply,
   kClusterCountkeysinslot,
+  kClusterDrain,
   kClusterForget,
   kClusterGetkeysinslot,
   kClusterHelp,
@@ -268,8 +269,10 @@ enum class CommandId : std::uint16_t {
   kClusterRemove,
   kClusterResume,
   kClusterShards,
+  kClusterShow,
   kClusterSlots,
   kClusterStatus,
+  kClusterUndrain,
   kMember,
   kMemberAdd,
   kMemberHelp,
@@ -431,10 +434,10 @@ enum class CommandId : std::uint16_t {
   kLoadStep,
 
   // Ringhold's short forms, rewritten to full commands before routing (rows_short.h)
-  kKeysAll,     // KEYS
-  kListGet,     // LGET list index
-  kLremAll,     // LREM key value
-  kRemove,      // REMOVE key
+  kKeysAll,  // KEYS
+  kListGet,  // LGET list index
+  kLremAll,  // LREM key value
+  kRemove,   // REMOVE key
   kRestoreAsking,
   kSetSeconds,  // SET key value seconds
   kSize,        // SIZE

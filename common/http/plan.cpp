@@ -44,7 +44,8 @@ constexpr std::string_view kPaths =
     "/cluster        the cluster as JSON\n"
     "/metrics        for Prometheus\n"
     "/healthz        whether this process lives\n"
-    "/readyz         whether it can serve\n";
+    "/readyz         whether it can serve\n"
+    "/readyz/self    the same, whatever other processes do\n";
 
 HttpPlan answer(HttpAnswer what) {
   HttpPlan plan;
@@ -228,6 +229,15 @@ HttpPlan plan_memory(std::string_view escaped_key) {
   return plan;
 }
 
+std::optional<HttpPlan> plan_health(std::string_view path) {
+  std::optional<HttpPlan> plan;
+  if (path == "/healthz") plan = answer({.body = "ok\n"});
+  if (path == "/readyz") plan = command({"READY"}, ReplyForm::kReady);
+  if (path == "/readyz/self") plan = command({"READY", "SELF"}, ReplyForm::kReady);
+  if (plan) plan->needs_role = false;
+  return plan;
+}
+
 // Pages that are what a command says; nullopt: there is none at this path.
 std::optional<HttpPlan> plan_report(std::string_view path) {
   if (path == "/cluster") return command({"CLUSTER", "STATUS"}, ReplyForm::kJson);
@@ -241,12 +251,16 @@ std::optional<HttpPlan> plan_report(std::string_view path) {
     plan.database = 0;
     return plan;
   }
-  if (path == "/readyz" || path == "/healthz") {
-    HttpPlan plan = path == "/readyz" ? command({"READY"}, ReplyForm::kReady) : answer({.body = "ok\n"});
-    plan.needs_role = false;
-    return plan;
-  }
-  return std::nullopt;
+  return plan_health(path);
+}
+
+HttpPlan plan_health_only(const HttpRequest& request, std::string_view path) {
+  std::optional<HttpPlan> plan = path == "/metrics" ? plan_report(path) : plan_health(path);
+  if (!plan) return refuse(404, "this port has only /healthz, /readyz, /readyz/self and /metrics");
+  if (request.method != "GET" && request.method != "HEAD")
+    return refuse_method(request, "GET, HEAD, OPTIONS");
+  plan->needs_role = false;
+  return std::move(*plan);
 }
 
 HttpPlan plan_page(const HttpRequest& request, std::string_view path, const HttpPages& pages) {
@@ -284,6 +298,7 @@ HttpPlan plan_request(const HttpRequest& request, const HttpPages& pages) {
   if (!is_safe(request) && is_of_another_site(request)) {
     return refuse(403, "requests that change something are refused from pages of other sites");
   }
+  if (pages.is_health_only) return plan_health_only(request, target->path);
   if (target->path.starts_with(kKeyPrefix)) return plan_key(request, *target);
   return plan_page(request, target->path, pages);
 }

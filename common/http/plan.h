@@ -61,6 +61,8 @@ struct HttpPages {
   std::string_view manual_reader = {};  // HTML that shows the page of the manual at whose address it is
   // A file of the manual by its name, as "metrics.md"; empty: there is none.
   std::string_view (*manual_file)(std::string_view name) = nullptr;
+  // For --health-addr: there is nothing but health and metrics, and anybody may ask for these.
+  bool is_health_only = false;
 };
 
 // A plan with an answer of 400 and above refuses the request.

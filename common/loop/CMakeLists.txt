@@ -1,6 +1,6 @@
 # The real event loop, and the process around it.
 ringhold_library(rh_loop
   SOURCES
-    graceful_stop.cpp job_thread.cpp log_limiter.cpp loop.cpp process.cpp process_resources.cpp service_manager.cpp
+    cgroup.cpp graceful_stop.cpp job_thread.cpp log_limiter.cpp loop.cpp process.cpp process_resources.cpp service_manager.cpp
     system_rng.cpp uv_timer.cpp
   LINKS rh_reactor PkgConfig::uv OpenSSL::Crypto Threads::Threads)

@@ -46,6 +46,15 @@ void StreamCore::evict() {
   abort(Error{"too much data was buffered for this connection"});
 }
 
+void StreamCore::close_if_untrusted(TrustCheck& trust) {
+  if (state_ == State::kConnecting || state_ == State::kHandshaking)
+    return abort(Error{"the trusted CAs have changed during the handshake"});
+  if (state_ != State::kOpen || session_->is_peer_trusted(trust)) return;
+  log::warn("{}: closing the connection: its certificate (CN={}) is no longer trusted", peer_.address.text(),
+            peer_.common_name);
+  abort(Error{"the peer's certificate is no longer trusted"});
+}
+
 // Starts closing in order. `why` is the reason for the user.
 void StreamCore::end(Error why) {
   end_busy_signal();

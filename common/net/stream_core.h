@@ -28,6 +28,7 @@
 #include "common/reactor/stream.h"
 #include "common/tls/ticket_cache.h"
 #include "common/tls/tls_session.h"
+#include "common/tls/trust_check.h"
 
 namespace ringhold {
 
@@ -55,9 +56,11 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
     // Counts the connection in its listener's limits; released when it closes.
     std::shared_ptr<void> admission;
     HandshakeObserver* observer;
+    bool asks_for_certificate;
   };
   struct Outgoing {
     Address address;
+    std::string host;  // where to connect: that of `address`, or an IP address for it
     Protocol protocol;
     StreamHandler* handler;
     std::shared_ptr<TicketCache> tickets;  // shared: streams outlive a change of certificates
@@ -91,6 +94,8 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::size_t buffered() const { return buffered_; }
   bool is_link() const { return peer_.protocol == Protocol::kPeer; }  // between servers
   void evict();
+  // Also if it is not established yet, because its handshake goes by the CAs that were trusted before.
+  void close_if_untrusted(TrustCheck& trust);
 
  private:
   enum class State { kConnecting, kHandshaking, kOpen, kClosing, kLingering, kClosed };
@@ -169,6 +174,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool resting_ = false;        // until resume_turn(): it has had its share, or is in the HandshakeQueue
   bool reading_ = false;        // whether libuv is reading
   bool dirty_ = false;
+  bool asks_for_certificate_ = true;
   bool was_high_ = false;
   std::optional<int> end_pending_;  // the peer left while paused; see peer_left()
   bool peer_ended_ = false;         // its FIN or reset has arrived

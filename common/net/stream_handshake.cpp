@@ -21,6 +21,7 @@ std::shared_ptr<StreamCore> StreamCore::accept(StreamHub& hub, TlsContextPtr con
   core->peer_.address = std::move(accepted.peer);
   core->admission_ = std::move(accepted.admission);
   core->observer_ = accepted.observer;
+  core->asks_for_certificate_ = accepted.asks_for_certificate;
   core->start_timer(hub.timeouts().handshake);
   core->adopt(accepted.socket);
   return core;
@@ -34,7 +35,7 @@ std::shared_ptr<StreamCore> StreamCore::connect(StreamHub& hub, TlsContextPtr co
   core->tickets_ = std::move(outgoing.tickets);
   core->start_timer(hub.timeouts().connect);
   core->attempt_ = TcpConnect::start(
-      hub.resolver(), outgoing.address,
+      hub.resolver(), {outgoing.host, outgoing.address.port},
       [raw = core.get()](Result<uv_tcp_t*> connected) { raw->on_connect(std::move(connected)); });
   return core;
 }

@@ -26,6 +26,14 @@ void StreamHub::remove(StreamCore& core) {
   }
 }
 
+void StreamHub::close_untrusted(const TlsContext& context) {
+  TrustCheck trust(context);
+  // A stream that closes leaves the set.
+  for (StreamCore* core : std::vector<StreamCore*>(cores_.begin(), cores_.end())) {
+    if (cores_.contains(core)) core->close_if_untrusted(trust);
+  }
+}
+
 void StreamHub::flush_all() {
   ++turn_;
   handshakes_.end_turn();

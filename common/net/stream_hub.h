@@ -20,6 +20,7 @@
 namespace ringhold {
 
 class StreamCore;
+class TlsContext;
 
 // Time-outs, which tests shorten.
 struct NetTimeouts {
@@ -52,6 +53,8 @@ class StreamHub {
 
   void add(StreamCore& core) { cores_.insert(&core); }
   void remove(StreamCore& core);
+  // Closes the connections whose peers `context` does not trust.
+  void close_untrusted(const TlsContext& context);
   // Calls core.flush_now() at the end of this turn, or of the next one if this one is being flushed; of
   // streams to other servers first: they can work on it while clients get their replies.
   void schedule_flush(StreamCore& core, bool to_server) { (to_server ? urgent_ : dirty_).push_back(&core); }

@@ -170,7 +170,7 @@ void StreamCore::note_read(std::size_t bytes) {
 void StreamCore::receive(std::string_view ciphertext) {
   if (state_ != State::kHandshaking && state_ != State::kOpen) return;  // closing: nobody listens
   if (session_ == nullptr) {
-    session_ = TlsSession::accept(*context_);
+    session_ = asks_for_certificate_ ? TlsSession::accept(*context_) : TlsSession::accept_anybody(*context_);
     context_.reset();
   }
   {

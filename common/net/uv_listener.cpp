@@ -116,8 +116,9 @@ void UvListener::on_connection(int status) {
   Address peer = address_of(name);
   auto admission = admit(peer, socket);
   if (!admission) return close_and_free(socket);
-  auto core = StreamCore::accept(network_.hub(), network_.context(),
-                                 {socket, std::move(peer), std::move(admission), this});
+  auto core = StreamCore::accept(
+      network_.hub(), network_.context(),
+      {socket, std::move(peer), std::move(admission), this, options_.asks_for_certificate});
   handshaking_.emplace(core.get(), std::move(core));
 }
 

@@ -16,8 +16,9 @@ UvNetwork::UvNetwork(Loop& loop, std::shared_ptr<ProcessResources> resources, Tl
 
 void UvNetwork::use(TlsContextPtr context) {
   INVARIANT(context != nullptr);
-  context_ = std::move(context);
+  const TlsContextPtr before = std::exchange(context_, std::move(context));
   tickets_ = std::make_shared<TicketCache>();
+  if (before != nullptr && !context_->has_authorities_of(*before)) hub_.close_untrusted(*context_);
 }
 
 Result<std::unique_ptr<Listener>> UvNetwork::listen(const Address& address, const ListenOptions& options,
@@ -27,8 +28,13 @@ Result<std::unique_ptr<Listener>> UvNetwork::listen(const Address& address, cons
 
 std::unique_ptr<Stream> UvNetwork::connect(const Address& address, Protocol protocol,
                                            StreamHandler& handler) {
+  return connect_at(address, address.host, protocol, handler);
+}
+
+std::unique_ptr<Stream> UvNetwork::connect_at(const Address& address, const std::string& ip,
+                                              Protocol protocol, StreamHandler& handler) {
   return std::make_unique<UvStream>(
-      hub_, StreamCore::connect(hub_, context_, {address, protocol, &handler, tickets_}));
+      hub_, StreamCore::connect(hub_, context_, {address, ip, protocol, &handler, tickets_}));
 }
 
 NetworkFigures UvNetwork::figures() const {

@@ -16,12 +16,15 @@ class UvNetwork final : public Network {
   UvNetwork(Loop& loop, std::shared_ptr<ProcessResources> resources, TlsContextPtr context,
             NetTimeouts timeouts = {});
 
-  // Sets the context for new connections in both directions; existing ones keep theirs.
+  // Sets the context for new connections in both directions; existing ones keep theirs, and are closed if it
+  // does not trust their peers.
   void use(TlsContextPtr context);
 
   Result<std::unique_ptr<Listener>> listen(const Address& address, const ListenOptions& options,
                                            AcceptHandler& handler) override;
   std::unique_ptr<Stream> connect(const Address& address, Protocol protocol, StreamHandler& handler) override;
+  std::unique_ptr<Stream> connect_at(const Address& address, const std::string& ip, Protocol protocol,
+                                     StreamHandler& handler) override;
 
   NetworkFigures figures() const override;
 

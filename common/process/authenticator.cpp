@@ -109,6 +109,8 @@ Result<Authenticator> Authenticator::parse(std::string_view bytes) {
   const auto file = read_text(bytes);
   if (!file) return file.error();
   Authenticator authenticator;
+  const auto users = std::make_shared<std::vector<User>>();
+  authenticator.guarded_->users = users;
   std::string_view text = file->text;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
@@ -124,26 +126,40 @@ Result<Authenticator> Authenticator::parse(std::string_view bytes) {
           fmt::format("line {}: the password of '{}' ends with a blank, which is taken as a part of it",
                       number, user->name));
     }
-    authenticator.users_.push_back(std::move(*user));
+    users->push_back(std::move(*user));
   }
   return authenticator;
 }
 
+Authenticator::Users Authenticator::current() const {
+  const std::scoped_lock lock(guarded_->mutex);
+  return guarded_->users;
+}
+
+void Authenticator::replace_users(const Authenticator& other) {
+  Users users = other.current();
+  const std::scoped_lock lock(guarded_->mutex);
+  guarded_->users = std::move(users);
+}
+
 std::vector<std::pair<std::string, Role>> Authenticator::users() const {
+  const Users all = current();
   std::vector<std::pair<std::string, Role>> users;
-  for (const User& user : users_) users.emplace_back(user.name, user.role);
+  for (const User& user : *all) users.emplace_back(user.name, user.role);
   return users;
 }
 
 bool Authenticator::has_user(std::string_view name) const {
-  return std::any_of(users_.begin(), users_.end(), [name](const User& user) { return user.name == name; });
+  const Users users = current();
+  return std::any_of(users->begin(), users->end(), [name](const User& user) { return user.name == name; });
 }
 
 std::optional<Role> Authenticator::check(std::string_view user, std::string_view password) const {
   // For a user that does not exist the same work is done, against a hash that nothing has.
   const User nobody;
   const User* found = &nobody;
-  for (const User& candidate : users_) {
+  const Users users = current();
+  for (const User& candidate : *users) {
     if (candidate.name == user) found = &candidate;
   }
   const Sha256 hash = salted_hash(found->salt, password);

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <array>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +17,7 @@ namespace ringhold {
 
 // The parsed --password-file: lines `user:role:password`, where role is `client` or `admin`, and password is
 // plain text or `sha256$SALT$HEX` with HEX = sha256(SALT + password). '#' starts a comment line. Passwords
-// are not kept, only their hashes. Immutable; one per process, shared by its loops.
+// are not kept, only their hashes. One per process, shared by its loops; thread-safe.
 class Authenticator {
  public:
   using Sha256 = std::array<unsigned char, 32>;
@@ -25,12 +27,14 @@ class Authenticator {
   // `bytes` are the content, in any encoding that read_text knows; errors name the line, never the password.
   // The caller has checked the file's mode.
   static Result<Authenticator> parse(std::string_view bytes);
+  // Takes the users of `other`. Clients that have authenticated keep their roles.
+  void replace_users(const Authenticator& other);
   // Warnings for the log: lines that are valid, but may be mistakes.
   const std::vector<std::string>& remarks() const { return remarks_; }
 
   // Its duration may reveal the answer: do not call it for unauthenticated clients.
   bool has_user(std::string_view name) const;
-  bool has_passwords() const { return !users_.empty(); }
+  bool has_passwords() const { return !current()->empty(); }
   std::vector<std::pair<std::string, Role>> users() const;
   // The role of `user` if the password is right. Its duration reveals neither how much of the password is
   // right nor whether the user exists.
@@ -46,7 +50,15 @@ class Authenticator {
   static Result<User> parse_line(std::string_view line);
   static Result<User> with_password(User user, std::string_view password);
 
-  std::vector<User> users_;
+  // Shared, so that a check can go on while the users are replaced.
+  using Users = std::shared_ptr<const std::vector<User>>;
+  struct Guarded {
+    std::mutex mutex;
+    Users users = std::make_shared<const std::vector<User>>();
+  };
+  Users current() const;
+
+  std::shared_ptr<Guarded> guarded_ = std::make_shared<Guarded>();  // copies see the same users
   std::vector<std::string> remarks_;
 };
 

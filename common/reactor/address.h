@@ -16,6 +16,10 @@ struct Address {
 
   std::string text() const;  // "127.0.0.1:9443", "[::1]:9443"
   bool is_wildcard() const { return host == "0.0.0.0" || host == "::"; }
+  // Whether the host has to be looked up.
+  bool is_named() const {
+    return host.find(':') == std::string::npos && host.find_first_not_of("0123456789.") != std::string::npos;
+  }
   // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const Address&) const = default;
 };

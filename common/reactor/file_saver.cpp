@@ -7,14 +7,17 @@
 namespace ringhold {
 
 void FileSaver::save(const std::string& path, std::string content, DiskDone done) {
-  write(path, std::move(content), /*keeps_access=*/false, std::move(done));
+  is_unchanged_ = nullptr;
+  write(path, std::move(content), std::move(done));
 }
 
-void FileSaver::replace(const std::string& path, std::string content, DiskDone done) {
-  write(disk_.follow_links(path), std::move(content), /*keeps_access=*/true, std::move(done));
+void FileSaver::replace(const std::string& path, std::string content, std::function<bool()> is_unchanged,
+                        DiskDone done) {
+  is_unchanged_ = std::move(is_unchanged);
+  write(disk_.follow_links(path), std::move(content), std::move(done));
 }
 
-void FileSaver::write(const std::string& path, std::string content, bool keeps_access, DiskDone done) {
+void FileSaver::write(const std::string& path, std::string content, DiskDone done) {
   INVARIANT(!done_);
   done_ = std::move(done);
   const std::string aside = path + ".new";
@@ -23,16 +26,21 @@ void FileSaver::write(const std::string& path, std::string content, bool keeps_a
     if (!alive()) return;
     file_.reset();
     if (!outcome.ok()) return end(outcome);
+    if (is_unchanged_ && !is_unchanged_()) {
+      return disk_.remove_file(aside, [this, alive, path](const Result<void>& /*removed*/) {
+        if (alive()) end(Error{path + " has been changed meanwhile; try again"});
+      });
+    }
     disk_.rename_file(aside, path, [this, alive](const Result<void>& renamed) {
       if (alive()) end(renamed);
     });
   };
-  disk_.create_file(aside, [this, alive, written, aside, path, keeps_access,
+  disk_.create_file(aside, [this, alive, written, aside, path,
                             content = std::move(content)](Result<std::unique_ptr<WritableFile>> file) {
     if (!alive()) return;
     if (!file.ok()) return end(file.error());
     file_ = std::move(*file);
-    if (keeps_access) disk_.copy_access(path, aside);
+    if (is_unchanged_) disk_.copy_access(path, aside);
     file_->write_synced(0, SharedBytes(content), written);
   });
 }

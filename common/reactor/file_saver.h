@@ -5,6 +5,7 @@
 // If anything fails, PATH is unchanged. If the saver is destroyed during a save, `done` is not called.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,15 +23,18 @@ class FileSaver {
   // One save at a time. `done` is called in a later turn.
   void save(const std::string& path, std::string content, DiskDone done);
   // The same for a file that belongs to people: a symbolic link at `path` stays one, and the file that it
-  // leads to keeps its owner, group and mode. (The others are for their owner alone.)
-  void replace(const std::string& path, std::string content, DiskDone done);
+  // leads to keeps its owner, group and mode. (The others are for their owner alone.) `is_unchanged` is
+  // asked just before the rename; if it says no, somebody has saved the file meanwhile, and the save fails.
+  void replace(const std::string& path, std::string content, std::function<bool()> is_unchanged,
+               DiskDone done);
 
  private:
-  void write(const std::string& path, std::string content, bool keeps_access, DiskDone done);
+  void write(const std::string& path, std::string content, DiskDone done);
   void end(const Result<void>& outcome);
 
   Disk& disk_;
   DiskDone done_;
+  std::function<bool()> is_unchanged_;  // empty: the file is not one of people
   std::unique_ptr<WritableFile> file_;
   Guard guard_;
 };

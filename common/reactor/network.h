@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 
 #include "common/reactor/stream.h"
 
@@ -21,6 +22,8 @@ struct ListenOptions {
   std::uint32_t connections_per_address_max = 0;
   // Several loops listen on one port, and the kernel distributes connections over them.
   bool share_port = false;
+  // False: clients are not asked for one, and have no role.
+  bool asks_for_certificate = true;
 };
 
 // Destroying it stops accepting; accepted streams are not affected.
@@ -60,6 +63,11 @@ class Network {
   // Returns at once; on_connected or on_closed follows, after limits::kConnectTimeout at the latest.
   virtual std::unique_ptr<Stream> connect(const Address& address, Protocol protocol,
                                           StreamHandler& handler) = 0;
+  // The same without looking up the host of `address`, which the peer's certificate must still have.
+  virtual std::unique_ptr<Stream> connect_at(const Address& address, const std::string& /*ip*/,
+                                             Protocol protocol, StreamHandler& handler) {
+    return connect(address, protocol, handler);
+  }
   // The figures of this loop.
   virtual NetworkFigures figures() const { return {}; }
 };

@@ -26,7 +26,9 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   client_.connected_at = client_.last_active_at = world().clock.turn_time();
   environment_.stats.record_connection();
   set_bulk_bytes_max(limits::kBulkBytesMax);
-  if (peer.protocol == Protocol::kHttp) {
+  // Only the few commands that HttpStream makes of its paths reach this session.
+  if (environment_.pages.is_health_only) client_.role = Role::kClient;
+  if (peer.protocol == Protocol::kHttp || environment_.pages.is_health_only) {
     speak_http();
   } else {
     protocol_known_ = peer.protocol_chosen;

@@ -218,7 +218,7 @@ Result<TlsContextPtr> TlsContext::make(const TlsOptions& options, TlsMaterial ma
   if (options.cert_file.empty() != options.key_file.empty()) {
     return Error{"--cert and --key go together: give both or none"};
   }
-  const auto authorities = parse_certificates(material.ca, options.ca_file);
+  auto authorities = parse_certificates(material.ca, options.ca_file);
   if (!authorities) return authorities.error();
   const auto identity = parse_identity(options, material);
   if (!identity) return identity.error();
@@ -238,7 +238,13 @@ Result<TlsContextPtr> TlsContext::make(const TlsOptions& options, TlsMaterial ma
   }
   made->note_ends(options, identity->chain, *authorities);
   made->material_ = std::move(material);
+  made->authorities_ = std::move(*authorities);
   return TlsContextPtr(std::move(made));
+}
+
+bool TlsContext::has_authorities_of(const TlsContext& other) const {
+  return std::all_of(other.authorities_.begin(), other.authorities_.end(),
+                     [this](const X509Ptr& authority) { return is_in(authorities_, authority.get()); });
 }
 
 }  // namespace ringhold

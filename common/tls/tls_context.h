@@ -54,6 +54,8 @@ class TlsContext {
   SSL_CTX* client() const { return client_.get(); }
 
   const TlsMaterial& material() const { return material_; }
+  // Whether it trusts all CAs that `other` trusts.
+  bool has_authorities_of(const TlsContext& other) const;
   // The role in this process's certificate; kNone without one.
   Role role() const { return role_; }
   // The expiry of all certificates in the files.
@@ -67,6 +69,7 @@ class TlsContext {
   TlsMaterial material_;
   SslContextPtr server_;
   SslContextPtr client_;
+  std::vector<X509Ptr> authorities_;
   Role role_ = Role::kNone;
   std::vector<CertificateEnd> ends_;
 };

@@ -15,6 +15,7 @@
 #include "common/tls/alpn.h"
 #include "common/tls/certificate.h"
 #include "common/tls/tls_error.h"
+#include "common/tls/trust_check.h"
 
 namespace ringhold {
 
@@ -129,6 +130,21 @@ std::unique_ptr<TlsSession> TlsSession::accept(const TlsContext& context) {
   std::unique_ptr<TlsSession> session(new TlsSession(context.server()));
   SSL_set_accept_state(session->ssl_.get());
   return session;
+}
+
+std::unique_ptr<TlsSession> TlsSession::accept_anybody(const TlsContext& context) {
+  constexpr std::string_view kKind = "ringhold-anybody";
+  std::unique_ptr<TlsSession> session = accept(context);
+  SSL_set_verify(session->ssl_.get(), SSL_VERIFY_NONE, nullptr);
+  INVARIANT(SSL_set_session_id_context(session->ssl_.get(),
+                                       reinterpret_cast<const unsigned char*>(kKind.data()),
+                                       static_cast<unsigned>(kKind.size())) == 1);
+  return session;
+}
+
+bool TlsSession::is_peer_trusted(TrustCheck& trust) const {
+  X509* certificate = SSL_get0_peer_certificate(ssl_.get());
+  return certificate == nullptr || trust.trusts(certificate, SSL_get_peer_cert_chain(ssl_.get()));
 }
 
 std::unique_ptr<TlsSession> TlsSession::connect(const TlsContext& context, const TlsTarget& target) {

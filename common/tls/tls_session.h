@@ -20,6 +20,8 @@
 
 namespace ringhold {
 
+class TrustCheck;
+
 // A session ticket from a server, for resuming the session.
 using TlsTicket = SslSessionPtr;
 
@@ -41,6 +43,8 @@ class TlsSession {
 
   // Precondition: context.server().
   static std::unique_ptr<TlsSession> accept(const TlsContext& context);
+  // The same without asking for a certificate. Its sessions and those of accept() cannot resume each other.
+  static std::unique_ptr<TlsSession> accept_anybody(const TlsContext& context);
   static std::unique_ptr<TlsSession> connect(const TlsContext& context, const TlsTarget& target);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
@@ -62,6 +66,8 @@ class TlsSession {
   const Error& failure() const { return failure_; }
   // The protocol, and the data from the peer's certificate; the caller adds the address.
   PeerInfo peer() const;
+  // True, too, if the peer has shown no certificate.
+  bool is_peer_trusted(TrustCheck& trust) const;
   bool resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
   std::string version() const { return SSL_get_version(ssl_.get()); }
   // Client only: the newest ticket that has arrived since the last call, or null.

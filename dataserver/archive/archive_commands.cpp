@@ -67,7 +67,7 @@ void ArchiveCommands::describe(const Done& done) {
                  .life = durable_ != nullptr ? 0 : shard_.serving_term(),
                  .time = std::max(shard_.archive_time(), shard_.clock().fresh()),
                  .value_bytes_max = shard_.store().options().value_bytes_max,
-                 .memory_bytes_max = shard_.memory().bytes_max(),
+                 .memory_bytes_max = shard_.memory().configured_bytes(),
                  .used_bytes = shard_.store().live_bytes(),
                  .precision = raft_io::kOwnPrecision};
   if (durable_ != nullptr) {

@@ -16,6 +16,9 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
                                                        : "numbered databases";
     return fmt::format("ERR not all replicas of this shard know {} yet: upgrade the others first", what);
   }
+  if (!facts.has_directory && !row.is_read_only())
+    return "MISCONF the data directory of this shard's only replica was deleted, so it takes no writes; see "
+           "its log";
   if (has_too_many_words(call, facts.level)) return std::string(kTooManyWords);
   // The extra megabyte is for the key and the options of the largest value.
   const std::size_t bytes_max =

@@ -41,6 +41,7 @@ struct AdmissionFacts {
   bool needs_log = false;     // likewise; the facts below matter only if this is true
   ReleaseLevel level = kOwnLevel;
   bool has_room = true;  // in memory; or it needs none, because it was executed before
+  bool has_directory = true;
 };
 
 // Whether a replica of that level could not decode the command from the log.

@@ -6,6 +6,10 @@
 
 namespace ringhold::lua {
 
+std::size_t Heap::bytes_max() const {
+  return bytes_max_ != 0 ? bytes_max_ : limits::kScriptMemoryBytesMax;
+}
+
 void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {
   const std::size_t others = bytes_ - (block == nullptr ? 0 : old_bytes);
   if (bytes == 0) {
@@ -14,7 +18,7 @@ void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {
     expect_garbage_above(others);
     return nullptr;
   }
-  const bool is_too_much = is_limited_ && bytes > old_bytes && others + bytes > limits::kScriptMemoryBytesMax;
+  const bool is_too_much = is_limited_ && bytes > old_bytes && others + bytes > bytes_max();
   void* const moved = is_too_much ? nullptr : std::realloc(block, bytes);
   if (moved == nullptr) {
     has_refused_ = true;
@@ -27,7 +31,7 @@ void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {
 bool Heap::is_collection_due() const {
   // A script that really needs all memory must not cause a collection for every few bytes.
   constexpr std::size_t kLeastPart = 16;
-  const std::size_t limit = limits::kScriptMemoryBytesMax;
+  const std::size_t limit = bytes_max();
   const std::size_t room = limit - std::min(limit, live_bytes_);
   return has_refused_ || bytes_ >= live_bytes_ + std::max(room / 2, limit / kLeastPart);
 }

@@ -1,4 +1,4 @@
-// Heap: the memory of one state of Lua, within limits::kScriptMemoryBytesMax.
+// Heap: the memory of one state of Lua, within a limit.
 //
 // Lua 5.1 does not collect garbage when an allocation fails, and plans its next collection for twice the size
 // of what is alive, which may lie beyond the limit. So the heap says when its owner has to collect.
@@ -25,6 +25,8 @@ class Heap {
     bool was_limited_;
   };
 
+  // 0: limits::kScriptMemoryBytesMax.
+  void set_bytes_max(std::size_t bytes) { bytes_max_ = bytes; }
   // The contract of lua_Alloc.
   void* reallocate(void* block, std::size_t old_bytes, std::size_t bytes);
   std::size_t bytes() const { return bytes_; }
@@ -39,6 +41,9 @@ class Heap {
   void expect_garbage_above(std::size_t bytes) { live_bytes_ = std::min(live_bytes_, bytes); }
 
  private:
+  std::size_t bytes_max() const;
+
+  std::size_t bytes_max_ = 0;
   std::size_t bytes_ = 0;
   std::size_t live_bytes_ = 0;  // an estimate
   bool is_limited_ = true;

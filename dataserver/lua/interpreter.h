@@ -34,6 +34,8 @@ class Interpreter final : private StepBudget {
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
 
+  void set_memory_max(std::size_t bytes) { heap_.set_bytes_max(bytes); }  // see Heap
+
   // Why a script cannot be run, as an error for clients; empty: it can. It is kept in compiled form until
   // forget().
   std::string compile(const Script& script);

@@ -110,9 +110,14 @@ void Authority::decide_edit(Edit edit) {
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
-  if (const auto* first = std::get_if<control::Found>(&decision))
-    return bootstrap(first->topology, edit.reply);
-  const Topology& next = std::get<control::Succeed>(decision).next;
+  const auto* first = std::get_if<control::Found>(&decision);
+  const Topology& next = first != nullptr ? first->topology : std::get<control::Succeed>(decision).next;
+  const bool gets_revision = next.revision != 0 && (first != nullptr || topology_.current()->revision == 0);
+  if (const std::string old = gets_revision ? hooks_.older_caller(kLevelOfRevisions) : ""; !old.empty()) {
+    return edit.reply(EditStatus::kNotAuthority,
+                      fmt::format("the release of {} does not support \"revision\": upgrade it", old));
+  }
+  if (first != nullptr) return bootstrap(next, edit.reply);
   const std::string old = next.wanted.empty() ? std::string() : hooks_.older_caller(kLevelOfMoves);
   if (!old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,

@@ -220,6 +220,7 @@ void Joiner::tick() {
   if (!has_identity_ || now < next_check_at_) return;
   next_check_at_ = now + limits::kJoinInterval;
   if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
+  watch_directory();
   if (replica() == nullptr) {
     follow_topology();
     if (replica() == nullptr && !join_.empty()) connect_to_members();
@@ -236,6 +237,40 @@ void Joiner::tick() {
   }
   if (shard_.leads()) write_topology();
   members_.tick();
+}
+
+// Open files can still be written, so nothing else would notice. But no majority may count on them. The only
+// replica of a shard stays, since its memory has the last copy of the keys.
+void Joiner::watch_directory() {
+  if (shard_.has_lost_directory() || world_.disk.file_exists(raft_io::identity_path(directory_))) return;
+  shard_.lose_directory();
+  const raft::Core* core = replica() != nullptr ? replica()->core() : nullptr;
+  if (core == nullptr || core->membership().voters() != 1 || !core->membership().has_voter(core->self())) {
+    return shard_.fail(
+        fmt::format("{} was deleted or moved away; started again, this server gets the keys from its shard's "
+                    "other replicas",
+                    options_.data_dir));
+  }
+  log::error(
+      "{} was deleted or moved away, and this is the only replica: it takes no more writes, and loses its "
+      "keys when "
+      "it stops. Save them first: remove the shard from servers.json, so that they move, or read them with "
+      "DUMP",
+      options_.data_dir);
+}
+
+std::string Joiner::why_not_caught_up() const {
+  if (!has_identity_ || (replica() != nullptr && replica()->core() == nullptr))
+    return "it is reading its data directory";
+  const TopologyPtr& topology = placement_.topology().current();
+  const bool is_listed = topology != nullptr && topology->find_shard_at(placement_.self()) != nullptr;
+  if (replica() == nullptr) return is_listed || !join_.empty() ? "it has not joined its shard yet" : "";
+  if (topology != nullptr && !is_listed) return {};
+  if (!has_joined() || !replica()->core()->is_settled_voter(identity_.replica))
+    return "it has no leader, or no vote in its shard yet";
+  const bool is_current =
+      replica()->leads() ? replica()->leads_with_all() : replica()->is_current(world_.clock.now());
+  return is_current ? "" : "it has not caught up with its shard";
 }
 
 // The warning names the voters, because servers.json may not list them any more.

@@ -39,6 +39,8 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   // The replica at that address has asked this server to join its shard (MEMBER ADD).
   void on_invite(const std::string& address);
   MemberKeeper& members() { return members_; }
+  // Why this replica cannot stand in for another one yet; empty if it can, or if no shard needs it.
+  std::string why_not_caught_up() const;
   // Every limits::kHousekeepingInterval.
   void tick();
   // Transfers the leadership, if possible, before this server stops. `done` is called once, perhaps at once.
@@ -60,6 +62,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   void connect_to_members();
   void ask_to_join();
   void watch_leader(MonoTime now);
+  void watch_directory();
   bool is_member() const;
   bool is_joining() const;
   bool has_joined() const;

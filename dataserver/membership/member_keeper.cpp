@@ -1,7 +1,9 @@
 #include "dataserver/membership/member_keeper.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/log.h"
 
 namespace ringhold {
@@ -23,6 +25,31 @@ void MemberKeeper::on_join(const JoinMessage& join) {
   const auto wish =
       answer(join, shard_.placement().topology().current().get(), led_shard(), world_.clock.turn_time());
   if (wish) change(*wish);
+}
+
+void MemberKeeper::on_transfer(const TransferMessage& transfer) {
+  if (!shard_.leads_in(transfer.term)) return;
+  const raft::Core& core = *shard_.replica()->core();
+  const raft::Member* successor = core.membership().find_at(transfer.address);
+  const raft::Progress* progress = successor == nullptr ? nullptr : core.progress(successor->id);
+  // Writes wait while a transfer is tried.
+  if (progress == nullptr || world_.clock.turn_time() - progress->heard_at > limits::kPeerHeardOfLate) return;
+  if (shard_.replica()->transfer(successor->id).empty())
+    log::info("shard '{}': transferring leadership to {}, as a proxy asks", identity_.shard_name,
+              transfer.address);
+}
+
+std::uint64_t MemberKeeper::unlisted_members() const {
+  const TopologyPtr& topology = shard_.placement().topology().current();
+  if (!leads() || topology == nullptr) return 0;
+  const Shard* listed = topology->find_shard(identity_.shard);
+  if (listed == nullptr) return 0;
+  const raft::Membership& members = shard_.replica()->core()->membership();
+  const auto is_member = [&members](const Address& address) {
+    return members.find_at(address.text()) != nullptr;
+  };
+  return members.members().size() -
+         static_cast<std::size_t>(std::count_if(listed->replicas.begin(), listed->replicas.end(), is_member));
 }
 
 void MemberKeeper::invite(const Address& invitee, Invitation::Done done) {

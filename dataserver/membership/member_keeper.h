@@ -21,6 +21,10 @@ class MemberKeeper {
 
   // A replica asks to join a shard.
   void on_join(const JoinMessage& join);
+  // A proxy asks for another leader.
+  void on_transfer(const TransferMessage& transfer);
+  // The members that the topology no longer lists; 0 unless this replica leads.
+  std::uint64_t unlisted_members() const;
   // Asks a server to join this shard.
   void invite(const Address& invitee, Invitation::Done done);
   // Every limits::kJoinInterval.

@@ -23,6 +23,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
     return fmt::format(
         "{} is a cache, and cannot take over keys that are kept on disk: start it with --data-dir", self);
   }
+  if (shard_.has_lost_directory()) return fmt::format("the data directory of {} was deleted", self);
   if (arrival.step != Arrival::Step::kKeys) return {};
   const std::uint64_t bytes = shard_.store().live_bytes() + shard_.state().moves().hidden_bytes();
   const MemoryLimit& memory = shard_.memory();

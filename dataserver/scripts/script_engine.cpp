@@ -21,8 +21,9 @@ ScriptEngine::ScriptEngine(Options options) : options_(std::move(options)) {}
 ScriptEngine::~ScriptEngine() = default;
 
 lua::Interpreter& ScriptEngine::interpreter() {
-  if (lua_ == nullptr)
-    lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end, options_.is_slice_over);
+  if (lua_ != nullptr) return *lua_;
+  lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end, options_.is_slice_over);
+  lua_->set_memory_max(options_.memory_bytes_max);
   return *lua_;
 }
 

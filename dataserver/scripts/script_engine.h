@@ -36,6 +36,7 @@ class ScriptEngine final : public ScriptRunner {
     std::function<UnixMs()> now;
     // Whether on_slice_end is due by the clock. See lua::Interpreter.
     std::function<bool()> is_slice_over;
+    std::size_t memory_bytes_max = 0;  // see lua::Heap
   };
   explicit ScriptEngine(Options options);
   ~ScriptEngine() override;

@@ -1,6 +1,7 @@
 #include "dataserver/session/admin_commands.h"
 
 #include "cluster/admin/cluster_commands.h"
+#include "cluster/admin/cluster_metrics.h"
 #include "cluster/admin/member_commands.h"
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
@@ -26,7 +27,7 @@ void AdminCommands::execute(const Request& request) {
   const CommandId id = request.row.id;
   if (request.row.routing == Routing::kCluster) return execute_cluster(request);
   if (request.row.routing == Routing::kMember) return execute_member(request);
-  if (id == CommandId::kReady) return answer_ready(request.replies);
+  if (id == CommandId::kReady) return answer_ready(request);
   if (id == CommandId::kSave || id == CommandId::kBgsave || id == CommandId::kLastsave)
     return execute_backup(request);
   execute_about_process(request);
@@ -62,11 +63,20 @@ std::string AdminCommands::metrics(const ProcessSnapshot& process) const {
   return out.take();
 }
 
-void AdminCommands::answer_ready(ReplyStream& replies) const {
-  if (placement_.topology().remembered() != nullptr) {
+void AdminCommands::answer_ready(const Request& request) const {
+  ReplyStream& replies = request.replies;
+  const std::optional<ReadyScope> scope = ready_scope_of(request.args);
+  if (!scope) {
+    replies.error("ERR syntax error");
+  } else if (shard_.has_lost_directory()) {
+    replies.error("NOTREADY the data directory of this server was deleted");
+  } else if (placement_.topology().remembered() != nullptr) {
     replies.error("NOTREADY the topology restored from the backup is not confirmed yet");
   } else if (placement_.is_misplaced()) {
     replies.error("NOTREADY this server does not take part in the cluster: " + shard_.leadership().trouble);
+  } else if (scope == ReadyScope::kSelf) {
+    const std::string why = host_.why_not_caught_up();
+    why.empty() ? replies.write().simple("READY") : replies.error("NOTREADY " + why);
   } else if (placement_.ownership().count() == 0) {
     replies.error("NOTREADY this server has no slots: no topology lists it");
   } else if (durable_ != nullptr && shard_.leadership().leader.empty()) {

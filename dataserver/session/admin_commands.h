@@ -14,6 +14,8 @@ class AdminCommands {
   class Host {
    public:
     virtual ~Host() = default;
+    // See Joiner; empty at a cache.
+    virtual std::string why_not_caught_up() const = 0;
     virtual WorkerSnapshot snapshot(const ServerNeeds& needs) = 0;
     virtual void apply(const ServerEffects& effects) = 0;
     // Asks another server to join this shard. Precondition: the shard is durable.
@@ -46,7 +48,7 @@ class AdminCommands {
  private:
   void execute_about_process(const Request& request);
   std::string metrics(const ProcessSnapshot& process) const;
-  void answer_ready(ReplyStream& replies) const;
+  void answer_ready(const Request& request) const;
   void execute_backup(const Request& request);
   void execute_member(const Request& request);
   void execute_cluster(const Request& request);

@@ -97,7 +97,7 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
         [&shard](std::int64_t ms) { shard.work().set_patience(std::chrono::milliseconds(ms)); }));
   }
   config.add(config_memory(
-      "maxmemory", [&shard] { return shard.memory().bytes_max(); },
+      "maxmemory", [&shard] { return shard.memory().configured_bytes(); },
       [&shard](std::uint64_t bytes) { shard.memory().set_bytes_max(bytes); }));
   config.add(config_choice(
       "maxmemory-policy",

@@ -63,6 +63,10 @@ bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
       return read<InviteMessage>(peer, frame);
     case PeerMessage::kScript:
       return read<ScriptMessage>(peer, frame);
+    case PeerMessage::kTransfer:
+      return read<TransferMessage>(peer, frame);
+    case PeerMessage::kDrain:
+      return read<DrainMessage>(peer, frame);
     default:
       return false;
   }
@@ -88,9 +92,10 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
     other->is_closing = true;
     other->stream->abort();
   }
-  write_message(peer.stream->output(),
-                WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
-                               shard_.log_time(), leadership(), options_.level});
+  const Address& self = shard_.placement().self();
+  write_message(peer.stream->output(), WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(),
+                                                      topology_.version(), shard_.log_time(), leadership(),
+                                                      options_.level, self.is_named() ? self.text() : ""});
   if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
   show_topology(peer);
   if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());
@@ -135,6 +140,17 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const InviteMessage& invi
 
 void PeerControl::on_message(PeerConnection& /*peer*/, const ScriptMessage& script) {
   shard_.scripts().learn(script.text, script.is_loaded);
+}
+
+void PeerControl::on_message(PeerConnection& /*peer*/, const TransferMessage& transfer) {
+  if (joiner_ != nullptr) joiner_->members().on_transfer(transfer);
+}
+
+void PeerControl::on_message(PeerConnection& /*peer*/, const DrainMessage& drain) {
+  if (std::exchange(is_draining_, drain.is_draining) == drain.is_draining) return;
+  log::info("this server {}",
+            is_draining_ ? "is being drained: it will not lead until it restarts" : "may lead again");
+  send_to_all([this](PeerConnection& peer) { write_pong(peer); });
 }
 
 void PeerControl::execute(const Call& call, ReplyWriter& reply) {
@@ -220,6 +236,18 @@ std::string PeerControl::older_peer(ReleaseLevel level) const {
   return {};
 }
 
+SiteFigures PeerControl::site(bool with_disk) const {
+  SiteFigures site{options_.machine, options_.zone, is_draining_, shard_.has_lost_directory()};
+  if (const std::optional<DiskSpace> disk = with_disk ? options_.probe->disk() : std::nullopt) {
+    site.disk_free_bytes = disk->free_bytes;
+    site.disk_size_bytes = disk->size_bytes;
+  }
+  if (replica() == nullptr) return site;
+  site.unlisted_members = joiner_->members().unlisted_members();
+  site.sightings = replica()->sightings();
+  return site;
+}
+
 void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   const Store& store = shard_.store();
   const StoreStats& stats = store.stats();
@@ -243,7 +271,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
                    migrator_.why_waiting(),
                    store.whole_figures()};
   if (peer.level >= kLevelOfDatabases) {
-    pong.max_memory = shard_.memory().bytes_max();
+    pong.max_memory = shard_.memory().configured_bytes();
     pong.eviction = eviction_name(shard_.memory().eviction());
   }
   pong.is_busy = shard_.work().is_busy();
@@ -254,6 +282,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.differences = replica()->consistency().differences;
   }
   pong.transfers = info_.transfers();
+  if (peer.level >= kLevelOfTransfers) pong.site = site(/*with_disk=*/ping != 0);
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

@@ -83,6 +83,9 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const JoinMessage& join);
   void on_message(PeerConnection& peer, const InviteMessage& invite);
   void on_message(PeerConnection& peer, const ScriptMessage& script);
+  void on_message(PeerConnection& peer, const TransferMessage& transfer);
+  void on_message(PeerConnection& peer, const DrainMessage& drain);
+  SiteFigures site(bool with_disk) const;
   // Calls `write` for each peer that has greeted and is open, and sends what it wrote.
   template <typename Write>
   void send_to_all(Write write);
@@ -101,6 +104,7 @@ class PeerControl final : public ShardObserver {
   SlotImporter& importer_;
   std::map<std::uint64_t, PeerConnection*> peers_;
   std::pair<bool, bool> refused_{};  // commands on keys, and those that need memory, as last reported
+  bool is_draining_ = false;
 };
 
 }  // namespace ringhold

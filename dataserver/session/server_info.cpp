@@ -84,7 +84,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
   info.store.scripts = shard_.scripts().scripts();
   info.store.script_bytes = shard_.scripts().script_bytes();
   info.store.lua_bytes = shard_.scripts().memory_bytes();
-  info.store.max_memory = shard_.memory().bytes_max();
+  info.store.max_memory = shard_.memory().configured_bytes();
   info.store.eviction = eviction_name(shard_.memory().eviction());
   info.store.is_durable = durable_ != nullptr;
   if (const TopologyPtr& topology = shard_.placement().topology().current(); topology != nullptr) {
@@ -183,7 +183,7 @@ ClusterStatus ServerInfo::cluster_status() const {
       continue;
     shard.keys = shard_.store().size();
     shard.bytes = shard_.store().used_bytes();
-    shard.max_bytes = shard_.memory().bytes_max();
+    shard.max_bytes = shard_.memory().configured_bytes();
     shard.databases = shard_.store().whole_figures();
     shard.ops = process_.stats.rates().client_commands;
     const StoreStats& stats = shard_.store().stats();

@@ -11,7 +11,8 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
       scripts_({.is_full = [this] { return !memory_.make_room({}); },
                 .on_slice_end = [this] { work_.pause(); },
                 .now = [this] { return clock_.fresh(); },
-                .is_slice_over = [this] { return work_.is_slice_over(); }}) {
+                .is_slice_over = [this] { return work_.is_slice_over(); },
+                .memory_bytes_max = options.script_memory}) {
   work_.on_idle = [this] {
     observers_.notify(&ShardObserver::on_capacity);
     observers_.notify(&ShardObserver::on_load_changed);

@@ -61,6 +61,10 @@ class LocalShard {
   // The log time at the beginning of this turn.
   UnixMs log_time() { return clock_.turn_time(); }
 
+  // Its data directory was deleted while it ran, so a restart would lose all that it has.
+  bool has_lost_directory() const { return has_lost_directory_; }
+  void lose_directory() { has_lost_directory_ = true; }
+
   // That of the last applied entry: see ReplicatedStore.
   virtual UnixMs archive_time() const { return 0; }
 
@@ -161,6 +165,7 @@ class LocalShard {
   MemoryLimit memory_{options_, store_, clock_, observers_};
   ScriptEngine scripts_;
   Placement placement_{options_, state_.moves(), observers_};
+  bool has_lost_directory_ = false;
   Guard guard_;
 };
 

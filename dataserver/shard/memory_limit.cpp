@@ -1,21 +1,44 @@
 #include "dataserver/shard/memory_limit.h"
 
+#include <algorithm>
 #include <numeric>
+#include <utility>
+
+#include "common/base/log.h"
 
 namespace ringhold {
 
 MemoryLimit::MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
                          const ShardObservers& observers)
-    : store_(store),
+    : options_(options),
+      store_(store),
       clock_(clock),
       observers_(observers),
+      configured_bytes_(options.max_memory),
       bytes_max_(options.max_memory),
       eviction_(options.eviction),
       evicts_by_log_(options.is_durable()) {}
 
 void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
-  bytes_max_ = bytes;
+  configured_bytes_ = bytes_max_ = bytes;
   observers_.notify(&ShardObserver::on_load_changed);
+}
+
+void MemoryLimit::sample() {
+  if (configured_bytes_ == 0 || options_.process_memory == 0) return;
+  const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
+  const std::uint64_t resident = options_.probe->usage().resident_bytes;
+  const std::uint64_t live = store_.live_bytes();
+  // Evicted memory returns to the system late, so the limit falls in small steps, and not to nothing.
+  const std::uint64_t fitting =
+      resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
+  const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
+  bytes_max_ = std::clamp(fitting, least, configured_bytes_);
+  if (resident <= resident_max || std::exchange(is_lowering_logged_, true)) return;
+  log::warn(
+      "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
+      "--max-memory",
+      resident / limits::kMiB, options_.process_memory / limits::kMiB);
 }
 
 bool MemoryLimit::can_evict() const {

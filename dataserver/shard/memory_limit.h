@@ -18,9 +18,13 @@ class MemoryLimit {
   MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
               const ShardObservers& observers);
 
-  // 0: there is no limit.
+  // The limit that was set, and the one in force, which sample() may have lowered. 0: there is no limit.
+  std::uint64_t configured_bytes() const { return configured_bytes_; }
   std::uint64_t bytes_max() const { return bytes_max_; }
   void set_bytes_max(std::uint64_t bytes);
+  // Call it every limits::kHousekeepingInterval. Freed memory may lie in gaps that new values do not fit, so
+  // keys may grow only by what the process has left before the kernel kills it.
+  void sample();
   Eviction eviction() const { return eviction_; }
   void set_eviction(Eviction eviction) { eviction_ = eviction; }
   Evictable evictable() const {
@@ -41,10 +45,13 @@ class MemoryLimit {
  private:
   bool is_far_above() const;
 
+  const DataServerOptions& options_;
   Store& store_;
   ShardClock& clock_;
   const ShardObservers& observers_;
+  std::uint64_t configured_bytes_;
   std::uint64_t bytes_max_;
+  bool is_lowering_logged_ = false;
   Eviction eviction_;
   const bool evicts_by_log_;
 };

@@ -32,6 +32,9 @@ enum class Eviction : std::uint8_t {
 struct DataServerOptions {
   Address addr{"127.0.0.1", 9443};
   std::optional<Address> advertise;  // the address for others; default: addr with the real port
+  std::optional<Address> health_addr;
+  std::string machine;  // as in SiteFigures
+  std::string zone;
   std::string name;  // the shard's name; empty: stand-alone until a topology lists the address
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
   std::string data_dir;    // for the log; empty: a cache
@@ -42,6 +45,9 @@ struct DataServerOptions {
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;       // raft_io::DriverOptions
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;  // likewise
   std::uint64_t max_memory = 0;                                       // of the store, in bytes; 0: no bound
+  // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.
+  std::uint64_t process_memory = 0;
+  std::uint64_t script_memory = 0;  // Lua's; 0: limits::kScriptMemoryBytesMax
   Eviction eviction = Eviction::kLru;
   std::string backup_file;                             // empty: there are no backups
   std::chrono::milliseconds backup_interval{300'000};  // 0: only when asked for, and at the end

@@ -52,6 +52,11 @@ std::optional<ShardSpec> spec_in(std::string_view word) {
 std::optional<ServersFile> file_in(const std::vector<std::string_view>& words) {
   ServersFile file;
   for (const std::string_view word : words) {
+    // "r7": the revision; "e3": the epoch.
+    if (const auto number = parse_uint64(word.substr(1)); number && (word[0] == 'r' || word[0] == 'e')) {
+      (word[0] == 'r' ? file.revision : file.epoch) = number;
+      continue;
+    }
     const auto spec = spec_in(word);
     if (!spec) return std::nullopt;
     file.servers.push_back(*spec);
@@ -72,7 +77,8 @@ const std::vector<ControlScript::Row>& ControlScript::rows() {
       {"other", &C::other},       {"wait", &C::wait},     {"proxy", &C::proxy},
       {"remember", &C::remember}, {"listed", &C::listed}, {"member", &C::member},
       {"gone", &C::gone},         {"join", &C::join},     {"plan", &C::plan},
-      {"keys", &C::keys},
+      {"keys", &C::keys},         {"update", &C::update}, {"forget", &C::forget},
+      {"command", &C::command},
   };
   return all;
 }
@@ -123,7 +129,7 @@ bool ControlScript::server(const Words& words) {
 
 bool ControlScript::start(const Words& words) {
   const auto file = file_in(words);
-  if (file) world_.take(FileRead{*file, /*at_start=*/true});
+  if (file) world_.take(FileRead{*file, Origin::kStart});
   return file.has_value();
 }
 
@@ -226,11 +232,30 @@ bool ControlScript::other(const Words& words) {
   return file && world_.make_elsewhere(file->servers);
 }
 
-// proxy restarts
+// proxy restarts [read-only]
 bool ControlScript::proxy(const Words& words) {
-  if (words.size() != 1 || words[0] != "restarts") return false;
-  world_.restart_proxy();
+  const bool is_read_only = words.size() == 2 && words[1] == "read-only";
+  if (words.size() != (is_read_only ? 2U : 1U) || words[0] != "restarts") return false;
+  world_.restart_proxy(/*has_stored_basis=*/!is_read_only);
   return true;
+}
+
+// The proxy brings its file up to date, if it may.
+bool ControlScript::update(const Words& words) {
+  world_.update_file();
+  return words.empty();
+}
+
+// command: what CLUSTER ADD and the like would begin with
+bool ControlScript::command(const Words& words) {
+  world_.show_file_to_edit();
+  return words.empty();
+}
+
+// forget SHARD
+bool ControlScript::forget(const Words& words) {
+  if (words.size() == 1) world_.take(ChangeAsked{.forgotten = std::string(words[0])});
+  return words.size() == 1;
 }
 
 }  // namespace ringhold::golden

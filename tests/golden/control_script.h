@@ -35,6 +35,9 @@ class ControlScript final : public CaseRunner {
   bool down(const Words& words);
   bool release(const Words& words);
   bool keys(const Words& words);
+  bool update(const Words& words);
+  bool command(const Words& words);
+  bool forget(const Words& words);
   bool decide(const Words& words);
   bool lose(const Words& words);
   bool other(const Words& words);

@@ -68,7 +68,7 @@ void ControlWorld::take(const Event& event) {
 void ControlWorld::show(const Output& output) {
   const std::optional<Pending>& pending = proxy_->pending();
   for (const Output::Remark& remark : output.remarks) {
-    if (!pending || (remark.text != pending->error && remark.text != pending->note))
+    if (!pending || (remark.text != pending->error && !pending->note.starts_with(remark.text)))
       say("proxy logs: " + remark.text);
   }
   if (output.request) {
@@ -77,6 +77,7 @@ void ControlWorld::show(const Output& output) {
     std::string line = fmt::format("proxy asks {}: {}{}", request.to.text(),
                                    request.expected.is_none() ? "found " : "make ", text_of(request.specs));
     if (!request.expected.is_none()) line += fmt::format(" of topology {}", request.expected.text());
+    if (request.revision) line += fmt::format(", revision {}", *request.revision);
     if (request.takeover) line += ", in the place of who decided";
     for (const ShardFounder& founder : request.founders)
       line += fmt::format("; {} has a log for '{}'", founder.replica.hex().substr(0, 2), founder.shard_name);
@@ -93,6 +94,10 @@ void ControlWorld::show(const Output& output) {
                       pending->note.empty() ? "" : "; " + pending->note));
     }
   }
+  if (!output.refusal.empty()) say("refused: " + output.refusal);
+  if (const std::string behind = proxy_->behind();
+      std::exchange(behind_, behind) != behind && !behind.empty())
+    say("status: " + behind);
   if (output.look_again_in) ticks_at_ = now_ + *output.look_again_in;
   if (output.take_up != nullptr) spread(*output.take_up);
 }
@@ -106,8 +111,30 @@ void ControlWorld::wait(MonoTime::duration time) {
   now_ = end;
 }
 
-void ControlWorld::restart_proxy() {
-  proxy_.emplace(rng_);
+namespace {
+
+std::string text_of(const ServersFile& file) {
+  return (file.epoch ? fmt::format("e{} ", *file.epoch) : "") +
+         (file.revision ? fmt::format("r{} ", *file.revision) : "") + golden::text_of(file.servers);
+}
+
+}  // namespace
+
+void ControlWorld::update_file() {
+  const std::optional<ServersFile> update = proxy_->update_of_file();
+  say(update ? "proxy writes " + text_of(*update) : "proxy leaves the file alone");
+  if (update) take(FileRead{*update});
+}
+
+void ControlWorld::show_file_to_edit() {
+  const Result<ServersFile> file = proxy_->file_to_edit();
+  say(file ? "a command edits " + text_of(*file) : "a command is refused: " + file.error().message);
+}
+
+void ControlWorld::restart_proxy(bool has_stored_basis) {
+  std::string stored = has_stored_basis ? proxy_->stored_basis() : "";
+  proxy_.emplace(rng_, std::move(stored));
+  behind_.clear();
   topology_ = nullptr;
   pending_.reset();
   ticks_at_.reset();
@@ -132,7 +159,7 @@ bool ControlWorld::make_elsewhere(const std::vector<ShardSpec>& specs) {
 
 EditResultMessage ControlWorld::decide_as(const Address& address, Server& server, const EditRequest& request,
                                           bool answers) {
-  const std::string file = format_servers_file({request.specs});
+  const std::string file = format_servers_file({.servers = request.specs, .revision = request.revision});
   const Decider decider{{address, server.keeps_log, server.replica, server.shard},
                         server.topology,
                         server.remembered,
@@ -140,7 +167,7 @@ EditResultMessage ControlWorld::decide_as(const Address& address, Server& server
   const Decision decision = control::decide(
       decider,
       {request.number, request.expected, request.takeover, file, request.founders, request.ask,
-       /*payload=*/{}, request.caches, /*forgotten=*/{}, EditMessage::Pace::kAsBefore,
+       /*payload=*/{}, request.caches, request.change.forgotten, EditMessage::Pace::kAsBefore,
        request.know_databases},
       rng_);
   const auto end = [&](EditStatus status, const std::string& message) {

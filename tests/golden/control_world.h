@@ -50,7 +50,9 @@ class ControlWorld {
   bool decide(bool answers);
   // Somebody else's edit, which the proxy hears of later. False: it makes no sense.
   bool make_elsewhere(const std::vector<ShardSpec>& specs);
-  void restart_proxy();
+  void restart_proxy(bool has_stored_basis);
+  void update_file();
+  void show_file_to_edit();
 
   std::vector<std::string> take_lines() { return std::exchange(lines_, {}); }
   const TopologyPtr& topology() const { return topology_; }
@@ -72,6 +74,7 @@ class ControlWorld {
   std::optional<control::Reconciler> proxy_{std::in_place, rng_};
   TopologyPtr topology_;  // the proxy's
   std::optional<control::Pending> pending_;
+  std::string behind_;
   std::optional<MonoTime> ticks_at_;
   std::optional<control::EditRequest> request_;
   std::vector<std::string> lines_;

@@ -14,6 +14,7 @@
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/base/text_file.h"
+#include "common/cli/password_file.h"
 #include "common/cli/server_flags.h"
 
 using namespace ringhold;

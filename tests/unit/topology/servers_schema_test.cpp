@@ -38,9 +38,9 @@ TEST_CASE("servers.schema.json: its bounds are the parser's") {
   CHECK(kinds["weight"]["maximum"] == limits::kWeightMax);
   CHECK(kinds["longForm"]["additionalProperties"] == false);
   // Every member that the schema knows, the parser takes.
-  for (const char* member : {"$schema", "epoch", "servers"})
+  for (const char* member : {"$schema", "epoch", "revision", "servers"})
     CHECK(kinds["longForm"]["properties"].contains(member));
-  CHECK(kinds["longForm"]["properties"].size() == 3);
+  CHECK(kinds["longForm"]["properties"].size() == 4);
   CHECK(shard["databases"]["items"]["maximum"] == kSelectableDatabases - 1);
   CHECK(shard.size() == 4);
 }

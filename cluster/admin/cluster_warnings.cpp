@@ -1,0 +1,126 @@
+#include "cluster/admin/cluster_warnings.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+namespace ringhold {
+
+namespace {
+
+using Warnings = std::vector<ClusterWarning>;
+
+// An archive that follows is a few seconds behind.
+constexpr std::int64_t kArchiveStaleMs = 60'000;
+
+// "shard a", "shards a, b and 7 more"
+std::string name_shards(std::vector<std::string> names) {
+  constexpr std::size_t kNamed = 8;
+  const std::size_t more = names.size() > kNamed + 1 ? names.size() - kNamed : 0;
+  names.resize(names.size() - more);
+  return fmt::format("{} {}{}", names.size() == 1 ? "shard" : "shards", fmt::join(names, ", "),
+                     more > 0 ? fmt::format(" and {} more", more) : "");
+}
+
+// A data server knows nothing of other shards, nor whether the other followers are up.
+void warn_of_leader(const ShardStatus& shard, Warnings& out) {
+  const auto& replicas = shard.replicas;
+  const auto leads = [](const ReplicaStatus& one) {
+    return one.role == "leader" && !one.state.starts_with("down");
+  };
+  const auto is_known = [](const ReplicaStatus& one) { return one.state != "unknown"; };
+  if (std::none_of(replicas.begin(), replicas.end(), leads) &&
+      std::any_of(replicas.begin(), replicas.end(), is_known))
+    out.push_back({"shard-down", fmt::format("shard {} has no leader", shard.name)});
+}
+
+void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, Warnings& out) {
+  const auto warn = [&](std::string_view kind, const std::string& what) {
+    out.push_back({kind, fmt::format("{} of shard {} {}", replica.addr, shard.name, what)});
+  };
+  if (replica.state != "up" && replica.state != "unknown") warn("replica-down", "is " + replica.state);
+  if (replica.state == "up" && replica.role == "learner") warn("learner", "has no vote yet");
+  if (replica.has_lost_directory)
+    warn("directory", "has lost its data directory, and takes no writes: see its log");
+  if (replica.differs) warn("differs", "has other keys than its shard's other replicas: see its log");
+  if (replica.is_draining) warn("draining", "is drained, until it restarts or `ringhold cluster undrain`");
+  if (replica.disk_free_bytes < replica.disk_size_bytes / 10)
+    warn("disk", fmt::format("has only {}% of its disk left",
+                             100 * replica.disk_free_bytes / replica.disk_size_bytes));
+}
+
+void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
+  std::map<std::string, std::vector<std::string>> by_zone;
+  std::size_t most = 0;
+  for (const ShardStatus& shard : shards) {
+    if (const std::string zone = zone_of_majority(shard); !zone.empty()) by_zone[zone].push_back(shard.name);
+    most = std::max(most, shard.replicas.size());
+  }
+  for (const auto& [zone, names] : by_zone) {
+    out.push_back({"zone", fmt::format("zone {} has most replicas of {}, which cannot survive its loss", zone,
+                                       name_shards(names))});
+  }
+  std::vector<std::string> few;
+  for (const ShardStatus& shard : shards) {
+    if (shard.replicas.size() < most) few.push_back(shard.name);
+  }
+  if (few.empty()) return;
+  out.push_back({"replicas", fmt::format("{} {} fewer replicas than the {} of others", name_shards(few),
+                                         few.size() == 1 ? "has" : "have", most)});
+}
+
+void warn_of_work(const ClusterStatus& status, Warnings& out) {
+  const ArchiveStatus archive = archive_of(status.shards);
+  if (archive.follows && archive.age_ms > kArchiveStaleMs)
+    out.push_back({"backup", "the archive is more than a minute behind"});
+  const auto failed = std::find_if(status.shards.begin(), status.shards.end(), [](const ShardStatus& shard) {
+    return shard.job && !shard.job->error.empty();
+  });
+  if (failed != status.shards.end())
+    out.push_back({"job", fmt::format("`{}` has failed", failed->job->title)});
+  if (!status.moves.empty()) {
+    for (const std::string& why : status.waits) out.push_back({"move", "slots do not move: " + why});
+  }
+  if (const auto& edit = status.pending; edit && !edit->error.empty())
+    out.push_back({"edit", fmt::format("{}: {}", edit->file, edit->error)});
+  if (const auto& behind = status.behind)
+    out.push_back({"behind", fmt::format("{}: {}", behind->file, behind->note)});
+}
+
+}  // namespace
+
+std::string zone_of_majority(const ShardStatus& shard) {
+  const std::vector<ReplicaStatus>& replicas = shard.replicas;
+  for (const ReplicaStatus& one : replicas) {
+    const auto there = static_cast<std::size_t>(
+        std::count_if(replicas.begin(), replicas.end(),
+                      [&one](const ReplicaStatus& other) { return other.zone == one.zone; }));
+    if (there > 1 && 2 * there > replicas.size()) return one.zone;
+  }
+  return {};
+}
+
+std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
+  Warnings warnings;
+  // A data server may stand alone.
+  if (status.shards.empty() && status.pending)
+    warnings.push_back({"no-topology", "there is no topology yet"});
+  for (const ShardStatus& shard : status.shards) warn_of_leader(shard, warnings);
+  warn_of_work(status, warnings);
+  for (const ShardStatus& shard : status.shards) {
+    for (const ReplicaStatus& replica : shard.replicas) warn_of_replica(shard, replica, warnings);
+    if (shard.time_ahead_ms > 0)
+      warnings.push_back(
+          {"time", fmt::format("the expiry time of shard {} is ahead of the clock", shard.name)});
+  }
+  warn_of_placement(status.shards, warnings);
+  if (warnings.size() <= limits::kWarningsMax) return warnings;
+  const std::size_t more = warnings.size() - limits::kWarningsMax;
+  warnings.resize(limits::kWarningsMax);
+  warnings.push_back({"more", fmt::format("and {} more", more)});
+  return warnings;
+}
+
+}  // namespace ringhold

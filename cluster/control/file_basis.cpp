@@ -1,0 +1,156 @@
+#include "cluster/control/file_basis.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/limits.h"
+
+namespace ringhold::control {
+
+namespace {
+
+using Specs = std::vector<ShardSpec>;
+
+bool say_the_same(const Specs& one, const Specs& other) {
+  return describe_difference(one, other).empty();
+}
+
+// Null if there is none. `specs` ascend by name.
+const ShardSpec* spec_named(const Specs& specs, const std::string& name) {
+  const auto found =
+      std::lower_bound(specs.begin(), specs.end(), name,
+                       [](const ShardSpec& spec, const std::string& key) { return spec.name < key; });
+  return found != specs.end() && found->name == name ? &*found : nullptr;
+}
+
+// One shard in an earlier list, in the running one, and in a file. Each may lack it.
+struct ThreeSpecs {
+  const ShardSpec* earlier;
+  const ShardSpec* running;
+  const ShardSpec* file;
+
+  // Whether the file says something else than the running list where that differs from the earlier one.
+  bool lacks_change() const {
+    if (running == nullptr) return earlier != nullptr && file != nullptr;
+    if (earlier == nullptr) return file == nullptr;
+    // Whoever removes a shard does not care for its details.
+    if (file == nullptr) return false;
+    const auto lacks = [this](const auto& part_of) {
+      return part_of(*earlier) != part_of(*running) && part_of(*file) != part_of(*running);
+    };
+    const auto lacks_replica = [&lacks](const Address& address) {
+      return lacks([&address](const ShardSpec& spec) {
+        return std::count(spec.replicas.begin(), spec.replicas.end(), address);
+      });
+    };
+    return lacks([](const ShardSpec& spec) { return spec.weight; }) ||
+           lacks([](const ShardSpec& spec) { return spec.databases; }) ||
+           std::any_of(earlier->replicas.begin(), earlier->replicas.end(), lacks_replica) ||
+           std::any_of(running->replicas.begin(), running->replicas.end(), lacks_replica);
+  }
+};
+
+}  // namespace
+
+std::string FileBasis::encode() const {
+  // An assumption must not pass for knowledge after the next start.
+  if (lists_.empty() || is_assumed_) return {};
+  std::string text = cluster_.hex() + "\n";
+  for (const List& list : lists_) text += "\n" + format_servers_file({list.specs, list.epoch});
+  return text;
+}
+
+void FileBasis::restore(std::string_view stored) {
+  constexpr std::string_view kGap = "\n\n";
+  if (!stored.starts_with(cluster_.hex())) return;
+  for (std::size_t at = stored.find(kGap); at != std::string_view::npos;) {
+    stored.remove_prefix(at + kGap.size());
+    at = stored.find(kGap);
+    Result<ServersFile> file = parse_servers_file(stored.substr(0, at));
+    if (!file || !file->epoch || lists_.size() == limits::kFileBasisListsMax) return lists_.clear();
+    lists_.push_back({*file->epoch, std::move(file->servers)});
+  }
+}
+
+void FileBasis::begin(const Topology& running, std::string_view stored, const ServersFile& at_start) {
+  cluster_ = running.cluster;
+  restore(stored);
+  is_assumed_ = lists_.empty() && !say_the_same(running.specs(), at_start.servers);
+  if (is_assumed_) {
+    lists_.push_back({0, at_start.servers});
+    unapplied_.push_back(at_start.servers);
+  }
+  on_topology(running);
+}
+
+void FileBasis::on_topology(const Topology& running) {
+  epoch_ = running.version.epoch.value;
+  Specs specs = running.specs();
+  if (!lists_.empty() && say_the_same(lists_.back().specs, specs)) return;
+  if (lists_.size() == limits::kFileBasisListsMax) lists_.erase(lists_.begin() + 1);
+  lists_.push_back({running.edited_at().epoch.value, std::move(specs)});
+  const auto own = std::find_if(unapplied_.begin(), unapplied_.end(), [this](const Specs& said) {
+    return say_the_same(said, lists_.back().specs);
+  });
+  if (own == unapplied_.end()) return;
+  // What the file has said later may still be applied.
+  std::deque<Specs> later(own + 1, unapplied_.end());
+  catch_up();
+  unapplied_ = std::move(later);
+}
+
+void FileBasis::on_saved(const ServersFile& file) {
+  if (say_the_same(file.servers, lists_.back().specs)) {
+    if (has_missed_edits(file) || broken(Bug::kUpdateHidesStaleEdit)) catch_up();
+    unapplied_.clear();
+    return;
+  }
+  if (!unapplied_.empty() && unapplied_.back() == file.servers) return;
+  if (unapplied_.size() == limits::kFileBasisListsMax) unapplied_.pop_front();
+  unapplied_.push_back(file.servers);
+}
+
+void FileBasis::catch_up() {
+  lists_.erase(lists_.begin(), lists_.end() - 1);
+  is_assumed_ = false;
+}
+
+// An epoch that the cluster has not reached is not a proxy's.
+std::size_t FileBasis::index_of(const ServersFile& file) const {
+  std::size_t index = 0;
+  if (!file.epoch || *file.epoch > epoch_) return index;
+  while (index + 1 < lists_.size() && lists_[index + 1].epoch <= *file.epoch) ++index;
+  return index;
+}
+
+bool FileBasis::is_unedited(const ServersFile& file) const {
+  return say_the_same(lists_[index_of(file)].specs, file.servers);
+}
+
+std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
+  if (broken(Bug::kStaleFileApplied)) return {};
+  const Specs& running = lists_.back().specs;
+  std::set<std::string> names;
+  for (std::size_t index = index_of(file); index + 1 < lists_.size(); ++index) {
+    const Specs& earlier = lists_[index].specs;
+    for (const Specs* specs : {&earlier, &running}) {
+      for (const ShardSpec& spec : *specs) {
+        const ThreeSpecs three{spec_named(earlier, spec.name), spec_named(running, spec.name),
+                               spec_named(file.servers, spec.name)};
+        // A shard that has been added since has no details that the author could have seen.
+        const bool is_new = three.earlier == nullptr && three.running != nullptr && three.file != nullptr;
+        if (is_new ? !say_the_same({*three.running}, {*three.file}) : three.lacks_change())
+          names.insert(spec.name);
+      }
+    }
+  }
+  const auto those_of = [&names](Specs specs) {
+    std::erase_if(specs, [&names](const ShardSpec& spec) { return !names.contains(spec.name); });
+    return specs;
+  };
+  return describe_difference(those_of(running), those_of(file.servers));
+}
+
+}  // namespace ringhold::control

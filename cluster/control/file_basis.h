@@ -1,0 +1,60 @@
+// FileBasis: which list of shards the author of one servers.json has seen last, and which lists the cluster
+// has had since. An edit of the file may change anything but what has changed in between.
+//
+// The author has seen a list if he has saved a file that says it. A proxy that updates the file writes the
+// topology's epoch into it; an edit that still has this epoch was made after the update, and one without it
+// may come from an editor that was opened before.
+//
+// A value, owned by the Reconciler. All files are in the long form.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/topology/topology.h"
+
+namespace ringhold::control {
+
+class FileBasis {
+ public:
+  // What to keep for the next start: the cluster's id, then each list as a servers.json, behind an empty
+  // line.
+  std::string encode() const;
+  // For the first topology. `stored` is an earlier encode(), or anything else. Without that, a file that
+  // differs may be behind or edited, and is assumed to be behind.
+  void begin(const Topology& running, std::string_view stored, const ServersFile& at_start);
+  bool is_assumed() const { return is_assumed_; }
+
+  // Precondition of all that follows: begin() was called.
+  void on_topology(const Topology& running);
+  void on_saved(const ServersFile& file);
+  // The author has seen the running topology.
+  void catch_up();
+
+  // Whether the cluster was edited since the list on which the file is based.
+  bool has_missed_edits(const ServersFile& file) const { return index_of(file) + 1 < lists_.size(); }
+  // Whether it says just that list.
+  bool is_unedited(const ServersFile& file) const;
+  // What the file would do to the shards in which it lacks a missed edit, as by describe_difference.
+  std::vector<std::string> undone_by(const ServersFile& file) const;
+
+ private:
+  struct List {
+    std::uint64_t epoch = 0;  // of the topology that first had it
+    std::vector<ShardSpec> specs;
+  };
+
+  void restore(std::string_view stored);
+  std::size_t index_of(const ServersFile& file) const;
+
+  Id128 cluster_;
+  std::uint64_t epoch_ = 0;                       // of the running topology
+  std::deque<List> lists_;                        // the first is the author's, the last the running one
+  std::deque<std::vector<ShardSpec>> unapplied_;  // what the file has said since, oldest first
+  bool is_assumed_ = false;
+};
+
+}  // namespace ringhold::control

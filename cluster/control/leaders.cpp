@@ -1,0 +1,172 @@
+#include "cluster/control/leaders.h"
+
+#include <algorithm>
+#include <deque>
+#include <set>
+#include <utility>
+
+#include "common/base/limits.h"
+
+namespace ringhold::control {
+
+namespace {
+
+// Who is to lead each shard, and how many that makes for each machine and zone.
+class Assignment {
+ public:
+  explicit Assignment(const std::vector<ShardCandidates>& shards) : shards_(shards), leaders_(shards.size()) {
+    for (std::size_t shard = 0; shard < shards.size(); ++shard) {
+      if (shards[shard].leader) assign(shard, shards[shard].replicas[*shards[shard].leader]);
+    }
+  }
+
+  // Null if the shard has none.
+  const Candidate* leader(std::size_t shard) const { return leaders_[shard]; }
+
+  // False if no leader could be taken from a replica that is being drained.
+  bool drain() {
+    bool has_moved = false;
+    for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
+      if (leaders_[shard] == nullptr || !leaders_[shard]->is_draining) continue;
+      const Candidate* best = nullptr;
+      for (const Candidate& one : shards_[shard].replicas) {
+        if (one.may_lead && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
+      }
+      if (best != nullptr) assign(shard, *best);
+      has_moved = has_moved || best != nullptr;
+    }
+    return has_moved;
+  }
+
+  // Takes one leader from a machine that has too many. False if there is no better assignment.
+  bool improve() {
+    std::vector<const Candidate*> sources;
+    for (const auto& [machine, shards] : by_machine_) {
+      if (!shards.empty()) sources.push_back(leaders_[*shards.begin()]);
+    }
+    std::stable_sort(sources.begin(), sources.end(),
+                     [this](const Candidate* a, const Candidate* b) { return load_of(*a) > load_of(*b); });
+    return std::any_of(sources.begin(), sources.end(),
+                       [this](const Candidate* source) { return relieve(*source); });
+  }
+
+ private:
+  using Machine = std::pair<std::string, std::string>;  // zone and name
+  struct Hop {
+    std::size_t shard = 0;
+    const Candidate* to = nullptr;
+  };
+
+  static Machine machine_of(const Candidate& replica) { return {replica.zone, replica.machine}; }
+  // The leaders in its zone, and on its machine.
+  std::pair<std::size_t, std::size_t> load_of(const Candidate& replica) {
+    const auto found = by_machine_.find(machine_of(replica));
+    return {by_zone_[replica.zone], found == by_machine_.end() ? 0 : found->second.size()};
+  }
+
+  void assign(std::size_t shard, const Candidate& to) {
+    if (const Candidate* from = std::exchange(leaders_[shard], &to); from != nullptr) {
+      --by_zone_[from->zone];
+      by_machine_[machine_of(*from)].erase(shard);
+    }
+    ++by_zone_[to.zone];
+    by_machine_[machine_of(to)].insert(shard);
+  }
+
+  // Whether it is better that `to` has one leader more, and `from` one less.
+  bool is_gain(const Candidate& from, const Candidate& to) {
+    const auto [from_zone, from_machine] = load_of(from);
+    const auto [to_zone, to_machine] = load_of(to);
+    if (from.zone != to.zone && from_zone != to_zone + 1) return from_zone > to_zone;
+    return from_machine > to_machine + 1;
+  }
+
+  // A machine with few leaders may have no replica of the source's shards. Then others pass one on each,
+  // along the shortest chain.
+  bool relieve(const Candidate& source) {
+    std::map<Machine, Hop> reached = {{machine_of(source), {}}};
+    for (std::deque<Machine> next = {machine_of(source)}; !next.empty(); next.pop_front()) {
+      const auto led = by_machine_.find(next.front());
+      if (led == by_machine_.end()) continue;
+      const Candidate* best = nullptr;
+      for (const std::size_t shard : led->second) {
+        for (const Candidate& one : shards_[shard].replicas) {
+          if (!one.may_lead || !reached.try_emplace(machine_of(one), Hop{shard, &one}).second) continue;
+          next.push_back(machine_of(one));
+          if (is_gain(source, one) && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
+        }
+      }
+      if (best == nullptr) continue;
+      for (Hop hop = reached.at(machine_of(*best)); hop.to != nullptr;) {
+        const Machine from = machine_of(*leaders_[hop.shard]);
+        assign(hop.shard, *hop.to);
+        hop = reached.at(from);
+      }
+      return true;
+    }
+    return false;
+  }
+
+  const std::vector<ShardCandidates>& shards_;
+  std::vector<const Candidate*> leaders_;  // by shard
+  std::map<std::string, std::size_t> by_zone_;
+  std::map<Machine, std::set<std::size_t>> by_machine_;
+};
+
+}  // namespace
+
+void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shards) {
+  std::map<Address, Record> before = std::exchange(records_, {});
+  std::vector<std::uint64_t> terms;
+  for (const ShardCandidates& shard : shards) {
+    terms.push_back(shard.leader ? shard.term : 0);
+    for (const Candidate& replica : shard.replicas) {
+      if (!replica.is_up || replica.is_draining) continue;
+      const auto [known, is_new] = before.try_emplace(replica.address);
+      if (is_new) calm_since_ = now;
+      Record& record = records_[replica.address] = known->second;
+      const bool leads = shard.leader && &replica == &shard.replicas[*shard.leader];
+      record.leads_since = leads ? std::optional(record.leads_since.value_or(now)) : std::nullopt;
+      if (leads && now - *record.leads_since >= limits::kLeaderProvenAfter) record.pause = {};
+    }
+  }
+  if (std::exchange(terms_, terms) != terms) calm_since_ = now;
+}
+
+void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
+  const bool is_drained = shard.leader && shard.replicas[*shard.leader].is_draining;
+  for (Candidate& replica : shard.replicas) {
+    const auto found = records_.find(replica.address);
+    if (found == records_.end() || (shard.is_occupied && !is_drained)) {
+      replica.may_lead = false;
+      continue;
+    }
+    const Record& record = found->second;
+    // An operator waits for a drain.
+    const MonoTime::duration pause = is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.pause;
+    if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
+  }
+}
+
+std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCandidates> shards) {
+  observe(now, shards);
+  for (ShardCandidates& shard : shards) pass_over(now, shard);
+  Assignment assignment(shards);
+  if (!assignment.drain() && now - calm_since_ >= limits::kSpreadCalmTime) {
+    for (std::size_t steps = 0; steps < limits::kTransfersAtOnce && assignment.improve();) ++steps;
+  }
+  std::vector<LeaderTransfer> transfers;
+  for (std::size_t index = 0; index < shards.size(); ++index) {
+    const ShardCandidates& shard = shards[index];
+    const Candidate* next = assignment.leader(index);
+    if (next == nullptr || next == &shard.replicas[*shard.leader]) continue;
+    transfers.push_back({shard.replicas[*shard.leader].address, shard.term, next->address});
+    Record& record = records_.at(next->address);
+    record.asked_at = calm_since_ = now;
+    record.pause = std::clamp<MonoTime::duration>(2 * record.pause, limits::kTransferPauseMin,
+                                                  limits::kTransferPauseMax);
+  }
+  return transfers;
+}
+
+}  // namespace ringhold::control

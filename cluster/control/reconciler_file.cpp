@@ -1,0 +1,118 @@
+// How servers.json stands to the running topology: up to date, edited, behind, or both.
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/control/reconciler.h"
+#include "common/base/bug.h"
+
+namespace ringhold::control {
+
+std::optional<ServersFile> Reconciler::resolved_file() const {
+  if (!file_ || topology_ == nullptr) return std::nullopt;
+  Result<ServersFile> resolved = resolve_short_form(*topology_, file_->file);
+  return resolved ? std::optional(std::move(*resolved)) : std::nullopt;
+}
+
+void Reconciler::begin_basis() {
+  const ServersFile first =
+      std::exchange(first_file_, std::nullopt).value_or(ServersFile{topology_->specs()});
+  const Result<ServersFile> resolved = resolve_short_form(*topology_, first);
+  basis_.begin(*topology_, std::exchange(stored_basis_, {}), resolved ? *resolved : first);
+}
+
+void Reconciler::tell_basis_of_wanted() {
+  if (!wanted_ || wanted_->origin == Origin::kGiven) return;
+  const std::optional<ServersFile> file = resolved_file();
+  if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
+  if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up();
+  basis_.on_saved(*file);
+}
+
+bool Reconciler::is_wanted_an_edit() {
+  const ServersFile& file = wanted_->file;
+  const bool is_at_start = wanted_->origin == Origin::kStart;
+  if (file.revision > topology_->revision && !(is_at_start && broken(Bug::kRevisionIgnoredAtStart)))
+    return true;
+  if (!differs_from_topology(file)) {
+    settle("");
+  } else if (is_at_start) {
+    settle_difference_at_start();
+  } else if (std::string why = why_revision_refused(*topology_, file); !why.empty()) {
+    settle(std::move(why));
+  } else if (const auto undone = file.revision ? std::vector<std::string>() : basis_.undone_by(file);
+             !undone.empty()) {
+    settle(
+        fmt::format("it was behind the running topology {} when it was edited, and would undo what was "
+                    "changed elsewhere: "
+                    "{}; make your edit in what `ringhold cluster show` prints{}",
+                    topology_->version.text(), fmt::join(undone, ", "),
+                    basis_.is_assumed() ? ", or, if the file is right, run `ringhold cluster apply`" : ""));
+  } else {
+    return true;
+  }
+  return false;
+}
+
+void Reconciler::settle_difference_at_start() {
+  const ServersFile& file = wanted_->file;
+  const bool is_only_behind = (file.revision && *file.revision < topology_->revision) ||
+                              (!basis_.is_assumed() && basis_.is_unedited(file));
+  if (is_only_behind) return settle("");
+  if (std::string why = why_revision_refused(*topology_, file); !why.empty()) return settle(std::move(why));
+  settle(fmt::format(
+      "it differed from the running topology {} when this proxy started: {}; to apply it, save "
+      "the file again, or run `ringhold cluster apply`",
+      topology_->version.text(), fmt::join(describe_difference(topology_->specs(), file.servers), ", ")));
+}
+
+std::string Reconciler::behind() const {
+  const std::optional<ServersFile> file = resolved_file();
+  if (!file || (wanted_ && wanted_->origin != Origin::kGiven)) return {};
+  const bool is_lower = file->revision && *file->revision < topology_->revision;
+  const std::vector<std::string> lacked = describe_difference(file->servers, topology_->specs());
+  if (lacked.empty() || (!is_lower && (basis_.is_assumed() || !basis_.has_missed_edits(*file)))) return {};
+  return fmt::format(
+      "it is behind the running topology {}{}, which has: {}; `ringhold cluster show` prints that",
+      topology_->version.text(), is_lower ? fmt::format(" (revision {})", topology_->revision) : "",
+      fmt::join(lacked, ", "));
+}
+
+ServersFile Reconciler::running_file() const {
+  ServersFile file{topology_->specs(), topology_->version.epoch.value};
+  if (topology_->revision != 0) file.revision = topology_->revision;
+  return file;
+}
+
+std::optional<ServersFile> Reconciler::update_of_file() const {
+  const std::optional<ServersFile> file = resolved_file();
+  if (!file || pending_ || basis_.is_assumed() || !basis_.is_unedited(*file) || behind().empty())
+    return std::nullopt;
+  ServersFile update = running_file();
+  // Whoever edits a file without one does not expect to raise it.
+  if (!file->revision) update.revision.reset();
+  return update;
+}
+
+Result<ServersFile> Reconciler::file_to_edit() const {
+  const std::optional<ServersFile> file = resolved_file();
+  const bool is_refused = pending_ && !pending_->error.empty();
+  if (!file || (is_refused && file_->origin != Origin::kCommand && !basis_.is_unedited(*file)) ||
+      (is_refused && basis_.is_assumed())) {
+    return Error{fmt::format("servers.json has an edit that is not applied; finish it, or take it back: {}",
+                             is_refused ? pending_->error : "see `ringhold status`")};
+  }
+  const bool is_waiting =
+      wanted_ && (wanted_->origin != Origin::kStart || wanted_->file.revision > topology_->revision);
+  ServersFile next = is_waiting && wanted_->origin != Origin::kGiven ? *file
+                     : is_waiting                                    ? wanted_->file
+                                                                     : running_file();
+  if (!is_waiting && !basis_.has_missed_edits(*file)) next.epoch = file->epoch;
+  next.revision.reset();
+  if (file->revision) next.revision = std::max(*file->revision, topology_->revision) + 1;
+  return next;
+}
+
+}  // namespace ringhold::control

@@ -1,0 +1,20 @@
+#include "common/cli/memory_budget.h"
+
+#include <algorithm>
+
+namespace ringhold {
+
+MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes) {
+  // What a server needs whatever its keys: a replica has the end of its log, batches, and replies for
+  // retries.
+  const std::uint64_t fixed = (kind == ServerKind::kDurable ? 128 : 16) * limits::kMiB;
+  MemoryBudget budget;
+  if (limit_bytes == 0) return budget;
+  const std::uint64_t eighth = std::max<std::uint64_t>(limit_bytes / 8 / limits::kMiB, 1) * limits::kMiB;
+  budget.buffer_bytes = std::min(budget.buffer_bytes, kind == ServerKind::kProxy ? 2 * eighth : eighth);
+  budget.script_bytes = std::min(budget.script_bytes, eighth);
+  if (kind != ServerKind::kProxy) budget.keys_bytes = std::max(5 * eighth, fixed + eighth) - fixed;
+  return budget;
+}
+
+}  // namespace ringhold

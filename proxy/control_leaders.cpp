@@ -1,0 +1,88 @@
+// Moves leaders: to spread them (cluster/control/leaders.h), and for CLUSTER DRAIN.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/admin/drain.h"
+#include "common/base/limits.h"
+#include "common/base/log.h"
+#include "proxy/control.h"
+
+namespace ringhold {
+
+control::ShardCandidates Control::candidates_of(const Shard& shard) const {
+  control::ShardCandidates candidates;
+  const Address& leader = leader_or_first(reconciler_.servers(), shard);
+  const std::vector<ReplicaStatus> replicas = replica_statuses(shard);
+  for (std::size_t k = 0; k < replicas.size(); ++k) {
+    const ReplicaStatus& replica = replicas[k];
+    const Server& server = servers_.at(shard.replicas[k]);
+    // A server that hangs keeps its link for a while.
+    const bool is_up = replica.state == "up" && server.pong &&
+                       world_.clock.turn_time() - server.link->heard_at() < limits::kDeadAfter;
+    candidates.replicas.push_back({shard.replicas[k], replica.machine, replica.zone, is_up,
+                                   is_up && replica.is_fit_to_lead(), replica.is_draining});
+    if (!is_up || shard.replicas[k] != leader || replica.role != "leader") continue;
+    candidates.leader = k;
+    candidates.term = replica.term;
+    candidates.is_occupied = server.pong->is_busy || server.link->was_busy_lately() ||
+                             server.pong->site.unlisted_members > 0 ||
+                             server.link->peer_level() < kLevelOfTransfers;
+  }
+  return candidates;
+}
+
+void Control::spread_leaders() {
+  const Topology& topology = *topology_.current();
+  const auto is_replicated = [](const Shard& shard) { return shard.replicas.size() > 1; };
+  if (std::none_of(topology.shards.begin(), topology.shards.end(), is_replicated)) return;
+  spread_timer_->start(limits::kSpreadInterval);
+  const std::vector<bool> is_in_move = shards_in_moves(topology);
+  std::vector<control::ShardCandidates> shards;
+  for (const Shard& shard : topology.shards) {
+    const bool moves_slots = is_in_move[shards.size()] && !topology.paused;
+    shards.push_back(candidates_of(shard));
+    shards.back().is_occupied = shards.back().is_occupied || moves_slots;
+  }
+  for (const control::LeaderTransfer& transfer :
+       leader_plan_.step(world_.clock.turn_time(), std::move(shards))) {
+    PeerLink& link = *servers_.at(transfer.from).link;
+    if (link.peer_level() < kLevelOfTransfers) continue;
+    log::info("asking {} to hand its leadership to {}", transfer.from.text(), transfer.to.text());
+    write_message(link.output(), TransferMessage{transfer.term, transfer.to.text()});
+    link.flush();
+  }
+}
+
+// The verdict goes by reports that are newer than the marks. So of two drains that together would take a
+// majority, at least one sees the other.
+void Control::drain(const ClusterChange& change, ChangeDone done) {
+  const bool drains = change.command == CommandId::kClusterDrain;
+  const ClusterStatus before = status();
+  const Result<std::vector<std::string>> addresses = servers_at(before, change.shard);
+  if (!addresses) return done(addresses.error());
+  if (const Result<void> possible = check_dispensable(before, change.shard); drains && !possible)
+    return done(possible.error());
+  for (const std::string& address : *addresses) {
+    PeerLink& link = *servers_.at(*parse_address(address)).link;
+    if (!link.up()) continue;
+    if (link.peer_level() < kLevelOfTransfers)
+      return done(Error{fmt::format(
+          "the release of {} cannot be drained; it hands off its leadership when it is stopped", address)});
+    write_message(link.output(), DrainMessage{drains});
+    link.flush();
+  }
+  const auto is_marked = [this](const std::string& address) {
+    const Server& server = servers_.at(*parse_address(address));
+    return !server.pong || server.pong->site.is_draining;
+  };
+  const bool were_marked = std::all_of(addresses->begin(), addresses->end(), is_marked);
+  refresh_figures([this, drains, were_marked, host = change.shard, done = std::move(done)] {
+    std::string why = drains ? why_still_needed(status(), host) : std::string();
+    if (drains && why.empty() && !were_marked) why = "the drain has just begun";
+    done(why.empty() ? Result<std::string>(std::string("OK")) : Error{fmt::format("{} {}", kTryAgain, why)});
+  });
+}
+
+}  // namespace ringhold
