@@ -14,16 +14,16 @@ RUN root=$PWD; source scripts/install.sh && source scripts/build.sh && \
     configure release -DRINGHOLD_TESTS=OFF && compile release ringhold ringhold-transfer ringhold-proxy ringhold-dataserver && \
     install -D --strip --target-directory=/out/bin build/bin/ringhold build/bin/ringhold-{transfer,proxy,dataserver} && \
     runtime_packages /out/bin/* >/out/packages && \
-    install -m 755 certs/make-certs containers/prepare /out/bin/
+    install -m 755 certs/make-certs containers/prepare containers/make-secrets /out/bin/
 
 FROM ${BASE}
 LABEL org.opencontainers.image.title="Ringhold" \
       org.opencontainers.image.description="A Redis-compatible, TLS-only, in-memory key-value cluster" \
       org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /out/packages /usr/share/ringhold/packages
-# openssl is for make-certs, ca-certificates for backups to S3.
+# openssl is for make-certs, curl for make-secrets, ca-certificates for backups to S3.
 RUN apt-get update && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openssl ca-certificates $(cat /usr/share/ringhold/packages) && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends openssl curl ca-certificates $(cat /usr/share/ringhold/packages) && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log && \
     groupadd --gid 10001 ringhold && \
     useradd --uid 10001 --gid ringhold --home-dir /ringhold --no-create-home --shell /usr/sbin/nologin ringhold && \

@@ -54,12 +54,13 @@ void Control::change(const ClusterChange& change, ChangeDone done) {
 void Control::edit_file(const ClusterChange& change, ChangeDone done) {
   if (file_.is_saving()) return done(Error{kChangeInProgress});
   file_.read_if_new();
-  Result<ServersFile> file = reconciler_.file_to_edit();
-  if (!file) return done(file.error());
-  Result<std::vector<ShardSpec>> specs = changed(std::move(file->servers), change);
+  ServersFile file = reconciler_.file_to_edit();
+  Result<std::vector<ShardSpec>> specs = changed(std::move(file.servers), change);
   if (!specs) return done(specs.error());
-  file->servers = std::move(*specs);
-  const std::string text = format_servers_file(*file);
+  file.servers = std::move(*specs);
+  if (const Result<void> harmless = reconciler_.check_replacing(file); !harmless)
+    return done(harmless.error());
+  const std::string text = format_servers_file(file);
   if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return done(parsed.error());
   file_.save(text, control::Origin::kCommand, [done = std::move(done)](const Result<void>& saved) {
     done(saved ? Result<std::string>(std::string("OK")) : saved.error());

@@ -21,7 +21,7 @@ set(layer_sources
   common/base/text common/base/text_file
   common/command/command_table common/command/lookup_error common/command/absent_commands
   common/tls/alpn common/tls/certificate common/tls/certificate_ends common/disk/files common/tls/own_chain
-  common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session
+  common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session common/tls/trust_check
   common/reactor/address common/reactor/stream
   common/resp/reply_element common/resp/reply_number common/resp/reply_parser common/resp/reply_writer)
 list(TRANSFORM layer_sources PREPEND ${PROJECT_SOURCE_DIR}/)

@@ -129,9 +129,10 @@ class Reconciler {
   std::optional<ServersFile> update_of_file() const;
   // The running topology as a file. Precondition, also of the next: there is one.
   ServersFile running_file() const;
-  // What CLUSTER ADD and the like change: the edit that is waiting, or else the running topology. An error if
-  // saving that would drop somebody's edit.
-  Result<ServersFile> file_to_edit() const;
+  // What CLUSTER ADD and the like change: the edit that is waiting, or else the running topology.
+  ServersFile file_to_edit() const;
+  // An error if saving their result would drop somebody's edit.
+  Result<void> check_replacing(const ServersFile& next) const;
   // To be kept for the next start; empty if nothing is known.
   std::string stored_basis() const { return basis_.encode(); }
 

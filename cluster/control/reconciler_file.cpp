@@ -96,14 +96,19 @@ std::optional<ServersFile> Reconciler::update_of_file() const {
   return update;
 }
 
-Result<ServersFile> Reconciler::file_to_edit() const {
+Result<void> Reconciler::check_replacing(const ServersFile& next) const {
   const std::optional<ServersFile> file = resolved_file();
   const bool is_refused = pending_ && !pending_->error.empty();
-  if (!file || (is_refused && file_->origin != Origin::kCommand && !basis_.is_unedited(*file)) ||
-      (is_refused && basis_.is_assumed())) {
-    return Error{fmt::format("servers.json has an edit that is not applied; finish it, or take it back: {}",
-                             is_refused ? pending_->error : "see `ringhold status`")};
-  }
+  if (file && (!is_refused || describe_difference(file->servers, next.servers).empty())) return {};
+  if (file && !basis_.is_assumed() && (file_->origin == Origin::kCommand || basis_.is_unedited(*file)))
+    return {};
+  return Error{fmt::format("servers.json has an edit that is not applied; finish it, or take it back: {}",
+                           is_refused ? pending_->error : "see `ringhold status`")};
+}
+
+ServersFile Reconciler::file_to_edit() const {
+  const std::optional<ServersFile> file = resolved_file();
+  if (!file) return running_file();
   const bool is_waiting =
       wanted_ && (wanted_->origin != Origin::kStart || wanted_->file.revision > topology_->revision);
   ServersFile next = is_waiting && wanted_->origin != Origin::kGiven ? *file

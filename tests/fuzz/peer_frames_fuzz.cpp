@@ -59,6 +59,12 @@ void handle(const Frame& frame) {
     case PeerMessage::kJoin:
       round_trip<JoinMessage>(frame.body);
       break;
+    case PeerMessage::kTransfer:
+      round_trip<TransferMessage>(frame.body);
+      break;
+    case PeerMessage::kDrain:
+      round_trip<DrainMessage>(frame.body);
+      break;
     case PeerMessage::kPing:
       round_trip<PingMessage>(frame.body);
       break;

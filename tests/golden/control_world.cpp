@@ -127,8 +127,9 @@ void ControlWorld::update_file() {
 }
 
 void ControlWorld::show_file_to_edit() {
-  const Result<ServersFile> file = proxy_->file_to_edit();
-  say(file ? "a command edits " + text_of(*file) : "a command is refused: " + file.error().message);
+  const ServersFile file = proxy_->file_to_edit();
+  const Result<void> harmless = proxy_->check_replacing(file);
+  say(harmless ? "a command edits " + text_of(file) : "a command is refused: " + harmless.error().message);
 }
 
 void ControlWorld::restart_proxy(bool has_stored_basis) {

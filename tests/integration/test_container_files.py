@@ -136,7 +136,7 @@ def one_list_of_packages():
     build, final = dockerfile().split("FROM ${BASE}\n")
     assert "apt-get" not in build and '"${RINGHOLD_BUILD_PACKAGES[@]}"' in build
     installed = re.search(r"--no-install-recommends (.*?) &&", final).group(1)
-    assert installed == "openssl ca-certificates $(cat /usr/share/ringhold/packages)", installed
+    assert installed == "openssl curl ca-certificates $(cat /usr/share/ringhold/packages)", installed
 
 
 @case()
@@ -150,7 +150,7 @@ def the_build_is_sent_no_secrets():
 
     for folder in re.findall(r"add_subdirectory\((\w+)\)", (ROOT / "CMakeLists.txt").read_text()):
         assert is_sent(f"{folder}/CMakeLists.txt") or folder == "tests", f".dockerignore keeps {folder} from the build"
-    for path in ("certs/make-certs", "containers/prepare", "scripts/build.sh", "cmake/ringhold.cmake", "CMakePresets.json"):
+    for path in ("certs/make-certs", "containers/prepare", "containers/make-secrets", "scripts/build.sh", "cmake/ringhold.cmake", "CMakePresets.json"):
         assert is_sent(path) and (ROOT / path).exists(), path
     for path in ("certs/ca.key", "certs/client.p12", "containers/servers.json", ".git/config", "build/bin", ".env", "tests/run"):
         assert not is_sent(path), path

@@ -13,6 +13,7 @@ import canaries
 import differential
 import fuzz
 import integration
+import kubernetes
 import native
 import rotation
 import sim
@@ -28,6 +29,7 @@ SUITES = {
     "fuzz": (fuzz.run_suite, fuzz.parts),
     "integration": (integration.run_suite, integration.parts),
     "differential": (differential.run_suite, differential.parts),
+    "kubernetes": (kubernetes.run_suite, kubernetes.parts),
     "analyzer": (style.run_analyzer, style.analyzer_parts),
 }
 FIND_SEEDS_MINUTES = 10

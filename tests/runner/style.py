@@ -12,7 +12,7 @@ from process import run
 CLANG_VERSION = 14
 SCRIPTS = (
     "certs/make-certs", "cluster/up", "cluster/down", "cluster/start", "containers/prepare", "tests/run", ".ci/run", "cmake/uninstall",
-    "scripts/package", "packaging/make-certs",
+    "scripts/package", "packaging/make-certs", "packaging/setup", "containers/make-secrets", "tests/kubernetes/boot-node",
 )  # fmt: skip
 # E203 and W503 contradict the form that the scripts have; E731: a lambda may have a name.
 FLAKE8_OPTIONS = ("--max-line-length=160", "--extend-ignore=E203,W503,E731")

@@ -26,7 +26,7 @@ ringhold_library(rh_sim_everything
 ringhold_library(rh_sim_scenario
   SOURCES
     scenario/administrator.cpp scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp scenario/long_commands.cpp
-    scenario/everything.cpp scenario/ownership_log.cpp scenario/plan.cpp scenario/replica_audit.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp
+    scenario/everything.cpp scenario/ownership_log.cpp scenario/plan.cpp scenario/replica_audit.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp scenario/team.cpp
   LINKS rh_sim_everything rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
 
 ringhold_library(rh_sim_transfer

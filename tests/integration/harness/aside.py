@@ -1,4 +1,4 @@
-"""Programs of Debian packages that tests use but nothing of ours needs: unpacked aside, never installed, so that no service of
+"""Programs of Debian or conda-forge that tests use but nothing of ours needs: unpacked aside, never installed, so that no service of
 theirs is ever started."""
 
 import functools
@@ -34,3 +34,18 @@ def unpack(package, folder):
     folder.parent.mkdir(parents=True, exist_ok=True)
     if not folder.exists():
         shutil.move(aside / "unpacked", folder)
+
+
+def from_conda(name, *packages):
+    """The folder with the programs of these packages of conda-forge, in build/aside/NAME, where they are kept."""
+    folder = workspace.ROOT / "build" / "aside" / name
+    if not (folder / "complete").exists():
+        if not shutil.which("micromamba"):
+            raise Skip(f"needs micromamba, to install {' '.join(packages)} from conda-forge")
+        command = ["micromamba", "create", "-y", "-q", "-p", folder, "--override-channels", "-c", "conda-forge", *packages]
+        shutil.rmtree(folder, ignore_errors=True)
+        done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=600)
+        if done.returncode != 0:
+            raise Skip(f"cannot install {' '.join(packages)} from conda-forge: {(done.stderr.strip().splitlines() or ['no reason given'])[-1]}")
+        (folder / "complete").touch()
+    return folder / "bin"

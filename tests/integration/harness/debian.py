@@ -10,6 +10,7 @@ from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip
+from harness.cgroups import joining, own_control_groups
 from harness.processes import run
 from harness.wait import eventually
 
@@ -32,27 +33,6 @@ def bootstrap(suite, root, packages=()):
     settings = run(["apt-config", "dump"]).stdout.splitlines()
     lines = [line for line in settings if line.startswith(APT_SETTINGS)]
     (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
-
-
-@contextlib.contextmanager
-def own_control_groups(name):
-    """New groups below this process's, in the hierarchies that systemd manages, so that two containers never share one."""
-    top = Path("/sys/fs/cgroup")
-    mounts = {"name=systemd": top / "systemd", "": top / "unified" if (top / "unified").exists() else top}
-    memberships = [line.split(":", 2)[1:] for line in Path("/proc/self/cgroup").read_text().splitlines()]
-    groups = [mounts[kind] / path[1:] / name for kind, path in memberships if kind in mounts]
-    try:
-        for group in groups:
-            try:
-                group.mkdir()
-            except OSError as error:
-                raise Skip(f"needs a control group of its own: {error}") from None
-        yield groups
-    finally:
-        for group in groups:
-            for folder, _, _ in os.walk(group, topdown=False):
-                with contextlib.suppress(OSError):
-                    os.rmdir(folder)
 
 
 class FreshSystem:
@@ -82,9 +62,8 @@ class FreshSystem:
         console = self.root.with_name("console.log")
         command = ["systemd-nspawn", "--boot", "--directory", self.root, "--machine", self.root.parent.name.replace("_", "0")]
         command += ["--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only"]
-        with own_control_groups(f"ringhold-test-{os.getpid()}") as groups, open(console, "wb") as log:
-            join = 'while [ "$1" != -- ]; do echo $$ >"$1/cgroup.procs"; shift; done; shift; exec "$@"'
-            process = subprocess.Popen(["sh", "-ec", join, "sh", *groups, "--", *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        with own_control_groups("name=systemd", "") as groups, open(console, "wb") as log:
+            process = subprocess.Popen([*joining(groups.values()), *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             try:
                 eventually(lambda: process.poll() is not None or self._is_up(process), "systemd has booted", 120, 0.1)
                 if process.poll() is not None:

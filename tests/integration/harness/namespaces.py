@@ -58,8 +58,12 @@ def unmount(folder):
 # --- Networks ---
 
 
+def host(name):
+    return f"{NETWORK}.{name[1:]}" if name != "proxy" else HUB
+
+
 @functools.cache
-def own_network(names):
+def own_network(names, address_of=host):
     """A host for each name, all on one bridge, where this process is at HUB."""
     own_mounts()
     leave(CLONE_NEWNET, "a network")
@@ -73,13 +77,9 @@ def own_network(names):
         do("ip", "netns", "add", name)
         do("ip", "link", "add", f"to-{name}", "type", "veth", "peer", "name", "eth0", "netns", name)
         do("ip", "link", "set", f"to-{name}", "master", "hub", "up")
-        do("ip", "-n", name, "address", "add", f"{host(name)}/24", "dev", "eth0")
+        do("ip", "-n", name, "address", "add", f"{address_of(name)}/24", "dev", "eth0")
         do("ip", "-n", name, "link", "set", "lo", "up")
         do("ip", "-n", name, "link", "set", "eth0", "up")
-
-
-def host(name):
-    return f"{NETWORK}.{name[1:]}" if name != "proxy" else HUB
 
 
 @functools.cache

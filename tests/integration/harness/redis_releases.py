@@ -9,6 +9,7 @@ from pathlib import Path
 import redis
 
 from harness import workspace
+from harness.aside import from_conda
 from harness.case import FULL, Skip
 from harness.processes import READY_TIMEOUT, Server
 from harness.real_redis import debian_redis
@@ -31,17 +32,8 @@ def program(release):
         link.symlink_to(Path(debian_redis()).resolve())
         return link
     name, major = NEWER[release]
-    folder = workspace.ROOT / "build" / "aside" / release
-    for path in (shutil.which(name), folder / "bin" / name):
-        if path and Path(path).exists() and is_release(path, name, major):
-            return path
-    if not shutil.which("micromamba"):
-        raise Skip(f"needs {name} {major} on the PATH, or micromamba to install it from conda-forge")
-    command = ["micromamba", "create", "-y", "-q", "-p", folder, "--override-channels", "-c", "conda-forge", f"{name}={major}"]
-    ended = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=300)
-    if ended.returncode != 0:
-        raise Skip(f"cannot install {name} {major} from conda-forge: {(ended.stderr.strip().splitlines() or ['no reason given'])[-1]}")
-    return folder / "bin" / name
+    path = shutil.which(name)
+    return path if path and is_release(path, name, major) else from_conda(release, f"{name}={major}") / name
 
 
 def is_release(path, name, major):

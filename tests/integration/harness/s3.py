@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 from harness import workspace
-from harness.case import Skip
+from harness.aside import from_conda
 from harness.processes import run
 from harness.wait import eventually
 
@@ -21,17 +21,7 @@ FOREIGN = ("AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE", "A
 @functools.cache
 def weed():
     """The path of SeaweedFS's program: installed, or from conda-forge in build/aside, where it is kept."""
-    if found := shutil.which("weed"):
-        return found
-    folder = workspace.ROOT / "build" / "aside" / "seaweedfs"
-    path = folder / "bin" / "weed"
-    if not path.exists():
-        if not shutil.which("micromamba"):
-            raise Skip("needs SeaweedFS: put weed or micromamba on the PATH")
-        done = run(["micromamba", "create", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", "seaweedfs"], timeout=300)
-        if done.returncode != 0:
-            raise Skip(f"cannot get SeaweedFS from conda-forge: {(done.stderr.strip().splitlines() or ['no reason given'])[-1]}")
-    return str(path)
+    return shutil.which("weed") or str(from_conda("seaweedfs", "seaweedfs") / "weed")
 
 
 class S3:
@@ -40,11 +30,13 @@ class S3:
     bucket = "archives"
     region = "us-east-1"
 
-    def __init__(self):
+    def __init__(self, host="127.0.0.1"):
+        """`host`: another address only in a network of the test's own."""
+        self.host = host
         self.program = weed()
         self.folder = workspace.new_folder("s3")
         self.first_port = workspace.free_port(len(PORTS))
-        self.endpoint = f"http://127.0.0.1:{self.first_port + PORTS.index('s3.port')}"
+        self.endpoint = f"http://{host}:{self.first_port + PORTS.index('s3.port')}"
         self.secret = secrets.token_urlsafe(24)
         self.process = None
         users = {"admin": ["Admin", "Read", "List", "Write"], "writer": ["Read", "List", "Write"], "reader": ["Read", "List"]}
@@ -71,11 +63,11 @@ class S3:
     def env(self, user="writer"):
         """The variables for a program under test. The user "reader" may not write."""
         own = {"AWS_ACCESS_KEY_ID": f"{user}-key", "AWS_SECRET_ACCESS_KEY": self.secret, "AWS_REGION": self.region}
-        return {**dict.fromkeys(FOREIGN, ""), **own, "AWS_ENDPOINT_URL": self.endpoint, "no_proxy": "127.0.0.1"}
+        return {**dict.fromkeys(FOREIGN, ""), **own, "AWS_ENDPOINT_URL": self.endpoint, "no_proxy": self.host}
 
     def start(self):
         """Returns when objects can be stored. After kill(), it has the same ports and objects."""
-        command = [self.program, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none"]
+        command = [self.program, "server", "-dir=.", f"-ip={self.host}", f"-ip.bind={self.host}", "-master.telemetry=false", "-master.peers=none"]
         command += [f"-{name}={self.first_port + number}" for number, name in enumerate(PORTS)]
         command += ["-master.volumeSizeLimitMB=256", "-volume.max=64", "-volume.minFreeSpace=0"]
         command += ["-s3", "-s3.config=users.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock"]

@@ -1,5 +1,6 @@
 """Where the tests stand: the checkout, its programs, a temporary folder, free ports."""
 
+import contextlib
 import os
 import random
 import shutil
@@ -13,6 +14,9 @@ BIN = Path(os.environ.get("RINGHOLD_TEST_BIN", ROOT / "build" / "bin"))
 DATASERVER = BIN / "ringhold-dataserver"
 PROXY = BIN / "ringhold-proxy"
 CLIENT = BIN / "ringhold"
+
+# Ends what several cases share, before the folder is removed.
+SHARED = contextlib.ExitStack()
 
 _folder = None
 _random = random.Random(os.getpid())
@@ -37,6 +41,7 @@ def new_folder(name):
 
 
 def remove():
+    SHARED.close()
     if _folder is not None:
         shutil.rmtree(_folder, ignore_errors=True)
 

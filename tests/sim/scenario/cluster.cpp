@@ -55,6 +55,7 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
     server.address = {fmt::format("10.{}.1.{}", i / 250, i % 250 + 1), 9501};
     server.shard = plan.short_form ? server.address.text() : server.name;
     if (plan.replicas > 0) server.shard = fmt::format("s{}", i / of_each);
+    server.machine = fmt::format("m{}", i % of_each);
     server.level = plan.first_level;
     server.process = &world.add_process(node(server.name, server.address.host, rng));
     servers_.push_back(std::move(server));
@@ -105,6 +106,7 @@ void SimCluster::start(SimServer& server) {
         options.snapshot_log_bytes = plan_.snapshot_log_bytes;
         options.archive_log_bytes_max = plan_.archive_log_bytes_max;
         options.level = server.level;
+        if (plan_.shares_machines()) options.machine = server.machine;
       } else if (!plan_.moves_slots) {
         // Caches of earlier releases lose the keys of slots that move, which these histories allow for.
         options.level = kFirstLevel;
@@ -204,6 +206,17 @@ bool SimCluster::is_led(const std::string& shard) const {
     const raft::Core* core = core_of(server);
     return server.shard == shard && core != nullptr && core->is_leader();
   });
+}
+
+int SimCluster::leaders_apart(const std::vector<ShardSpec>& wanted) const {
+  std::map<std::string, int> leaders;
+  for (const SimServer& server : servers_) {
+    const raft::Core* core = core_of(server);
+    if (is_listed(wanted, server)) leaders[server.machine] += core != nullptr && core->is_leader() ? 1 : 0;
+  }
+  const auto [fewest, most] = std::minmax_element(
+      leaders.begin(), leaders.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
+  return most->second - fewest->second;
 }
 
 bool SimCluster::logs_are_of(ReleaseLevel level, const std::vector<ShardSpec>& wanted) const {

@@ -27,6 +27,7 @@ struct SimServer {
   std::string name;  // of the process; the shard has the same, or its address in the short form
   std::string shard;
   Address address;
+  std::string machine;  // see Plan::shares_machines
   SimProcess* process = nullptr;
   std::string join;                // --join: of one without a proxy
   bool bootstrap = false;          // --bootstrap
@@ -79,6 +80,8 @@ class SimCluster {
   std::string incomplete_shard(const std::vector<ShardSpec>& wanted) const;
   // Is there a living server that leads the shard, or thinks so?
   bool is_led(const std::string& shard) const;
+  // By how many leaders of the shards that are `wanted` two machines differ at most.
+  int leaders_apart(const std::vector<ShardSpec>& wanted) const;
   // Of its living replicas, as the one sees it that knows of the most entries; empty: none lives.
   raft::Membership members_of(const std::string& shard) const;
   // Whether all replicas that are `wanted` say that their logs are of that level.

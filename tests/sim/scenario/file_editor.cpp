@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/scenario/team.h"
+
 namespace ringhold::sim {
 
 using std::chrono::milliseconds;
@@ -55,7 +57,11 @@ void FileEditor::end() {
   over_ = true;
   // Not quite the same bytes as before, so that a proxy that has read them at its start sees an edit.
   last_words_ += "\n";
-  for (SimProxy& proxy : cluster_.proxies()) proxy.process->files().write(kServersFile, text() + last_words_);
+  for (SimProxy& proxy : cluster_.proxies()) {
+    const bool is_done = cluster_.disagreement(wanted_.servers).empty();
+    proxy.process->files().write(
+        kServersFile, (is_done ? text() : file_after_looking(proxy, wanted_.servers)) + last_words_);
+  }
 }
 
 void FileEditor::next() {

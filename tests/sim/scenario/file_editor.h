@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cluster/topology/servers_file.h"
@@ -33,6 +34,8 @@ class FileEditor {
   // cluster of caches of which nobody knows anything any more is founded anew, as another cluster, to which
   // older processes do not belong.
   bool has_witness_but(const std::string& but) const;
+  // Others have edited instead.
+  void adopt(std::vector<ShardSpec> specs) { wanted_.servers = std::move(specs); }
   const std::vector<ShardSpec>& wanted() const { return wanted_.servers; }
   const std::vector<std::string>& history() const { return history_; }  // of edits, for messages
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace ringhold::sim {
@@ -155,6 +156,14 @@ Plan make_edits_plan(std::uint64_t seed) {
   plan.edit_interval_ms = rng.between(200, 1500);
   plan.duration_ms = rng.between(4000, 12000);
   add_crashes_among_edits(plan, rng);
+  if (seed % 3 != 0) return plan;
+  plan.team = rng.one_in(3) ? TeamWork::kRevisions : TeamWork::kOwnFiles;
+  plan.hasty_edits = false;
+  plan.moves_slots = true;
+  plan.replica_spares = 0;
+  plan.shard_spares = 2;
+  plan.proxies = std::max(plan.proxies, 2U);
+  plan.clients = 2;
   return plan;
 }
 

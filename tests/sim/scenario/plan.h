@@ -42,6 +42,9 @@ struct FaultMix {
   }
 };
 
+// Who edits, if several do: see team.h.
+enum class TeamWork : std::uint8_t { kNone, kOwnFiles, kRevisions };
+
 struct Plan {
   std::uint64_t seed = 0;
   std::uint32_t servers = 3;   // in the first servers.json
@@ -64,6 +67,7 @@ struct Plan {
   std::int64_t edit_interval_ms = 0;  // mean pause between two edits of servers.json; zero: none
   // They come at bad moments, several at once, and the proxies' files differ for seconds.
   bool hasty_edits = false;
+  TeamWork team = TeamWork::kNone;
   bool moves_slots = false;     // they add, remove and weigh shards that keep logs, from the first write on
   bool founds_by_hand = false;  // some shards, before there is a cluster or beside it
   bool upgrades = false;        // a data server that starts again is of the next release
@@ -82,6 +86,11 @@ struct Plan {
   ClientOptions client;  // what all clients have in common
 
   std::uint32_t servers_per_shard() const { return (replicas > 0 ? replicas : 1) + replica_spares; }
+  // The nth servers of all shards run on one machine, so proxies move leaders. Not where nothing else
+  // happens: there, no leader may change.
+  bool shares_machines() const {
+    return replicas > 1 && proxies > 0 && seed % 2 == 0 && (faults.total() > 0 || edit_interval_ms > 0);
+  }
 };
 
 Plan make_plan(std::uint64_t seed);
@@ -89,7 +98,7 @@ Plan make_plan(std::uint64_t seed);
 Plan make_replica_plan(std::uint64_t seed);
 // The same without proxies, or with some that nobody uses.
 Plan make_direct_plan(std::uint64_t seed);
-// Behind proxies, with replicas that come and go while their shard is in trouble.
+// Behind proxies, with replicas that come and go while their shard is in trouble; or with a team.
 Plan make_edits_plan(std::uint64_t seed);
 // The same, with shards some of which people have founded by hand.
 Plan make_founding_plan(std::uint64_t seed);

@@ -26,6 +26,7 @@
 #include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/run_checks.h"
 #include "tests/sim/scenario/store_life.h"
+#include "tests/sim/scenario/team.h"
 
 namespace ringhold::sim {
 
@@ -55,6 +56,7 @@ class Run {
         verbose_(options.verbose) {
     world_.trace().print_to(options.trace);
     if (plan_.mixed_clients > 0) everything_.emplace(world_, cluster_, editor_, plan_);
+    if (plan_.team != TeamWork::kNone) team_.emplace(world_, cluster_, plan_, editor_.wanted());
   }
 
   RunResult run() {
@@ -113,6 +115,16 @@ class Run {
     if (going() && !problem.empty()) world_.violation("a shard is not complete: " + problem);
   }
 
+  // With spare replicas, shards may be on different machines, and an even spread may be impossible.
+  void wait_for_spread_leaders() {
+    if (!going() || !plan_.shares_machines() || plan_.replica_spares > 0 || plan_.first_level != kOwnLevel)
+      return;
+    const auto are_spread = [this] { return cluster_.leaders_apart(editor_.wanted()) <= 1; };
+    if (!world_.run_until(are_spread, seconds(60)) && going())
+      world_.violation("after a minute, one machine still has two leaders more than another");
+    wait_for_replicas();
+  }
+
   void work() {
     if (plan_.has_applications) applications_.emplace(world_, cluster_, plan_).start();
     for (std::uint32_t i = 0; i < plan_.clients; ++i)
@@ -127,7 +139,7 @@ class Run {
       if (LongCommands::is_calm(plan_)) long_commands.forbid_elections();
       if (LongCommands::are_drawn(plan_)) long_commands.start();
     }
-    editor_.start();
+    team_ ? team_->start() : editor_.start();
     // Their keys would not outlast the flushes of mixed clients.
     if (!everything_) {
       if (plan_.moves_slots) watch_scans();
@@ -135,10 +147,10 @@ class Run {
       if (plan_.proxies > 0) open_workshop();
     }
     world_.run_for(milliseconds(plan_.duration_ms));
-    editor_.end();  // first: a proxy starts only with a good file
+    if (!team_) editor_.end();  // first: a proxy starts only with a good file
     chaos.end();
     long_commands.end();
-    editor_.end();  // again: what a proxy reads at its start is no edit
+    if (!team_) editor_.end();  // again: what a proxy reads at its start is no edit
     world_.fabric().reset_half_dead();
     // A reply of a megabyte takes its time in bad weather; whether it comes at all is the question.
     world_.fabric().set_weather({});
@@ -232,9 +244,10 @@ class Run {
   void settle() {
     world_.fabric().set_weather({});
     world_.fabric().reset_half_dead();
-    insist();
+    team_ ? editor_.adopt(team_->finish()) : insist();
     wait_for_agreement("the processes do not agree after the last fault");
     wait_for_replicas();
+    wait_for_spread_leaders();
     look_at_bank();
     look_at_workshop();
     if (applications_ && going()) applications_->finish();
@@ -403,7 +416,7 @@ class Run {
     const auto first_shown = [this](std::size_t all) { return verbose_ || all < kShown ? 0 : all - kShown; };
     std::string text;
     for (const std::string& step : founding_.history()) text += "  founding " + step + "\n";
-    const auto& edits = editor_.history();
+    const auto& edits = team_ ? team_->history() : editor_.history();
     for (std::size_t i = first_shown(edits.size()); i < edits.size(); ++i)
       text += "  edit " + edits[i] + "\n";
     const auto& faults = faults_.faults();
@@ -454,6 +467,7 @@ class Run {
   std::unique_ptr<Logbook> logbook_;
   std::optional<Applications> applications_;
   std::optional<Everything> everything_;
+  std::optional<Team> team_;
   std::size_t undecided_ = 0;
 };
 

@@ -34,13 +34,18 @@ TEST_CASE("cluster status: the document of `ringhold status --json`") {
       cluster_status_json(status) ==
       R"({"cluster":"cc","epoch":7,"generation":2,"authority":"a","shards":[)"
       R"({"name":"a","share":0.25,"slots":4096,"keys":10,"bytes":2000,"ops":1.5,"hits":90,"misses":10,"expired":5,"evicted":2,"weight":3,)"
-      R"("replicas":[{"addr":"127.0.0.1:9501","role":"leader","state":"up","term":3,"lag":0,"lag_bytes":0,"differs":false,"differences":0}],)"
+      R"("replicas":[{"addr":"127.0.0.1:9501","role":"leader","state":"up","term":3,"lag":0,"lag_bytes":0,"differs":false,"differences":0,)"
+      R"("machine":"","zone":"","draining":false,"disk_free_bytes":null,"disk_size_bytes":null}],)"
       R"("last_failover":{"ago_ms":60000,"took_ms":410},"time_ahead_ms":3600000,"release_level":2,"max_bytes":4000,)"
-      R"("databases":[{"database":"3","keys":4,"bytes":800},{"database":"one-redis","keys":1,"bytes":100}],"backup_age_ms":null},)"
+      R"("databases":[{"database":"3","keys":4,"bytes":800},{"database":"one-redis","keys":1,"bytes":100}],"backup_age_ms":null,)"
+      R"("leaves":false,"unlisted_replicas":null},)"
       R"({"name":"b","share":0.75,"slots":12288,"keys":null,"bytes":null,"ops":null,"hits":null,"misses":null,"expired":null,)"
-      R"("evicted":null,"weight":1,"replicas":[],"last_failover":null,"time_ahead_ms":0,"release_level":1,"max_bytes":null,"databases":[],"backup_age_ms":null}],)"
+      R"("evicted":null,"weight":1,"replicas":[],"last_failover":null,"time_ahead_ms":0,"release_level":1,"max_bytes":null,"databases":[],"backup_age_ms":null,)"
+      R"("leaves":false,"unlisted_replicas":null}],)"
       R"("total":{"keys":10,"bytes":2000,"ops":1.5,"without":["b"]},)"
-      R"("migration":null,"left":[],"given_up":[],"pending":null,"backup":{"age_ms":null,"follows":false},"job":null})");
+      R"("migration":null,"left":[],"given_up":[],"pending":null,"backup":{"age_ms":null,"follows":false},"job":null,)"
+      R"("revision":null,"behind":null,"warnings":[{"kind":"time","text":"the expiry time of shard a is ahead of the clock"},)"
+      R"({"kind":"replicas","text":"shard b has fewer replicas than the 1 of others"}]})");
 }
 
 TEST_CASE("cluster status: what moves, and why it does not") {
@@ -88,8 +93,8 @@ TEST_CASE("cluster status: a job that has failed at one shard is shown as failed
                    {.name = "b", .job = JobStatus{"import x", "loading", ""}},
                    {.name = "c", .job = JobStatus{"import x", "loading", "too large"}},
                    {.name = "d", .job = JobStatus{"import x", "loading", ""}}};
-  CHECK(cluster_status_json(status).ends_with(
-      R"("job":{"title":"import x","phase":"loading","error":"too large"}})"));
+  CHECK(cluster_status_json(status).find(
+            R"("job":{"title":"import x","phase":"loading","error":"too large"})") != std::string::npos);
 }
 
 }  // namespace

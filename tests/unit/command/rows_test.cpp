@@ -176,7 +176,8 @@ TEST_CASE(
                      "set_parameters", "shutdown",         "archive|ack",      "archive|info",
                      "archive|log",    "archive|read",     "archive|snapshot", "archive|topology",
                      "load|begin",     "load|clear",       "load|digest",      "load|end",
-                     "load|finish",    "load|scan",        "load|status",      "load|step"});
+                     "load|finish",    "load|scan",        "load|status",      "load|step",
+                     "cluster|drain",  "cluster|undrain"});
   CHECK(open == std::set<std::string_view>{"auth", "hello", "quit", "ready", "reset"});
 }
 

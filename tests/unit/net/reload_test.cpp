@@ -237,5 +237,17 @@ TEST_CASE("reload: a replaced CA holds for new connections, sessions from before
   const auto after = r.connect();
   CHECK_FALSE(after->connected);
   CHECK(after->why.find("signed by a CA that --ca does not list") != std::string::npos);
+  CHECK(r.run_until([&] { return before->closed; }));
+}
+
+TEST_CASE("reload: a further CA closes no connection") {
+  Reloading r;
+  r.server->on_peer = [](TestPeer& peer) { peer.send("hello"); };
+  const auto before = r.connect();
+  REQUIRE(r.run_until([&] { return before->received == "hello"; }));
+  const TestAuthority other("other CA");
+  r.write(other.issue({.common_name = "second", .unit = "node"}), r.authority.pem() + other.pem());
+  REQUIRE(r.run_until([&] { return r.reloads > 0; }));
+  CHECK(r.connect()->connected);
   CHECK_FALSE(before->closed);
 }

@@ -196,16 +196,26 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   REQUIRE(read_message(extended(HelloMessage{42, 3, "proxy", {}, {}}, PeerMessage::kHello), hello));
   CHECK(hello.name == "proxy");
   WelcomeMessage welcome;
-  const WelcomeMessage sent{"a", {}, {}, 0, {7, "10.0.0.1:9443", {}, "no log"}};
+  const WelcomeMessage sent{"a", {}, {}, 0, {7, "10.0.0.1:9443", {}, "no log"}, kOwnLevel, "db-1:9443"};
   REQUIRE(read_message(extended(sent, PeerMessage::kWelcome), welcome));
   CHECK(welcome.leadership == sent.leadership);
+  CHECK(welcome.address == "db-1:9443");
   PongMessage pong;
   pong.keys = 5;
   pong.log_level = kOwnLevel;
   pong.transfers.backup_at = 9;  // what appends a field writes all before it
+  const SiteFigures site{"m", "z", true, true, 1, 2, 3, {{"db-2:9443", "10.0.0.2"}}};
+  pong.site = site;
   REQUIRE(read_message(extended(PongMessage(pong), PeerMessage::kPong), pong));
+  CHECK(pong.site == site);
   CHECK(pong.keys == 5);
   CHECK(pong.transfers == TransferFigures{9, false, "", "", ""});
+  TransferMessage transfer;
+  REQUIRE(read_message(extended(TransferMessage{7, "db-2:9443"}, PeerMessage::kTransfer), transfer));
+  CHECK((transfer.term == 7 && transfer.address == "db-2:9443"));
+  DrainMessage drain;
+  REQUIRE(read_message(extended(DrainMessage{false}, PeerMessage::kDrain), drain));
+  CHECK_FALSE(drain.is_draining);
   JoinMessage join;
   CHECK(read_message(extended(JoinMessage{{}, {}, "10.0.0.1:9443"}, PeerMessage::kJoin), join));
   EditMessage edit;

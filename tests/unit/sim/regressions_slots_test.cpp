@@ -337,6 +337,8 @@ TEST_CASE("regression: a shard that was listed at another one's server can be ta
   while (w.topology()->owner(slot_of(key(of_s0))).name != "s0") ++of_s0;
   REQUIRE(w.ask(w.connect(), {"SET", key(of_s0), "v"}) == "+OK\r\n");
   pretend_twins(w, {"10.0.1.99", 9501});
+  w.save();  // the file that has led to this
+  w.sim.run_for(milliseconds(500));
   SUBCASE("taken out") {
     w.listed.pop_back();
   }

@@ -96,7 +96,7 @@ TEST_CASE("topology codec: a payload with a good checksum is still not trusted")
     const auto decoded = decode_topology(seal_topology_payload(payload, kTopologyFormat + 1));
     REQUIRE_FALSE(decoded.ok());
     CHECK(decoded.error().message ==
-          "the topology has format 5, but this version of Ringhold reads only up to 4; "
+          "the topology has format 6, but this version of Ringhold reads only up to 5; "
           "update this server");
   }
 }
@@ -131,6 +131,18 @@ TEST_CASE("topology codec: one value has one encoding; the other byte order is r
   // The format before knew no founders: all shards were caches.
   const std::string before = seal_topology_payload(payload(Archive::Options::LittleEndian(), false), 1);
   CHECK(decode_topology(before).value() == topology);
+}
+
+TEST_CASE("topology codec: format 5 is format 4 and the revision, and is written only with one") {
+  FakeRng rng;
+  Topology topology = found_topology({sample().specs()}, rng, /*has_databases=*/true);
+  const std::string fourth = encode_topology(topology);
+  REQUIRE(fourth.starts_with("RHTP\4"));
+  const std::string fifth =
+      seal_topology_payload(fourth.substr(kHeaderBytes) + std::string("\7\1\0\0\0\0\0\0", 8), 5);
+  topology.revision = 263;
+  CHECK(encode_topology(topology) == fifth);
+  CHECK(decode_topology(fifth).value() == topology);
 }
 
 struct Breakage {

@@ -1,0 +1,96 @@
+{{- $name := include "ringhold.name" . }}
+{{- $replicas := int (include "ringhold.replicas" .) }}
+{{- $values := .Values.dataServer }}
+# Gives each pod a name. Replicas must find each other before they are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "ringhold.metadata" (list . "data" "data") | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    {{- include "ringhold.selector" (list . "data") | nindent 4 }}
+  ports:
+    - {name: resp, port: 9443}
+{{- range $number := until (int .Values.shards) }}
+{{- $shard := printf "s%d" $number }}
+{{- $selector := printf "%s\nringhold/shard: %s" (include "ringhold.selector" (list $ "data")) $shard }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "ringhold.metadata" (list $ "data" $shard) | nindent 2 }}
+spec:
+  serviceName: {{ $name }}-data
+  replicas: {{ $replicas }}
+  # No replica is ready before a majority runs.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels:
+      {{- $selector | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- $selector | nindent 8 }}
+      annotations: {{ toJson $values.podAnnotations }}
+    spec:
+      {{- include "ringhold.pod" $ | nindent 6 }}
+      {{- include "ringhold.placement" $values | indent 6 }}
+      {{- include "ringhold.spread" (list $ $selector) | nindent 6 }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
+      volumes:
+        {{- include "ringhold.certs" (list $ "server") | nindent 8 }}
+      containers:
+        - name: dataserver
+          {{- include "ringhold.container" $ | nindent 10 }}
+          command: [ringhold-dataserver]
+          args:
+            - --name={{ $shard }}
+            - "--addr={{ $.Values.listenOn }}:9443"
+            - "--health-addr={{ $.Values.listenOn }}:9441"
+            - --advertise=$(POD).{{ include "ringhold.dataDomain" $ }}:9443
+            - --machine=$(NODE)
+            - --zone
+            - $(ZONE)
+            - {{ ternary "--backup=/ringhold/data/backup.rh" "--data-dir=/ringhold/data/replica" $.Values.cache }}
+            {{- include "ringhold.args" $values.extraArgs | indent 12 }}
+          env:
+            - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            # Empty where Kubernetes does not copy the label from the node: then each node counts as a zone.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            - {name: RINGHOLD_ADDR, value: "localhost:9443"}
+          ports:
+            - {name: resp, containerPort: 9443}
+            - {name: health, containerPort: 9441}
+          {{- include "ringhold.probes" $ | nindent 10 }}
+          resources: {{ toJson $values.resources }}
+          volumeMounts:
+            - {name: certs, mountPath: /ringhold/certs, readOnly: true}
+            - {name: data, mountPath: /ringhold/data}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote $values.storage.size }}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  {{- include "ringhold.metadata" (list $ "data" $shard) | nindent 2 }}
+spec:
+  # A shard of one or two replicas is down meanwhile. With 0, no node could ever be drained.
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      {{- $selector | nindent 6 }}
+{{- end }}

@@ -1,0 +1,137 @@
+# docs/kubernetes.md is the manual of this chart.
+
+# Change these two, and `helm upgrade` resizes the running cluster.
+shards: 3
+replicas: 3
+
+# Caches have one pod per shard, whatever `replicas` says. They evict keys when they are full, and lose the latest writes
+# when they are killed. This cannot be changed after the install.
+cache: false
+
+# The "revision" of servers.json; by default the time of the upgrade. For tools that compare rendered manifests, set a number,
+# and raise it with each change of `shards` or `replicas`.
+revision: null
+
+# Built from the repository's Dockerfile.
+image:
+  repository: ringhold
+  tag: latest
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+clusterDomain: cluster.local
+# "[::]" where pods have IPv6 addresses.
+listenOn: 0.0.0.0
+
+dataServer:
+  # Keys may take 5/8 of the memory limit, less 128 MB. In production, request as much as the limit, and one core.
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 1Gi}
+  storage:
+    size: 8Gi
+    # Empty: the default class.
+    className: ""
+  # Further flags of ringhold-dataserver, such as [--eviction, volatile].
+  extraArgs: []
+  # A cache writes its backup when it stops.
+  terminationGracePeriodSeconds: 600
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+proxy:
+  count: 2
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 1Gi}
+  # Further flags of ringhold-proxy, such as [--deadline, 5s].
+  extraArgs: []
+  # A proxy that is stopped serves for this long, until the Service has dropped it on every node.
+  stopDelaySeconds: 5
+  # HOST:PORT that cluster-aware clients are sent to. Empty: the Service's name inside Kubernetes.
+  advertise: ""
+  service:
+    type: ClusterIP
+    annotations: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+# How strictly the replicas of a shard, and the proxies, are spread. With `required`, a pod waits rather than joins the
+# others, and needs a node that has the label topology.kubernetes.io/zone.
+spread:
+  nodes: required
+  zones: preferred
+
+tls:
+  # chart: a Job makes a CA and the certificates. cert-manager: it issues them. secrets: they exist already.
+  source: chart
+  # Further names and addresses under which clients reach the proxies.
+  extraHosts: []
+  certManager:
+    # An issuer that fills in ca.crt and keeps the subject's OU. Empty: the chart creates a CA.
+    issuerRef: {}
+  # With the source `secrets`. Each has tls.crt, tls.key and ca.crt.
+  secrets:
+    server: ""
+    client: ""
+    admin: ""
+
+# A Secret whose key `passwords` has lines user:role:password. Clients of the proxies then need no certificate.
+passwordSecret: ""
+
+networkPolicy:
+  # Only pods of this release may connect to data servers.
+  enabled: true
+  # Who may connect to proxies, and who may read metrics: lists like `from` in a NetworkPolicy. Empty: everybody.
+  clients: []
+  monitors: []
+
+# For the Prometheus operator.
+monitoring:
+  podMonitor: false
+  alerts: false
+  # The label `job` of all series. Releases that share one Prometheus need different ones.
+  job: ringhold
+  # Those by which your Prometheus selects the two objects.
+  labels: {}
+
+s3:
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  secret: ""
+  # https://HOST[:PORT] of another service than AWS.
+  endpoint: ""
+  region: ""
+
+backup:
+  # s3://BUCKET/PREFIX: every write is archived there.
+  to: ""
+  keep: 7d
+  extraArgs: []
+  # Also those of a restore, which needs the memory of the largest shard.
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+
+restore:
+  # s3://BUCKET/PREFIX: `helm install` fills the new cluster from this archive. Upgrades ignore it.
+  from: ""
+  # Such as [--to, "2026-03-01 14:05:00"].
+  extraArgs: []
+
+# For all pods. Where the platform assigns users, as OpenShift does, set the three numbers to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}

@@ -1,0 +1,103 @@
+#include <doctest/doctest.h>
+#include <fmt/core.h>
+
+#include "cluster/admin/cluster_warnings.h"
+#include "cluster/admin/drain.h"
+
+namespace ringhold {
+namespace {
+
+// Shards a and b, with a replica on each of db-1 to db-3; db-1 leads both.
+ClusterStatus three_machines() {
+  ClusterStatus status;
+  for (const char* name : {"a", "b"}) {
+    ShardStatus& shard = status.shards.emplace_back(ShardStatus{.name = name});
+    for (int number = 1; number <= 3; ++number) {
+      shard.replicas.push_back({.addr = fmt::format("10.0.0.{}:{}", number, status.shards.size()),
+                                .role = number == 1 ? "leader" : "follower",
+                                .state = "up",
+                                .machine = fmt::format("db-{}", number),
+                                .zone = fmt::format("rack-{}", number)});
+    }
+  }
+  return status;
+}
+
+std::string warned(const ClusterStatus& status) {
+  std::string text;
+  for (const ClusterWarning& warning : warnings_of(status))
+    text += fmt::format("{}: {}\n", warning.kind, warning.text);
+  return text;
+}
+
+TEST_CASE("warnings: each trouble has one") {
+  ClusterStatus status = three_machines();
+  std::vector<ReplicaStatus>& replicas = status.shards[1].replicas;
+  CHECK(warned(status).empty());
+  SUBCASE("a majority in one zone") {
+    replicas[2].zone = "rack-1";
+    CHECK(warned(status) ==
+          "zone: zone rack-1 has most replicas of shard b, which cannot survive its loss\n");
+  }
+  SUBCASE("fewer replicas") {
+    replicas.resize(1);
+    CHECK(warned(status) == "replicas: shard b has fewer replicas than the 3 of others\n");
+  }
+  SUBCASE("the leader is down") {
+    replicas[0].state = "down";
+    CHECK(warned(status) ==
+          "shard-down: shard b has no leader\nreplica-down: 10.0.0.1:2 of shard b is down\n");
+  }
+  SUBCASE("a full disk") {
+    replicas[1].disk_size_bytes = 1000;
+    replicas[1].disk_free_bytes = 100;
+    CHECK(warned(status).empty());
+    replicas[1].disk_free_bytes = 99;
+    CHECK(warned(status) == "disk: 10.0.0.2:2 of shard b has only 9% of its disk left\n");
+  }
+  SUBCASE("very many") {
+    replicas[1].differs = true;
+    status.shards.resize(1000, status.shards[1]);
+    CHECK(warnings_of(status).size() == limits::kWarningsMax + 1);
+    CHECK(warned(status).ends_with("more: and 899 more\n"));
+  }
+}
+
+TEST_CASE("drain: a machine, a zone, a host or an address") {
+  const ClusterStatus status = three_machines();
+  for (const char* host : {"DB-2", "rack-2", "10.0.0.2"})
+    CHECK(servers_at(status, host).value() == std::vector<std::string>{"10.0.0.2:1", "10.0.0.2:2"});
+  CHECK(servers_at(status, "10.0.0.2:2").value().size() == 1);
+  CHECK_FALSE(servers_at(status, "10.0.0").ok());
+  CHECK_FALSE(servers_at(status, "").ok());
+}
+
+TEST_CASE("drain: a machine may be stopped only if the others can go on without it") {
+  ClusterStatus status = three_machines();
+  for (ShardStatus& shard : status.shards) shard.replicas[0].is_draining = true;
+  CHECK(why_still_needed(status, "db-1") == "10.0.0.1:1 still leads shard 'a'");
+  for (ShardStatus& shard : status.shards) std::swap(shard.replicas[0].role, shard.replicas[1].role);
+  REQUIRE(why_still_needed(status, "db-1").empty());
+  REQUIRE(check_dispensable(status, "db-1").ok());
+  ReplicaStatus& third = status.shards[1].replicas[2];
+  SUBCASE("another one is down") {
+    third.state = "down";
+  }
+  SUBCASE("or behind") {
+    third.lag_bytes = limits::kTransferLagBytesMax + 1;
+  }
+  SUBCASE("or has no vote") {
+    third.role = "learner";
+  }
+  SUBCASE("or is drained, too") {
+    third.is_draining = true;
+  }
+  SUBCASE("or is on the same machine") {
+    third.machine = "db-1";
+    CHECK_FALSE(check_dispensable(status, "db-1").ok());
+  }
+  CHECK(why_still_needed(status, "db-1").starts_with("shard 'b' needs 2 replicas elsewhere"));
+}
+
+}  // namespace
+}  // namespace ringhold

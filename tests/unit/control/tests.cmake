@@ -1,0 +1,1 @@
+ringhold_unit_test(control LINKS rh_control)
