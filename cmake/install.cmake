@@ -24,6 +24,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/packaging)
 endif()
 install(PROGRAMS certs/make-certs DESTINATION ${share_dir}/certs COMPONENT programs)
 install(PROGRAMS packaging/make-certs DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME ringhold-make-certs COMPONENT programs)
+install(PROGRAMS packaging/setup DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME ringhold-setup COMPONENT programs)
 install(FILES scripts/install.sh DESTINATION ${share_dir}/scripts COMPONENT programs)  # of make-certs
 install(FILES cluster/servers.json cluster/servers.schema.json DESTINATION ${share_dir} COMPONENT programs)
 install(FILES LICENSE README.md CHANGELOG.md ARCHITECTURE.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)

@@ -41,6 +41,24 @@ groups:
           description: Its log says whether it was refilled, and where its old keys are kept. Check that machine's memory, and report the fault.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#a-replica-that-differs
 
+      - alert: RingholdZoneMajority
+        expr: max by (job, shard) (ringhold_shard_zone_majority) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Most replicas of shard {{ $labels.shard }} are in one zone. Without that zone, the shard is down and may lose writes.
+          description: "`ringhold status` names the zone. Replace a replica there by one in another zone."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/machines#machines-and-zones
+
+      - alert: RingholdFewerReplicas
+        expr: max by (job, shard) (ringhold_shard_replicas) < on (job) group_left max by (job) (ringhold_shard_replicas)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Shard {{ $labels.shard }} has only {{ $value }} replicas, and others have more.
+          description: Add replicas to it in servers.json, or finish the replacement that has left another shard with one more.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/replication#add-remove-and-replace-replicas
+
       - alert: RingholdManyFailovers
         expr: max by (job, shard) (increase(ringhold_shard_failovers_total[1h])) > 3
         labels: {severity: warning}
@@ -143,6 +161,15 @@ groups:
           summary: The proxy {{ $labels.instance }} has refused the last edit of its servers.json. The cluster stays as it was.
           description: The dashboard, `ringhold status` and the proxy's log name the line and the reason. Correct the file and save it.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/servers-json#a-file-with-errors-changes-nothing
+
+      - alert: RingholdServersFileBehind
+        expr: ringhold_servers_file_behind == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The servers.json of {{ $labels.instance }} lacks an edit that was made elsewhere.
+          description: "`ringhold status` there shows the difference. Replace the file with what `ringhold cluster show` prints."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/servers-json#several-proxies
 
       - alert: RingholdEditPending
         expr: ringhold_servers_file_pending == 1

@@ -82,6 +82,12 @@ CASES = {
         {f"ringhold_archive_age_seconds{PROXY}": f"{DAY}+60x40", f"ringhold_archive_follows{PROXY}": "0x40"},
     ),
     "RingholdServersFileRefused": ({f"ringhold_servers_file_error{PROXY}": "1x40"}, {f"ringhold_servers_file_error{PROXY}": "0x40"}),
+    "RingholdServersFileBehind": ({f"ringhold_servers_file_behind{PROXY}": "1x40"}, {f"ringhold_servers_file_behind{PROXY}": "0x35 1x5"}),
+    "RingholdZoneMajority": ({f"ringhold_shard_zone_majority{SHARD}": "1x40"}, {f"ringhold_shard_zone_majority{SHARD}": "0x40"}),
+    "RingholdFewerReplicas": (
+        {f"ringhold_shard_replicas{SHARD}": "1x40", 'ringhold_shard_replicas{job="ringhold", instance="p:1", shard="b"}': "3x40"},
+        {f"ringhold_shard_replicas{SHARD}": "3x40", 'ringhold_shard_replicas{job="ringhold", instance="p:1", shard="b"}': "3x35 4x5"},
+    ),
     "RingholdEditPending": ({f"ringhold_servers_file_pending{PROXY}": "1x40"}, {f"ringhold_servers_file_pending{PROXY}": "1x9 0 1x9 0 1x9 0x10"}),
     "RingholdSlotsStuck": ({f"ringhold_slots_to_move{PROXY}": "500x40"}, {f"ringhold_slots_to_move{PROXY}": "5000-100x40"}),
     "RingholdManyErrors": (

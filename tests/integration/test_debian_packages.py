@@ -7,11 +7,13 @@ import re
 import shutil
 import subprocess
 import time
+from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip, case
 from harness.cluster import standalone
 from harness.debian import FreshSystem
+from harness.namespaces import own_network
 from harness.processes import Server, run
 from harness.wait import eventually
 
@@ -19,7 +21,7 @@ ROOT = workspace.ROOT
 BUILD = workspace.BIN.parent
 PACKAGES = ("ringhold-server", "ringhold-tools", "libringhold-dev", "ringhold-dbgsym")
 SETTINGS = ("proxy.toml", "dataserver-a.toml", "servers.json")
-PROGRAMS = ("ringhold", "ringhold-transfer", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs")
+PROGRAMS = ("ringhold", "ringhold-transfer", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs", "ringhold-setup")
 PLAIN = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_CERTS": "", "RINGHOLD_PASSWORD": ""}
 
 
@@ -273,20 +275,10 @@ def backups_are_checked_without_a_server():
 
 
 @case()
-def commands_of_the_documentation():
-    """docs/install.md changes settings with sed: the lines that it means must be there."""
-    folder = workspace.new_folder("etc")
-    shutil.copytree(ROOT / "packaging" / "etc", folder, dirs_exist_ok=True)
-    addresses, another, elsewhere = re.findall(r"^ *(sed .*)$", (ROOT / "docs" / "install.md").read_text(), re.MULTILINE)
-    must("sh", "-c", another.replace("/etc/ringhold", str(folder)), cwd=folder)
-    settings = (folder / "dataserver-b.toml").read_text()
-    for line in ('addr = "127.0.0.1:9445"', 'name = "b"', 'data-dir = "/var/lib/ringhold/b/data"'):
-        assert f"\n{line}\n" in settings, settings
-    must("sh", "-c", elsewhere.replace("/etc/ringhold", str(folder)))
-    assert '\ndata-dir = "/srv/ringhold/b/data"\n' in (folder / "dataserver-b.toml").read_text()
-    must("sh", "-c", addresses.replace("/etc/ringhold", str(folder)), cwd=folder)
-    for name in ("proxy.toml", "dataserver-a.toml", "client.toml"):
-        assert '\naddr = "10.0.0.1:944' in (folder / name).read_text(), name
+def mistakes_in_the_command_for_three_machines():
+    for words, says in ((["a:9444"], "leave out the port"), (["a", "A"], "twice"), ([], "name the machines"), (["--shard=a/b"], "letters")):
+        result = run([ROOT / "packaging" / "setup", *words])
+        assert result.returncode == 2 and says in result.stderr, result
 
 
 # --- Installed by apt, and run by systemd ---
@@ -323,9 +315,53 @@ def from_install_to_purge_on_a_fresh_system():
         purge_keeps_keys_and_certificates(system)
 
 
-def documented(heading):
-    """The first block of shell commands below this heading of docs/install.md."""
-    return re.search(rf"^#+ {heading}\n.*?^```sh\n(.*?)^```", (ROOT / "docs" / "install.md").read_text(), re.MULTILINE | re.DOTALL).group(1)
+@case(timeout=900, full_only=True, variants={"new": False, "from_one": True})
+def three_machines(has_run_alone):
+    """The commands of docs/install.md, on three hosts that have a network of their own."""
+    first, second, third = (system_with_ssh().copy() for _ in range(3))
+    with first.booted("h1"), second.booted("h2"), third.booted("h3"):
+        for system in (first, third) if has_run_alone else ():
+            system.shell("cd /srv\n" + documented("One machine"))
+            eventually(lambda: system.shell("ringhold SET greeting hello"), "one machine serves", 20, 0.2)
+        command = documented("Three machines").strip()
+        assert "Run the command there first" in second.attempt(command).stderr
+        first.shell(command)
+        second.shell(command)
+        if has_run_alone:
+            assert "--set-aside" in third.attempt(command).stderr and third.shell("ringhold GET greeting") == "hello"
+        third.shell(command + " --set-aside" * has_run_alone)
+        eventually(lambda: third.shell("ringhold status --check") and "3 of 3 servers up" in third.shell("ringhold status"), "all is well", 30, 0.5)
+        third.shell(f"seq {KEYS} | sed 's/.*/SET key:& &/' | ringhold" + ("" if has_run_alone else "; ringhold SET greeting hello"))
+        for system in (second, first, third):
+            system.shell(documented("More shards", 1))
+        for system in (first, second, third):
+            eventually(lambda: system.shell("""grep -q '"b"' /etc/ringhold/servers.json && ringhold status --check"""), "each file has b", 30, 0.5)
+            processes = system.shell(f"systemctl show --value --property=MainPID {SERVICES}")
+            system.shell(command)
+            assert system.shell(f"systemctl show --value --property=MainPID {SERVICES}") == processes, "repeated, it restarts nothing"
+            all_keys_are_there(system)
+        assert "may be stopped" in first.shell("cd /etc/ringhold; ringhold --cert certs/admin.crt --key certs/admin.key cluster drain 10.0.0.1")
+        first.shell(f"systemctl stop {SERVICES}")
+        all_keys_are_there(second)
+
+
+@functools.cache
+def system_with_ssh():
+    """With the packages, and root's ssh from each to each. All downloads come before the network is left."""
+    system = FreshSystem("openssh-server")
+    files = [Path(shutil.copy(made()[package], system.root / "srv")) for package in ("ringhold-server", "ringhold-tools")]
+    system.download_dependencies(*files)
+    with system.booted():
+        system.shell("apt install --yes /srv/ringhold-*.deb; mkdir -p ~/.ssh; cd ~/.ssh; ssh-keygen -q -N '' -t ed25519 -f id_ed25519")
+        system.shell("""cd ~/.ssh; cp id_ed25519.pub authorized_keys; echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >known_hosts""")
+    own_network(("h1", "h2", "h3"), lambda name: f"10.0.0.{name[1:]}")
+    return system
+
+
+def documented(heading, number=0):
+    """A block of shell commands below this heading of docs/install.md."""
+    below = (ROOT / "docs" / "install.md").read_text().partition(f"# {heading}\n")[2]
+    return re.findall(r"^```sh\n(.*?)^```", below, re.MULTILINE | re.DOTALL)[number]
 
 
 def our_files(system):
@@ -369,7 +405,7 @@ def one_machine(system):
 
 
 def another_shard_with_its_data_elsewhere(system):
-    system.shell(documented("More data servers on a machine"))
+    system.shell(documented("More shards"))
     system.shell(documented("Data on another disk"))
     assert system.shell("ls /srv/ringhold/b/data/raft") and '"b"' in system.shell("cat /etc/ringhold/servers.json")
     all_keys_are_there(system)

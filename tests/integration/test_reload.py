@@ -4,14 +4,16 @@ import os
 import shutil
 import ssl
 import time
+from pathlib import Path
 
 from harness import certs as certificates
 from harness import workspace
 from harness.case import case
-from harness.cluster import Cluster
+from harness.cluster import Cluster, standalone
 from harness.http import once
 from harness.load import Load
 from harness.refusal import refused
+from harness.replicas import Counting, ReplicatedCluster
 from harness.resp import Connection
 from harness.wait import eventually
 
@@ -53,6 +55,62 @@ def the_end_of_a_certificate_is_told(which):
         node.wait_log(r"server\.crt \(CN=ringhold-server\) expires on 20\d\d-\d\d-\d\d, in (9|10) days")
         renew(mine)
         eventually(lambda: days() > 800, "the new certificate's end", 15)
+
+
+@case(timeout=90)
+def the_ca_is_replaced():
+    """In the three steps of operations.md."""
+    old, new = (certificates.make_certs(workspace.new_folder(name)) for name in ("old", "new"))
+    servers = certificates.CertSet(shutil.copytree(old.folder, workspace.new_folder("servers"), dirs_exist_ok=True))
+    new_ca = Path(new.ca).read_text()
+    both = Path(old.ca).read_text() + new_ca
+
+    def hand_out(files):
+        marks = {node: node.log_size() for node in (cluster.proxy, *cluster.servers.values())}
+        for name, text in files.items():
+            (servers.folder / name).write_text(text)
+        for node, mark in marks.items():
+            node.wait_log("certificates reloaded", mark)
+
+    with ReplicatedCluster(certs=servers) as cluster:
+        for path in (old.ca, new.ca):
+            Path(path).write_text(both)
+        hand_out({"ca.crt": both})
+        cluster.proxy.certs = new
+        with Counting(cluster.proxy) as load, Connection(cluster.proxy.port, old.context()) as forgotten:
+            hand_out({name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
+            assert forgotten.command("PING") == "PONG"
+            hand_out({"ca.crt": new_ca})
+            assert forgotten.closed_within(5) and "no longer trusted" in cluster.proxy.log()
+            load.flows()
+        load.check(cluster.proxy)
+
+
+@case()
+def passwords_as_kubernetes_mounts_them():
+    """Readable by the group, behind a link that is swapped."""
+    folder = workspace.new_folder("secret")
+
+    def mount(name, text):
+        (folder / name).mkdir()
+        (folder / name / "passwords").write_text(text)
+        (folder / name / "passwords").chmod(0o640)
+        (folder / "..data_tmp").symlink_to(name)
+        (folder / "..data_tmp").rename(folder / "..data")
+
+    def logs_in(password):
+        with server.connect(None) as connection:
+            return connection.command("AUTH", "shop", password) == "OK"
+
+    mount("first", "shop:client:one\n")
+    (folder / "passwords").symlink_to("..data/passwords")
+    with standalone("--client-auth", "optional", "--password-file", folder / "passwords") as server:
+        assert logs_in("one")
+        mount("second", "shop:client:two\n")
+        server.wait_log("passwords reloaded")
+        mount("third", "shop\n")
+        server.wait_log("the previous passwords stay in use")
+        assert logs_in("two") and not logs_in("one")
 
 
 def ends_of(node):

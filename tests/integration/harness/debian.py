@@ -1,6 +1,7 @@
-"""A fresh Debian in a folder, made by debootstrap, and its systemd booted in a container that has only a loopback network."""
+"""A fresh Debian in a folder, made by debootstrap, and its systemd booted in a container that has no way out."""
 
 import contextlib
+import copy
 import os
 import platform
 import shutil
@@ -38,7 +39,7 @@ def bootstrap(suite, root, packages=()):
 class FreshSystem:
     """A new installation of this machine's release of Debian, with systemd and man. Its / is the folder `root`."""
 
-    def __init__(self):
+    def __init__(self, *packages):
         release = platform.freedesktop_os_release()
         if os.geteuid() != 0 or release["ID"] != "debian":
             raise Skip("needs root on Debian")
@@ -47,7 +48,14 @@ class FreshSystem:
             raise Skip(f"{' '.join(missing)} not installed (tests/run all installs them, as root)")
         self.root = workspace.new_folder("debian") / "root"
         self.init = None
-        bootstrap(release["VERSION_CODENAME"], self.root, ("systemd", "man-db"))
+        bootstrap(release["VERSION_CODENAME"], self.root, ("systemd", "man-db", *packages))
+
+    def copy(self):
+        """Precondition: it is not booted."""
+        other = copy.copy(self)
+        other.root = workspace.new_folder("debian") / "root"
+        assert run(["cp", "--archive", self.root, other.root], 120).returncode == 0
+        return other
 
     def download_dependencies(self, *files):
         """Into apt's cache, because the booted system has no network. `files` are packages below `root`."""
@@ -57,11 +65,12 @@ class FreshSystem:
             assert result.returncode == 0, f"apt-get {words[0]}: {result.stdout[-2000:]}{result.stderr}"
 
     @contextlib.contextmanager
-    def booted(self):
-        """Shut down in order at the end. Its mounts are in its own namespace, and go with it."""
+    def booted(self, host=None):
+        """Shut down in order at the end. Its mounts are in its own namespace, and go with it. `host`: one of own_network()."""
         console = self.root.with_name("console.log")
         command = ["systemd-nspawn", "--boot", "--directory", self.root, "--machine", self.root.parent.name.replace("_", "0")]
-        command += ["--private-network", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only"]
+        command += [f"--network-namespace-path=/run/netns/{host}" if host else "--private-network"]
+        command += ["--register=no", "--keep-unit", "--link-journal=no", "--console=read-only"]
         with own_control_groups("name=systemd", "") as groups, open(console, "wb") as log:
             process = subprocess.Popen([*joining(groups.values()), *command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             try:

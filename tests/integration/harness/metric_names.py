@@ -77,6 +77,8 @@ ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_archive_age_s
 PROXY = {
     "ringhold_shard_up": ("gauge", {"shard"}),
     "ringhold_shard_slots": ("gauge", {"shard"}),
+    "ringhold_shard_replicas": ("gauge", {"shard"}),
+    "ringhold_shard_zone_majority": ("gauge", {"shard"}),
     "ringhold_slots_to_move": ("gauge", set()),
     "ringhold_shard_keys": ("gauge", {"shard"}),
     "ringhold_shard_store_bytes": ("gauge", {"shard"}),
@@ -98,6 +100,7 @@ PROXY = {
     "ringhold_upstream_uncertain_writes_total": ("counter", set()),
     "ringhold_servers_file_error": ("gauge", set()),
     "ringhold_servers_file_pending": ("gauge", set()),
+    "ringhold_servers_file_behind": ("gauge", set()),
 }
 
 

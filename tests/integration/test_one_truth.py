@@ -1,0 +1,122 @@
+"""Several proxies, each with a servers.json of its own; revisions; and a cluster that has lost its authority."""
+
+import contextlib
+import json
+import shutil
+
+from harness import workspace
+from harness.case import case
+from harness.cluster import Cluster, key_slot, proxy
+from harness.replicas import ReplicatedCluster
+from harness.scraping import scrape
+from harness.wait import eventually, holds_for
+
+
+@contextlib.contextmanager
+def second_proxy(cluster):
+    """The cluster as seen from another machine, which has a copy of the file."""
+    there = Cluster(0)
+    shutil.copy(cluster.servers_file, there.servers_file)
+    there.proxy.start()
+    there.wait_serving()
+    yield there
+    there.proxy.stop()
+
+
+def admin(cluster, *words, **options):
+    return cluster.proxy.ringhold("cluster", *words, who="admin", **options)
+
+
+def weights(cluster):
+    return {shard["name"]: shard["weight"] for shard in cluster.status()["shards"] if not shard["leaves"]}
+
+
+def refusal(cluster):
+    return eventually(lambda: cluster.status()["pending"]["error"], "the edit is refused", 10, 0.1)
+
+
+@case()
+def an_old_file_does_not_remove_a_shard():
+    with Cluster(1, spare=1) as cluster, second_proxy(cluster) as there:
+        assert admin(cluster, "add", "b", f"127.0.0.1:{cluster['b'].port}", "--wait").returncode == 0
+        eventually(lambda: '"b"' in there.servers_file.read_text(), "the other proxy updates its file")
+        assert there.status()["behind"] is None
+        # An editor that was opened before.
+        there.write(cluster.entries("a", a=2))
+        assert "would undo what was changed elsewhere: - b" in refusal(there)
+        check = there.proxy.ringhold("status", "--check")
+        assert check.returncode == 1 and "it is behind" in check.stdout, check
+        assert scrape(there.proxy).value("ringhold_servers_file_behind") == 1
+        assert "not applied" in admin(there, "remove", "a").stderr and admin(there, "apply").returncode == 1
+        there.proxy.kill()
+        there.proxy.start()
+        there.wait_serving()
+        assert admin(there, "apply").returncode == 1 and weights(cluster) == {"a": 1, "b": 1}
+        # The way out.
+        file = json.loads(admin(there, "show").stdout)
+        file["servers"][0]["weight"] = 2
+        there.write(json.dumps(file))
+        eventually(lambda: weights(cluster) == {"a": 2, "b": 1}, "the edit is applied")
+
+
+@case()
+def revisions():
+    with Cluster(2) as cluster:
+
+        def file(revision, **weights):
+            return json.dumps({"revision": revision, "servers": cluster.entries("a", "b", **weights)})
+
+        cluster.write(file(5, b=2))
+        eventually(lambda: cluster.status()["revision"] == 5, "the revision is applied")
+        cluster.write(file(5, b=3))
+        assert "that revision with other content" in refusal(cluster)
+        cluster.proxy.stop()
+        cluster.write(file(7, b=4))
+        # As in a folder that cannot be written.
+        cluster.servers_file.with_name("servers.json.new").mkdir()
+        cluster.proxy.start()
+        eventually(lambda: weights(cluster) == {"a": 1, "b": 4}, "a higher revision is applied at the start")
+        assert admin(cluster, "apply", "-", "--wait", input=file(9, b=5)).returncode == 0 and weights(cluster)["b"] == 5
+        assert json.loads(cluster.servers_file.read_text())["revision"] == 7 and "(revision 9)" in cluster.status()["behind"]["note"]
+        cluster.write(file(8, b=6))
+        assert "give it revision 10" in refusal(cluster)
+        assert admin(cluster, "apply").returncode == 1 and admin(cluster, "apply", "-", input=file(8, b=6)).returncode == 1
+        assert weights(cluster)["b"] == 5
+
+
+@case(timeout=90, full_only=True)
+def a_command_keeps_an_edit_that_waits():
+    with ReplicatedCluster(1, 2, spare_shards=1) as cluster:
+        cluster["a1"].stop()
+        cluster.write(cluster.entries("a1", "b1", b=3))
+        assert admin(cluster, "add", "c", cluster.address("c1")).returncode == 0
+        cluster["a1"].start()
+        eventually(lambda: weights(cluster) == {"a": 1, "b": 3, "c": 1}, "both edits are applied", 20, 0.1)
+
+
+@case(timeout=90)
+def the_authority_is_lost_for_good():
+    with ReplicatedCluster(1, 3) as cluster:
+        pairs = cluster.fill(300)
+        with cluster["b1"].connect() as connection:
+            slots = [range(first, last + 1) for first, last, owner, *_ in connection.command("CLUSTER", "SLOTS") if owner[1] == cluster["a1"].port]
+        kept = {key: value for key, value in pairs.items() if not any(key_slot(key) in some for some in slots)}
+        eventually(lambda: cluster.status()["total"]["keys"] == len(pairs), "the proxy has heard of all keys", 10, 0.1)
+        cluster["a1"].kill()
+        count = cluster.slots()["a"]
+        eventually(lambda: f"it had {len(pairs) - len(kept)} keys" in admin(cluster, "forget", "a").stderr, "it says what is lost")
+        assert "try again" in admin(cluster, "forget", "a", count).stderr
+        eventually(lambda: admin(cluster, "forget", "a", count).returncode == 0, "it is forgotten", 20, 0.5)
+        cluster.wait_shards("bc")
+        with cluster.proxy.redis() as client:
+            assert dict(zip(pairs, client.mget(list(pairs)))) == {**dict.fromkeys(pairs), **kept}
+            client.mset(dict.fromkeys(pairs, "later"))
+            # It comes back after all, and a proxy with an old file meets it.
+            cluster["a1"].start()
+            old = workspace.new_folder("old") / "servers.json"
+            old.write_text(json.dumps({"servers": cluster.entries("a1", "b1", "c1")}))
+            with proxy(old).start().redis() as other:
+                eventually(lambda: set(other.mget(list(pairs))) == {"later"}, "that proxy has the new topology")
+            holds_for(lambda: set(cluster.slots()) == {"b", "c"}, "it stays forgotten", 1)
+            assert admin(cluster, "remove", "c", "--wait").returncode == 0
+            assert set(client.mget(list(pairs))) == {"later"}
