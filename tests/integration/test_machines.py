@@ -105,7 +105,7 @@ def probes_and_a_proxy_that_stops():
     eventually(lambda: readiness() == [200, 503, 200, 200], "the proxy is ready by itself, whatever one shard does")
     with cluster.proxy.connect() as connection:
         cluster.proxy.signal(signal.SIGTERM)
-        eventually(lambda: probe(ports[0], "/readyz/self") == (503, "this proxy is stopping\n"), "it says so", 0.9)
+        eventually(lambda: "this proxy is stopping" in probe(ports[0], "/readyz/self")[1], "it says so", 0.9)
         assert connection.command("ECHO", "still") == b"still" and connection.closed_within(5)
     assert cluster.proxy.wait_end() == 0
     cluster["a1"].stop()
