@@ -26,6 +26,17 @@ std::string databases_at(const Topology& topology, const Shard& shard) {
   return names.empty() ? "" : fmt::format(" and the databases {}", fmt::join(names, ", "));
 }
 
+// A copy of what CLUSTER SHOW printed may lack edits that were made at this very proxy, unlike its own file.
+std::string why_outdated(const Topology& running, const ServersFile& copy) {
+  if (copy.revision || !copy.epoch || *copy.epoch >= running.edited_at().epoch.value) return {};
+  const std::vector<std::string> difference = describe_difference(running.specs(), copy.servers);
+  if (difference.empty()) return {};
+  return fmt::format(
+      "the cluster was edited after this file's epoch {}, and the file would make: {}; make your edit in "
+      "what `ringhold cluster show` prints",
+      *copy.epoch, fmt::join(difference, ", "));
+}
+
 }  // namespace
 
 void Control::change(const ClusterChange& change, ChangeDone done) {
@@ -75,6 +86,8 @@ void Control::apply(const std::string& text, ChangeDone done) {
   Result<ServersFile> file = parse_servers_file(text);
   if (!file) return done(file.error());
   if (std::string why = why_revision_refused(*topology_.current(), *file); !why.empty())
+    return done(Error{std::move(why)});
+  if (std::string why = why_outdated(*topology_.current(), *file); !why.empty())
     return done(Error{std::move(why)});
   if (file_.is_saving()) return done(Error{kChangeInProgress});
   file_.read_if_new();

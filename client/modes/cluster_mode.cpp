@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <iterator>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -85,6 +86,23 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
   return {};
 }
 
+// An address that the topology has and the long form `file` lacks, because another edit has won; else empty.
+std::string kept_against(const Json& file, const Json& status) {
+  std::set<std::string> listed;
+  for (const Json& shard : list_of(file, "servers")) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      const Result<Address> address = parse_address(replica.is_string() ? replica.get<std::string>() : "");
+      if (address) listed.insert(address->text());
+    }
+  }
+  for (const Json& shard : list_of(status, "shards")) {
+    for (const Json& replica : list_of(shard, "replicas")) {
+      if (!listed.empty() && !listed.contains(text_of(replica, "addr"))) return text_of(replica, "addr");
+    }
+  }
+  return {};
+}
+
 // Asks the proxy that took the change for as long as that one lives: behind the same address may be others.
 Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
@@ -102,9 +120,10 @@ Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& conn
 }
 
 // Until the file is in force, what is waited for is over, and the proxy has had the time to hear how many
-// keys each shard has now. `revision`: that of the file; 0 if it has none.
+// keys each shard has now. `file`: what was applied; null for other commands.
 int wait_for_change(const Session& session, std::unique_ptr<Connection> connection, ClusterWait wait,
-                    double revision) {
+                    const Json& file) {
+  const double revision = number_of(file, "revision").value_or(0);
   catch_interrupts();
   StandLine line;
   double all = 0;
@@ -126,7 +145,11 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
     const std::string needed = removed_but_needed(status, wait == ClusterWait::kRemoved);
     const bool is_over = needed.empty() && (left == 0 || wait == ClusterWait::kRemoved);
     calm_looks = is_over && (has_revision || pending.is_null()) ? calm_looks + 1 : 0;
-    if (calm_looks > 1 && looks > 1) return kExitOk;
+    if (calm_looks > 1 && looks > 1) {
+      const std::string kept = wait == ClusterWait::kRemoved ? kept_against(file, status) : "";
+      return kept.empty() ? kExitOk
+                          : report(Error{fmt::format("another edit has kept {}: do not stop it", kept)});
+    }
     const std::string why = why_waiting(status);
     line.say(left > 0 ? fmt::format("{} {} of {} slots have yet to move", bar(left, all), count_text(left),
                                     count_text(all))
@@ -174,12 +197,12 @@ bool is_about_cluster(const std::vector<std::string>& words) {
 
 int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait) {
   const bool plans = equals_ignore_case(words[1], "plan");
-  double revision = 0;
+  Json file;
   if ((plans || equals_ignore_case(words[1], "apply")) && words.size() == 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
     words[2] = std::move(*text);
-    revision = number_of(parse_document(words[2]), "revision").value_or(0);
+    file = parse_document(words[2]);
   }
   auto connection = Connection::open(session.tls, session.connection);
   if (!connection) return report(connection.error());
@@ -194,7 +217,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   }
   if (equals_ignore_case(words[1], "show")) return print(reply->text) ? kExitOk : kExitFailed;
   if (wait != ClusterWait::kNone) {
-    if (const int code = wait_for_change(session, std::move(*connection), wait, revision); code != kExitOk)
+    if (const int code = wait_for_change(session, std::move(*connection), wait, file); code != kExitOk)
       return code;
   }
   return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;

@@ -63,9 +63,10 @@ std::string why_still_needed(const ClusterStatus& status, std::string_view host)
     const auto stays = [&](const ReplicaStatus& one) {
       return !is_there(one) && !one.is_draining && one.is_fit_to_lead();
     };
-    if (count_replicas(shard, is_there) == 0) continue;
+    // One that is no longer listed still votes, and may be anywhere.
     if (shard.unlisted_replicas > 0U)
       return fmt::format("the replicas of shard '{}' are being changed", shard.name);
+    if (count_replicas(shard, is_there) == 0) continue;
     if (count_replicas(shard, stays) < majority_of(shard)) {
       return fmt::format(
           "shard '{}' needs {} replicas elsewhere that are up, have caught up and are not drained, and has "

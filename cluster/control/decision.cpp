@@ -93,9 +93,8 @@ std::optional<Answer> why_not_decided(const Decider& decider, const EditMessage&
     return Answer{EditStatus::kNotAuthority, fmt::format("shard '{}' decides the topology, not {}", authority,
                                                          decider.self.address.text())};
   }
-  // Topologies that only settled hand-overs are not conflicting edits, and a higher revision replaces any.
-  const bool is_outdated = edit.expected < current.edited_at() && next.revision == current.revision;
-  if (is_outdated || edit.expected > current.version) {
+  // Topologies that only settled hand-overs are not conflicting edits.
+  if (edit.expected < current.edited_at() || edit.expected > current.version) {
     return Answer{EditStatus::kConflict,
                   fmt::format("the topology has changed to {}, but the edit was made for {}",
                               current.version.text(), edit.expected.text())};

@@ -34,16 +34,18 @@ void Reconciler::tell_basis_of_wanted() {
 bool Reconciler::is_wanted_an_edit() {
   const ServersFile& file = wanted_->file;
   const bool is_at_start = wanted_->origin == Origin::kStart;
-  if (file.revision > topology_->revision && !(is_at_start && broken(Bug::kRevisionIgnoredAtStart)))
-    return true;
+  const bool is_higher = file.revision > topology_->revision;
+  // A command raises the revision by itself: nobody has chosen to replace other edits.
+  const bool may_replace = file.revision && wanted_->origin != Origin::kCommand;
+  const auto undone = may_replace ? std::vector<std::string>() : basis_.undone_by(file);
+  if (is_higher && undone.empty() && !(is_at_start && broken(Bug::kRevisionIgnoredAtStart))) return true;
   if (!differs_from_topology(file)) {
     settle("");
   } else if (is_at_start) {
     settle_difference_at_start();
   } else if (std::string why = why_revision_refused(*topology_, file); !why.empty()) {
     settle(std::move(why));
-  } else if (const auto undone = file.revision ? std::vector<std::string>() : basis_.undone_by(file);
-             !undone.empty()) {
+  } else if (!undone.empty()) {
     settle(
         fmt::format("it was behind the running topology {} when it was edited, and would undo what was "
                     "changed elsewhere: "

@@ -271,11 +271,17 @@ bool PeerSession::is_meant(std::string_view shard) const {
 // A command over several keys is refused as a whole, although this shard may still own some of their slots:
 // later commands of its client that were sent by the same topology must not overtake it there.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
-  if (bounced_.contains(message.client)) return false;
-  if (placement_.owned_since(call, message.version)) return true;
+  const bool is_bounced = bounced_.contains(message.client);
+  if (!is_bounced && placement_.owned_since(call, message.version)) return true;
   // If a slot is being handed over, a newer topology will show the outcome.
   const bool gets_newer_topology =
       message.version < placement_.topology().version() || placement_.is_handing_over();
+  // The hand-over has ended without one. On a new link, the sender repeats the client's commands in order.
+  if (is_bounced && !gets_newer_topology && !is_finishing_) {
+    world_.scheduler.defer(peer_.guard.wrap([this] {
+      if (peer_.is_open()) finish();
+    }));
+  }
   // The sender of a held message may have that topology already.
   if (gets_newer_topology && message.version >= sent_version_) bounced_.insert(message.client);
   return false;

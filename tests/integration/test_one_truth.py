@@ -3,6 +3,7 @@
 import contextlib
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import workspace
 from harness.case import case
@@ -38,7 +39,9 @@ def refusal(cluster):
 @case()
 def an_old_file_does_not_remove_a_shard():
     with Cluster(1, spare=1) as cluster, second_proxy(cluster) as there:
+        shown = admin(cluster, "show").stdout
         assert admin(cluster, "add", "b", f"127.0.0.1:{cluster['b'].port}", "--wait").returncode == 0
+        assert "the file would make: - b" in admin(cluster, "apply", "-", input=shown).stderr
         eventually(lambda: '"b"' in there.servers_file.read_text(), "the other proxy updates its file")
         assert there.status()["behind"] is None
         # An editor that was opened before.
@@ -92,6 +95,34 @@ def a_command_keeps_an_edit_that_waits():
         assert admin(cluster, "add", "c", cluster.address("c1")).returncode == 0
         cluster["a1"].start()
         eventually(lambda: weights(cluster) == {"a": 1, "b": 3, "c": 1}, "both edits are applied", 20, 0.1)
+
+
+@case(timeout=90)
+def another_edit_wins_while_one_waits():
+    """So the servers that this one removes must not be stopped."""
+    with Cluster(2) as cluster, ThreadPoolExecutor() as pool:
+        assert admin(cluster, "pause").returncode == 0
+        removal = pool.submit(admin, cluster, "apply", "-", "--wait-removed", input=json.dumps({"revision": 1, "servers": cluster.entries("a")}))
+        eventually(lambda: "b" not in weights(cluster), "b is leaving")
+        cluster.write(json.dumps({"revision": 2, "servers": cluster.entries("a", "b")}))
+        assert removal.result().returncode == 1 and f"has kept 127.0.0.1:{cluster['b'].port}" in removal.result().stderr
+
+
+@case(timeout=90, full_only=True)
+def commands_at_two_proxies_with_revisions():
+    """Both wait for the authority. The one with the higher revision must not undo the other."""
+    with ReplicatedCluster(1, 2, spare_shards=3) as cluster:
+        cluster.write(json.dumps({"revision": 1, "servers": cluster.entries("a1", "b1")}))
+        eventually(lambda: cluster.status()["revision"] == 1, "the revision is applied")
+        with second_proxy(cluster) as there:
+            cluster["a1"].stop()
+            for where, shard in ((cluster, "c"), (cluster, "d"), (there, "e")):
+                assert admin(where, "add", shard, cluster.address(f"{shard}1")).returncode == 0
+            cluster.proxy.pause()
+            cluster["a1"].start()
+            eventually(lambda: "e" in weights(there), "the first edit is applied", 20)
+            cluster.proxy.resume()
+            assert "would undo what was changed elsewhere: - e" in refusal(cluster)
 
 
 @case(timeout=90)

@@ -42,7 +42,7 @@ bool are_equal(const ReplyValue& a, const ReplyValue& b, double slack, bool is_t
   if (a.kind == ReplyValue::Kind::kInteger) {
     const auto expected = static_cast<double>(a.integer);
     // Lua has doubles; negative times say that there is none.
-    if (is_through_lua && std::abs(expected) > 0x1p53) return true;
+    if (is_through_lua && std::abs(expected) >= 0x1p53) return true;
     const bool are_times = slack > 0 && a.integer >= 0 && b.integer >= 0;
     return are_times ? std::abs(expected - static_cast<double>(b.integer)) <= slack : a.integer == b.integer;
   }

@@ -273,12 +273,13 @@ class Run {
   }
 
   // A proxy that has crashed does not know any more for what it had asked, and that may have been made since.
+  // It takes that for somebody else's edit, and refuses a file that would undo it.
   void insist() {
     const auto& proxies = cluster_.proxies();
     const bool is_forgotten = std::any_of(proxies.begin(), proxies.end(),
                                           [](const SimProxy& proxy) { return proxy.process->life() > 0; });
-    const bool edits_overlap = plan_.hasty_edits || plan_.has_applications || everything_;
-    if (edits_overlap && is_forgotten && !cluster_.disagreement(editor_.wanted()).empty()) editor_.end();
+    if (plan_.edit_interval_ms > 0 && is_forgotten && !cluster_.disagreement(editor_.wanted()).empty())
+      editor_.end();
   }
 
   // New requests succeed, and leave nothing behind: what is alive in each process is the same after each

@@ -79,6 +79,9 @@ TEST_CASE("drain: a machine may be stopped only if the others can go on without 
   for (ShardStatus& shard : status.shards) std::swap(shard.replicas[0].role, shard.replicas[1].role);
   REQUIRE(why_still_needed(status, "db-1").empty());
   REQUIRE(check_dispensable(status, "db-1").ok());
+  ClusterStatus changing = status;
+  changing.shards.push_back({.name = "c", .unlisted_replicas = 1});
+  CHECK(why_still_needed(changing, "db-1") == "the replicas of shard 'c' are being changed");
   ReplicaStatus& third = status.shards[1].replicas[2];
   SUBCASE("another one is down") {
     third.state = "down";
