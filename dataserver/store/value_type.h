@@ -35,10 +35,7 @@ constexpr ValueTypeRow make_type_row(ValueType type) {
     case ValueType::kList:
       return {.name = "list", .plural = "lists", .can_be_sorted = true};
     case ValueType::kSet:
-      return {.name = "set",
-              .plural = "sets",
-              .is_unordered = true,
-              .can_be_sorted = true};
+      return {.name = "set", .plural = "sets", .is_unordered = true, .can_be_sorted = true};
     case ValueType::kZset:
       return {.name = "zset",
               .plural = "sorted sets",
@@ -46,8 +43,7 @@ constexpr ValueTypeRow make_type_row(ValueType type) {
               .is_unordered = true,
               .can_be_sorted = true};
     case ValueType::kHash:
-      return {
-          .name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true};
+      return {.name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true};
     case ValueType::kStream:
       return {.name = "stream", .plural = "streams", .backup_version = 5, .wakes_on_removal = true};
   }

@@ -7,7 +7,6 @@
 #include <optional>
 
 #include "common/base/text.h"
-#include "common/base/text.h"
 #include "common/formats/aof_manifest.h"
 #include "transfer/files/file_kinds.h"
 #include "transfer/files/input_file.h"
@@ -167,10 +166,10 @@ class FileFinder {
       if (!part || part->first != last->first || (part->second <= last->second && !ends_with_base)) continue;
       const Result<Sample> sample = take_sample(path_in(directory, name));
       if (sample && sample->kind == FileKind::kEmpty) continue;
-      return Error{
-          fmt::format("{} does not name {}, which seems to have later writes: copy the whole directory again, "
-                      "or move that file away to import without it",
-                      manifest.path, path_in(directory, name))};
+      return Error{fmt::format(
+          "{} does not name {}, which seems to have later writes: copy the whole directory again, "
+          "or move that file away to import without it",
+          manifest.path, path_in(directory, name))};
     }
     return {};
   }

@@ -59,11 +59,12 @@ bool only_deletes(const CommandRow& row) {
 }  // namespace
 
 Error cannot_follow(Words words, std::string_view why) {
-  return Error{fmt::format(
-      "the source has executed {}{}{}, which {}. The import cannot get past this write, and the cluster takes "
-      "no writes: give it up with `ringhold import --abort`, and import anew",
-      to_upper(printable(words.front())), words.size() > 1 ? " " : "",
-      words.size() > 1 ? printable(words[1]) : "", why)};
+  return Error{
+      fmt::format("the source has executed {}{}{}, which {}. The import cannot get past this write, and the "
+                  "cluster takes "
+                  "no writes: give it up with `ringhold import --abort`, and import anew",
+                  to_upper(printable(words.front())), words.size() > 1 ? " " : "",
+                  words.size() > 1 ? printable(words[1]) : "", why)};
 }
 
 WriteTranslator::WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped)
