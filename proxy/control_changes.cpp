@@ -16,14 +16,14 @@ namespace {
 
 constexpr const char* kChangeInProgress = "another change is in progress; try again";
 
-// " and the databases 1, 4"; empty if it has none.
+// "; it also has the databases 1, 4"; empty if it has none.
 std::string databases_at(const Topology& topology, const Shard& shard) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < topology.databases.size(); ++i) {
     if (&topology.shards[topology.databases[i]] == &shard)
       names.push_back(name_of(Database{static_cast<std::uint8_t>(i + 1)}));
   }
-  return names.empty() ? "" : fmt::format(" and the databases {}", fmt::join(names, ", "));
+  return names.empty() ? "" : fmt::format("; it also has the databases {}", fmt::join(names, ", "));
 }
 
 // A copy of what CLUSTER SHOW printed may lack edits that were made at this very proxy, unlike its own file.
@@ -139,7 +139,7 @@ void Control::forget(const ClusterChange& change, ChangeDone done) {
       is_lost_authority ? ". If one of its replicas still has its directory, --force-new-group keeps the keys"
                         : "";
   done(Error{
-      fmt::format("shard '{0}' still has {1} slots{2}{3}. Forgetting it loses all their keys for good; to "
+      fmt::format("shard '{0}' still has {1} slots{3}{2}. Forgetting it loses all their keys for good; to "
                   "do that, run CLUSTER FORGET {0} {1}{4}",
                   change.shard, slots, databases_at(topology, *shard), count, rescue)});
 }

@@ -7,7 +7,6 @@
 #include <set>
 
 #include "cluster/topology/topology.h"
-#include "common/base/bug.h"
 #include "common/reactor/draw_id.h"
 
 namespace ringhold {
@@ -275,7 +274,6 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
 
 std::string why_revision_refused(const Topology& current, const ServersFile& file) {
   if (!file.revision || *file.revision > current.revision) return {};
-  if (*file.revision < current.revision && broken(Bug::kLowerRevisionApplied)) return {};
   const std::vector<std::string> difference = describe_difference(current.specs(), file.servers);
   if (difference.empty()) return {};
   return fmt::format(

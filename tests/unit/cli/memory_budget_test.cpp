@@ -7,7 +7,7 @@ namespace {
 
 TEST_CASE("memory budget: the parts fit into the limit, and none is empty") {
   using limits::kMiB;
-  for (std::uint64_t limit = 8 * kMiB; limit < 1024 * 1024 * kMiB; limit += limit / 3) {
+  for (std::uint64_t limit = 8 * kMiB; limit < kMiB * kMiB; limit += limit / 3) {
     for (const ServerKind kind : {ServerKind::kCache, ServerKind::kDurable}) {
       const MemoryBudget budget = memory_budget(kind, limit);
       CHECK((budget.keys_bytes > 0 && budget.buffer_bytes > 0 && budget.script_bytes > 0));

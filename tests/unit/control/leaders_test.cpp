@@ -53,6 +53,7 @@ struct LedShards {
         counts[one.*place] += &one == &shard.replicas[*shard.leader];
     }
     std::vector<int> numbers;
+    numbers.reserve(counts.size());
     for (const auto& item : counts) numbers.push_back(item.second);
     return numbers;
   }
