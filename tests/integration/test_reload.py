@@ -131,7 +131,7 @@ def a_new_authority_is_taken_up():
             certificates.make_certs(mine.folder, "--force")
             eventually(lambda: cluster.proxy.redis().ping(), "clients of the new authority are served", 15, 0.2)
             eventually(lambda: cluster.proxy.redis().dbsize() >= 0, "the shards are reached with the new certificates", 15, 0.2)
-            assert kept.command("GET", "k") == b"v"
+            assert kept.closed_within(5) and cluster.proxy.redis().get("k") == "v"
             old.check_hostname = False
             old.verify_mode = ssl.CERT_NONE
             refused(cluster.proxy, old, "certificate|issuer|verify")
