@@ -12,6 +12,7 @@ from harness.case import SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, proxy
 from harness.load import Load
 from harness.mock_proxy import PAGE, MockProxy
+from harness.replicas import ReplicatedCluster
 from harness.wait import eventually
 
 PHONE, TABLET, DESKTOP = (390, 844), (820, 1100), (1440, 900)
@@ -640,6 +641,17 @@ def real_cluster():
             assert overflow(page) <= 0
             check_clean(page, url)
         load.check()
+
+
+@case(timeout=120)
+def a_replica_that_is_down_is_at_the_top():
+    with ReplicatedCluster() as cluster, Browser(cluster.certs) as page:
+        page.open(page_of(cluster))
+        follower = cluster.followers()[0]
+        follower.kill()
+        address = cluster.address(follower.name)
+        page.wait(f"document.querySelector('#alerts').innerText.includes('{address}')", "the replica is named")
+        assert "most replicas of shard a" in page.text("#alerts") and "disk" in page.text().lower(), page.text()
 
 
 @case(timeout=120)
