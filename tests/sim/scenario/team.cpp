@@ -40,6 +40,9 @@ Team::Team(SimWorld& world, SimCluster& cluster, const Plan& plan, const std::ve
 }
 
 void Team::start() {
+  // The last person opens the file, and goes away for long enough that its proxy updates it.
+  editors_.back() = ServersFile{revisions_.front()};
+  all_are_back_at_ = world_.now() + milliseconds(rng_.between(0, plan_.duration_ms / 2));
   watch();
   edit_later();
 }
@@ -47,7 +50,8 @@ void Team::start() {
 void Team::edit_later() {
   world_.after(milliseconds(rng_.between(1, 2 * plan_.edit_interval_ms)), [this] {
     if (is_over_) return;
-    plan_.team == TeamWork::kRevisions ? publish_revision() : edit_own_file(rng_.below(editors_.size()));
+    const std::size_t people = editors_.size() - (world_.now() < all_are_back_at_ ? 1 : 0);
+    plan_.team == TeamWork::kRevisions ? publish_revision() : edit_own_file(rng_.below(people));
     edit_later();
   });
 }
@@ -75,6 +79,7 @@ void Team::edit_own_file(std::size_t person) {
   const TopologyPtr topology = topology_at(proxy);
   std::string_view source = "the open editor";
   if (topology != nullptr && rng_.one_in(3)) {
+    if (open) take_back(open->servers, topology->specs());
     open = parse_servers_file(file_after_looking(proxy, topology->specs())).value();
     source = "`cluster show`";
   } else if (!open || rng_.one_in(3)) {
@@ -84,6 +89,17 @@ void Team::edit_own_file(std::size_t person) {
   history_.push_back(fmt::format("{:.6f}: at {}, from {} (epoch {}): {}", seconds_of(world_.now()),
                                  proxy.name, source, open->epoch.value_or(0), change(open->servers)));
   files.write(kServersFile, format_servers_file(*open));
+}
+
+// A person's own edit may be under way while he looks, and he may undo that one.
+void Team::take_back(std::vector<ShardSpec> saved, std::vector<ShardSpec> shown) {
+  for (const ShardSpec& spec : saved) {
+    if (find_named(shown, spec.name) == shown.end()) ++removals_[spec.name];
+  }
+  for (const ShardSpec& spec : shown) {
+    const auto own = find_named(saved, spec.name);
+    if (own == saved.end() || own->weight != spec.weight) may_return_.emplace(spec.name, spec.weight);
+  }
 }
 
 void Team::publish_revision() {
@@ -156,7 +172,8 @@ void Team::check_nothing_is_undone(const Topology& topology) {
     }
   }
   for (const ShardSpec& spec : specs) {
-    if (!former_.contains({spec.name, spec.weight})) continue;
+    const std::pair weight{spec.name, spec.weight};
+    if (former_.erase(weight) == 0 || may_return_.erase(weight) > 0) continue;
     world_.violation(fmt::format("topology {} undoes an edit: {} has the weight {} again",
                                  topology.version.text(), spec.name, spec.weight));
   }

@@ -33,6 +33,7 @@ class Team {
  private:
   void edit_later();
   void edit_own_file(std::size_t person);
+  void take_back(std::vector<ShardSpec> saved, std::vector<ShardSpec> shown);
   void publish_revision();
   void deliver(SimProxy& proxy, const ServersFile& file, std::int64_t within_ms);
   // Changes one shard, and says how.
@@ -49,9 +50,11 @@ class Team {
   std::vector<std::optional<ServersFile>> editors_;  // what each person has open
   std::vector<std::vector<ShardSpec>> revisions_;    // by number; 0 is the first file
   std::uint32_t last_weight_ = 1;
-  std::map<std::string, int> removals_;                     // by shard: asked for, and not seen yet
-  std::set<std::pair<std::string, std::uint32_t>> former_;  // shards' weights that were replaced
+  std::map<std::string, int> removals_;                         // by shard: asked for, and not seen yet
+  std::set<std::pair<std::string, std::uint32_t>> former_;      // shards' weights that were replaced
+  std::set<std::pair<std::string, std::uint32_t>> may_return_;  // ... and may come back once: see take_back
   TopologyPtr newest_;
+  MonoTime all_are_back_at_{};
   bool is_over_ = false;
   std::vector<std::string> history_;
 };
