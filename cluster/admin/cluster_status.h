@@ -34,7 +34,7 @@ struct ReplicaStatus {
   std::string zone = {};
   bool is_draining = false;
   bool has_lost_directory = false;
-  // Of the disk with its data; 0 if it keeps none, or that is not known.
+  // The space on the disk that holds its data. Both are 0 if it stores nothing, or has not reported.
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_size_bytes = 0;
 

@@ -35,7 +35,7 @@ struct ThreeSpecs {
   bool lacks_change() const {
     if (running == nullptr) return earlier != nullptr && file != nullptr;
     if (earlier == nullptr) return file == nullptr;
-    // Whoever removes a shard does not care for its details.
+    // A file may remove a shard even if its weight or replicas were changed elsewhere.
     if (file == nullptr) return false;
     const auto lacks = [this](const auto& part_of) {
       return part_of(*earlier) != part_of(*running) && part_of(*file) != part_of(*running);

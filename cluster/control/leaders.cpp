@@ -11,7 +11,7 @@ namespace ringhold::control {
 
 namespace {
 
-// Who is to lead each shard, and how many that makes for each machine and zone.
+// The planned leader of each shard, and the number of leaders on each machine and in each zone.
 class Assignment {
  public:
   explicit Assignment(const std::vector<ShardCandidates>& shards) : shards_(shards), leaders_(shards.size()) {

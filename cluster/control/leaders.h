@@ -46,7 +46,7 @@ class LeaderPlan {
   std::vector<LeaderTransfer> step(MonoTime now, std::vector<ShardCandidates> shards);
 
  private:
-  // Of a replica, since it has come up.
+  // What has happened to one replica since it came up.
   struct Record {
     std::optional<MonoTime> leads_since;
     std::optional<MonoTime> asked_at;  // to take over

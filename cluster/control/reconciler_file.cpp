@@ -95,7 +95,7 @@ std::optional<ServersFile> Reconciler::update_of_file() const {
   if (!file || pending_ || basis_.is_assumed() || !basis_.is_unedited(*file) || behind().empty())
     return std::nullopt;
   ServersFile update = running_file();
-  // Whoever edits a file without one does not expect to raise it.
+  // A file without a revision gets none, or its next edit would be refused for not raising it.
   if (!file->revision) update.revision.reset();
   return update;
 }

@@ -209,7 +209,7 @@ struct SiteFigures {
   std::string zone;     // empty: the machine
   bool is_draining = false;
   bool has_lost_directory = false;
-  // Of the disk with its data; only in answers to numbered pings.
+  // The space on the disk that holds its data. Only answers to numbered pings have these two.
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_size_bytes = 0;
   std::uint64_t unlisted_members = 0;  // of a leader: the members that its topology no longer lists
