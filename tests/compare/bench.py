@@ -1,15 +1,16 @@
 """What all rows share: settings, cores, certificates, programs."""
 
+import copy
 import ssl
 import subprocess
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 import client_tls
 import measure
 from harness import certs as certificates
 from harness import workspace
-from peers import Library
+from peers import Library, Program
 from processes import Failed, pinned_to
 
 HERE = Path(__file__).resolve().parent
@@ -38,7 +39,7 @@ class Bench:
     rounds: int
     quick: bool
     cache: Path
-    redis_benchmark: str
+    redis_benchmark: Program
     before: Path = None  # programs of another build of Ringhold
     connections: int = 50
     checked: dict = field(default_factory=dict)  # system → what it is, once its TLS has been found to be the agreed one
@@ -52,8 +53,13 @@ class Bench:
         said = subprocess.run([workspace.DATASERVER, "--version"], capture_output=True, text=True, check=True).stdout
         self.version = said.split()[-1] if said.split() else ""
 
+    def shortened(self):
+        """The same bench with half of the requests."""
+        short = copy.copy(self)
+        short.counts = replace(self.counts, requests={depth: count // 2 for depth, count in self.counts.requests.items()})
+        return short
+
     def settings(self):
-        said = subprocess.run([self.redis_benchmark, "--version"], capture_output=True, text=True, check=False).stdout.split()
         return {
             "rounds": self.rounds,
             "quick": self.quick,
@@ -64,7 +70,7 @@ class Bench:
             "certificate": "ECDSA P-256, clients verified",
             "server_core": self.server_core,
             "load_core": self.load_core,
-            "load_generator": " ".join(said[:2]),
+            "load_generator": f"redis-benchmark {self.redis_benchmark.version}",
             "counts": asdict(self.counts),
         }
 
@@ -78,13 +84,14 @@ class Bench:
             self._context = self.certs.context("client")
         return self._context
 
-    def tool(self, name):
-        """floor or load, compiled once and again when its source has changed."""
+    def tool(self, name, shared=False):
+        """A program or a shared library of this folder, compiled once and again when its source has changed."""
         if name not in self._tools:
             source, program = HERE / f"{name}.cpp", self.cache / "tools" / name
             if not program.exists() or program.stat().st_mtime < source.stat().st_mtime:
                 program.parent.mkdir(parents=True, exist_ok=True)
-                flags = ["-std=c++20", "-O2", "-Wall", "-Wextra", "-o", program, source, "-lssl", "-lcrypto", "-ljemalloc"]
+                flags = ["-std=c++20", "-O2", "-Wall", "-Wextra", "-o", program, source]
+                flags += ["-shared", "-fPIC"] if shared else ["-lssl", "-lcrypto", "-ljemalloc"]
                 ended = subprocess.run(["c++", *flags], capture_output=True, text=True, check=False)
                 if ended.returncode != 0:
                     raise Failed(f"{name}.cpp does not compile: {ended.stderr.strip().splitlines()[0]}")

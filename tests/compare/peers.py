@@ -1,6 +1,6 @@
-"""Where the other systems come from: Debian's packages, unpacked aside.
+"""Where the other systems come from: Redis and Valkey from conda-forge if micromamba is installed, all else from Debian.
 
-Nothing is installed and no package's script ever runs, so nothing can be started by them either: apt, with folders of its own and an
+Debian's packages are not installed and their scripts never run, so they cannot start anything: apt, with folders of its own and an
 empty list of installed packages, fetches a package with all that it depends on, C library included; `dpkg -x` unpacks that; and the
 unpacked loader runs the program. None of it needs root.
 """
@@ -12,6 +12,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
+CONDA_FORGE = "conda-forge"
+REDIS = "redis-server=8.8"
+VALKEY = "valkey-server=9.1"
 
 
 class Missing(Exception):
@@ -20,17 +23,19 @@ class Missing(Exception):
 
 @dataclass(frozen=True)
 class Peer:
-    package: str
+    package: str  # of Debian; empty if the installed program will do
     program: str
     version: str  # what to look for in the answer to `ask`
     installed: tuple = ()  # other names under which a machine may have it
     ask: str = "--version"
+    conda: str = ""  # package and version on conda-forge, if that is the preferred source
 
 
 PEERS = {
-    "valkey": Peer("valkey-server", "valkey-server", r"v=(\S+)"),
+    "valkey": Peer("valkey-server", "valkey-server", r"v=(\S+)", conda=VALKEY),
     # Debian's redis-server is redis-check-rdb by another name, which comes with redis-cli.
-    "redis": Peer("redis-server", "redis-server", r"v=(\S+)", ("redis-check-rdb",)),
+    "redis": Peer("redis-server", "redis-server", r"v=(\S+)", ("redis-check-rdb",), conda=REDIS),
+    "redis-benchmark": Peer("", "redis-benchmark", r"redis-benchmark (\S+)", conda=REDIS),
     "memcached": Peer("memcached", "memcached", r"memcached (\S+)"),
     "haproxy": Peer("haproxy", "haproxy", r"version (\S+)"),
     "etcd": Peer("etcd-server", "etcd", r"etcd Version: (\S+)"),
@@ -44,7 +49,7 @@ class Program:
     name: str
     command: tuple  # how it is started
     version: str
-    origin: str  # "Debian sid" or "installed"
+    origin: str  # "conda-forge", "Debian sid" or "installed"
 
 
 class Library:
@@ -68,17 +73,35 @@ class Library:
         return self._found[name]
 
     def _find(self, name):
+        if self.download and PEERS[name].conda:
+            try:
+                return self._from_conda_forge(name)
+            except Missing as reason:
+                self.say(f"SKIP {name} from {CONDA_FORGE} ({PEERS[name].conda}): {reason}; trying Debian's, which may be older")
         reasons = []
         ways = [lambda: self._installed(name)]
-        if self.download:
-            own = Suite(self.cache, None, self.say)
-            ways = [lambda: Suite(self.cache, self.suite, self.say).program(name), lambda: own.program(name), *ways]
+        if self.download and PEERS[name].package:
+            ways[:0] = [lambda suite=suite: Suite(self.cache, suite, self.say).program(name) for suite in (self.suite, None)]
         for way in ways:
             try:
                 return way()
             except Missing as reason:
                 reasons.append(str(reason))
         raise Missing("; ".join(dict.fromkeys(reasons)))
+
+    def _from_conda_forge(self, name):
+        peer = PEERS[name]
+        prefix = self.cache / CONDA_FORGE / peer.conda.replace("=", "-")
+        complete = prefix / "complete"
+        if not complete.exists():
+            if not shutil.which("micromamba"):
+                raise Missing("micromamba is not installed")
+            self.say(f"unpacking {peer.conda} of {CONDA_FORGE} under {prefix}")
+            shutil.rmtree(prefix, ignore_errors=True)  # left by an interrupted run
+            command(["micromamba", "create", "-y", "-p", prefix, "--override-channels", "-c", CONDA_FORGE, peer.conda], f"cannot fetch {peer.conda}")
+            complete.touch()
+        started = (str(prefix / "bin" / peer.program),)
+        return Program(name, started, version_of(peer, started), CONDA_FORGE)
 
     def _installed(self, name):
         peer = PEERS[name]

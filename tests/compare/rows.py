@@ -14,6 +14,9 @@ class Metric:
 
 
 METRICS = {
+    "p50_growth": Metric("p50 ÷ p50 of one client", 2),
+    "lone_p50_ms": Metric("p50 ms of one client", 3),
+    "paced_p99_ms": Metric("p99 ms", 3),
     "lag_ms": Metric("lag ms", 1),
     "cpu_us": Metric("CPU µs/op", 2),
     "front_cpu_us": Metric("of it, proxies", 2),
@@ -49,6 +52,9 @@ class Row:
     what: str
     measure: object
     warm_up: object = None
+    without: tuple = ()  # systems of its group that it leaves out
+    once: bool = False  # one round only
+    short: bool = False  # half of the usual requests
 
 
 @dataclass

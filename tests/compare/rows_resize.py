@@ -236,17 +236,14 @@ class ValkeyCluster(Redis):
     programs = ("valkey",)
 
     def start(self):
-        certs = self.bench.certs
         self.ports = [self.port, *(workspace.free_port() for _ in range(3))]
         for port in self.ports:
             folder = self.folder / f"node-{port}"
             folder.mkdir()
-            tls = ("--port", 0, "--tls-port", port, "--tls-cert-file", certs.cert("server"), "--tls-key-file", certs.key("server"))
-            tls += ("--tls-ca-cert-file", certs.ca, "--tls-auth-clients", "yes", "--tls-protocols", "TLSv1.3")
             # Else the fourth follows another one as soon as it has no slots.
             alone = ("--cluster-allow-replica-migration", "no")
             cluster = ("--cluster-enabled", "yes", "--tls-cluster", "yes", "--tls-replication", "yes", *alone)
-            self.launch(f"valkey-{port}", (*self.server("valkey", folder), *tls, *cluster), port)
+            self.launch(f"valkey-{port}", (*self.server("valkey", folder), *self.tls(port), *cluster), port)
         self.ids = [self.ask(port, "CLUSTER", "MYID").split(b"\r\n")[1].decode() for port in self.ports]
         bounds = [0, 5461, 10923, SLOTS]
         self.ranges = list(zip(bounds, (bound - 1 for bound in bounds[1:])))

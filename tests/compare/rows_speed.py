@@ -21,6 +21,7 @@ from systems import DIRECT, PROXIED, Floor, RingholdCluster, RingholdOnTwoCores
 DEPTHS = (1, 16, 64)
 SIZES = (16, 64, 512, 4096)
 LARGE_BYTES = 4096
+HUGE_BYTES = 16 * 1024  # more than fits into a TLS record
 MGET_KEYS = 100
 
 
@@ -33,14 +34,17 @@ class Load:
     connections: int = 0  # 0: the bench's
     many_keys: bool = False
     times: int = 1  # as long as others
+    divisor: int = 1  # of the number of requests, where each takes long
     sent: tuple = ()  # what tells redis-benchmark the commands
     commands: int = 1  # that it sends for each of its requests
 
     def requests(self, bench):
-        count = bench.counts.requests[self.depth] * (1 if bench.quick else self.times)
+        count = bench.counts.requests[self.depth] * (1 if bench.quick else self.times) // self.divisor
         return count // 2 if self.size >= LARGE_BYTES or self.command == "mget" else count
 
     def keys(self, bench):
+        if self.size >= HUGE_BYTES:
+            return bench.counts.keys // 100
         return bench.counts.many_keys if self.many_keys else bench.counts.keys
 
     def words(self):
@@ -80,8 +84,8 @@ def row_of(name, what, load):
 
 
 @contextlib.contextmanager
-def open_filled(bench, name, kinds, size, load):
-    with kinds[name](bench) as system:
+def open_filled(bench, name, kinds, size, load, **options):
+    with kinds[name](bench, **options) as system:
         if not isinstance(system, Floor):
             value = b"x" * size
             with system.filled(("SET", b"key:%012d" % number, value) for number in range(load.keys(bench))):
@@ -98,7 +102,14 @@ def warm_up(bench, system, load):
             system.expect(wire.encode("GET", key), load.size)
         else:
             raise Failed("the floor knows replies of one value")
+    if benchmark_may_hang(bench, load):
+        bench.library.say(f"SKIP redis-benchmark {bench.redis_benchmark.version} for {system.name}: {load.size} bytes need 8.8; using load.cpp")
     run(bench, system, load, max(load.requests(bench) // 10, bench.connections * load.depth))
+
+
+def benchmark_may_hang(bench, load):
+    """The redis-benchmark of Redis 7.0 hangs on huge values over TLS; that of 8.8 does not."""
+    return load.size >= HUGE_BYTES and [int(part) for part in bench.redis_benchmark.version.split(".")[:2]] < [8, 8]
 
 
 def measure_load(bench, system, load):
@@ -114,10 +125,11 @@ def measure_load(bench, system, load):
 
 
 def run(bench, system, load, requests):
-    """One run of the load generator: (CPU of all, CPU of the front, what the generator saw)."""
-    before, front_before = measure.cpu_ns(system.pids), measure.cpu_ns(system.front_pids)
-    seen = (run_ours if load.ours else run_redis_benchmark)(bench, system, load, requests)
-    return measure.cpu_ns(system.pids) - before, measure.cpu_ns(system.front_pids) - front_before, seen
+    """One run of the load generator: (CPU of all, CPU of the front, what the generator saw). Children count: Redis forks to compact its log."""
+    before, front_before = measure.cpu_ns(system.pids, children=True), measure.cpu_ns(system.front_pids)
+    seen = (run_ours if load.ours or benchmark_may_hang(bench, load) else run_redis_benchmark)(bench, system, load, requests)
+    system.catch_up()
+    return measure.cpu_ns(system.pids, children=True) - before, measure.cpu_ns(system.front_pids) - front_before, seen
 
 
 def run_redis_benchmark(bench, system, load, requests):
@@ -125,7 +137,7 @@ def run_redis_benchmark(bench, system, load, requests):
     tls = ("--tls", "--cacert", certs.ca, "--cert", certs.cert("client"), "--key", certs.key("client"))
     where = ("-h", "127.0.0.1", "-p", system.port, "-c", load.connections or bench.connections, "-n", requests, "-P", load.depth)
     what = ("-d", load.size, "-r", load.keys(bench), "--csv", "--precision", 3)
-    said = run_load((bench.redis_benchmark, *where, *what, *tls, *load.words()), bench.load_core, client_tls.environment())
+    said = run_load((*bench.redis_benchmark.command, *where, *what, *tls, *load.words()), bench.load_core, client_tls.environment())
     problem = next((line for line in said.splitlines() if line.startswith("Error")), None)
     rows = [row for row in csv.reader(io.StringIO(said)) if len(row) == 8 and row[0] != "test"]
     if problem or not rows:
@@ -133,10 +145,11 @@ def run_redis_benchmark(bench, system, load, requests):
     return {"ops_per_s": float(rows[-1][1]), "p50_ms": float(rows[-1][4]), "p99_ms": float(rows[-1][6])}
 
 
-def run_ours(bench, system, load, requests):
+def run_ours(bench, system, load, requests, rate=0):
+    """`rate`: requests per second; 0: as fast as they are answered."""
     protocol = "memcached" if system.name == "memcached" else "resp"
     certs = bench.certs
-    numbers = (system.port, load.connections or bench.connections, load.depth, requests, bench.counts.keys, load.size)
+    numbers = (system.port, load.connections or bench.connections, load.depth, requests, load.keys(bench), load.size)
     files = (certs.cert("client"), certs.key("client"), certs.ca)
-    seen = json.loads(run_load((bench.tool("load"), protocol, load.command, *numbers, *files), bench.load_core, client_tls.environment()))
+    seen = json.loads(run_load((bench.tool("load"), protocol, load.command, *numbers, *files, rate), bench.load_core, client_tls.environment()))
     return {"ops_per_s": seen["rps"], "p50_ms": seen["p50_ms"], "p99_ms": seen["p99_ms"]}

@@ -2,9 +2,12 @@
 
 import contextlib
 import fnmatch
+from dataclasses import replace
 
+import manual
 import rows_applications
 import rows_backup
+import rows_cluster
 import rows_durable
 import rows_handshakes
 import rows_memory
@@ -20,7 +23,7 @@ from rows import BEFORE, OURS, Group
 
 
 def all_groups():
-    kinds = (rows_speed, rows_types, rows_applications, rows_messages, rows_memory, rows_handshakes)
+    kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_memory, rows_handshakes)
     kinds += (rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 
@@ -37,6 +40,23 @@ def chosen(rows, peers, before=None):
     return groups
 
 
+def quoted(groups):
+    """Narrows the groups to the rows, systems and rounds of the manual."""
+    narrowed = []
+    for group in groups:
+        rows = [as_quoted(row, group, entry) for row in group.rows for entry in manual.QUOTED if matches(row.name, entry.rows.split(","))]
+        systems = tuple(name for name in group.systems if any(name not in row.without for row in rows))
+        if rows:
+            narrowed.append(replace(group, systems=systems, rows=rows))
+    return narrowed
+
+
+def as_quoted(row, group, entry):
+    without = tuple(name for name in group.systems if name not in (OURS, BEFORE, *entry.peers))
+    what = row.what + ("; half of the requests" if entry.short else "")
+    return replace(row, what=what, without=without, once=entry.once, short=entry.short)
+
+
 def matches(name, patterns):
     return not patterns or any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
 
@@ -51,15 +71,17 @@ def run_groups(bench, groups, results, say, save):
                     targets[name] = stack.enter_context(group.open(bench, name))
                 except (Failed, Missing, OSError, AssertionError) as reason:
                     for row in group.rows:
-                        skip(results, row.name, name, reason, say)
+                        if name not in row.without:
+                            skip(results, row.name, name, reason, say)
             for row in group.rows:
-                run_row(bench, row, targets, min(bench.rounds, group.rounds_max), results, say)
+                rounds = 1 if row.once else min(bench.rounds, group.rounds_max)
+                run_row(bench.shortened() if row.short else bench, row, targets, rounds, results, say)
                 save()
 
 
 def run_row(bench, row, targets, rounds, results, say):
     results.begin(row)
-    names = list(targets)
+    names = [name for name in targets if name not in row.without]
     for name in list(names):
         if row.warm_up and not attempt(results, row, name, say, lambda: row.warm_up(bench, targets[name])):
             names.remove(name)

@@ -13,7 +13,7 @@ import measure
 import wire
 from harness import workspace
 from harness.wait import eventually
-from peers import Missing
+from peers import CONDA_FORGE, Missing
 from processes import Process
 from rows import BEFORE
 
@@ -56,7 +56,9 @@ class System:
             process.end()
         self.processes = []
 
-    def launch(self, name, command, port):
+    def launch(self, name, command, port, preload=None):
+        if preload:
+            command = ("env", f"LD_PRELOAD={self.bench.tool(preload, shared=True)}", *command)
         process = Process(name, command, self.bench.server_core, self.folder, self.environment)
         self.processes.append(process)
         process.wait_listening(port)
@@ -68,6 +70,9 @@ class System:
 
     def connect(self):
         return wire.connect(self.port, self.bench.context())
+
+    def catch_up(self):
+        """Waits for work that the system still owes after its last reply, so that its CPU time counts."""
 
     def use_both_cores(self):
         """From now on its processes share the load generator's core, too."""
@@ -140,11 +145,12 @@ class RingholdCluster(Ringhold):
     """A proxy with one worker thread, and two data servers."""
 
     threads = 1
+    shards = "ab"
 
     def start(self):
-        ports = [workspace.free_port() for _ in range(2)]
+        ports = [workspace.free_port() for _ in self.shards]
         entries = []
-        for name, port in zip("ab", ports):
+        for name, port in zip(self.shards, ports):
             self.launch(name, self.dataserver(port, "--name", name, "--log-level", "warn"), port)
             entries.append({"name": name, "weight": 1, "replicas": [f"127.0.0.1:{port}"]})
         servers = self.folder / "servers.json"
@@ -179,7 +185,7 @@ class RingholdClusterBefore(Before, RingholdCluster):
 
 
 class RingholdWithTheirTls(Ringhold):
-    """Ringhold with the C library and the OpenSSL that were unpacked for the others, where the version of OpenSSL decides."""
+    """Ringhold with the OpenSSL that was unpacked for Valkey (from Debian: with its C library too), where the version of OpenSSL decides."""
 
     name = "ringhold-their-openssl"
 
@@ -187,6 +193,9 @@ class RingholdWithTheirTls(Ringhold):
         program = self.bench.library.program("valkey")
         if program.origin == "installed":
             raise Missing("the others use this machine's own OpenSSL")
+        if program.origin == CONDA_FORGE:
+            folder = Path(program.command[0]).parents[1] / "lib"
+            return ("env", f"LD_PRELOAD={folder}/libssl.so.3:{folder}/libcrypto.so.3", *super().dataserver(port, *flags))
         *loader, libraries, _ = program.command
         return (*loader, f"{libraries}:{own_libraries()}", *super().dataserver(port, *flags))
 
@@ -203,11 +212,13 @@ class Redis(System):
     programs = ("redis",)
 
     def start(self):
-        certs = self.bench.certs
-        tls = ("--port", 0, "--tls-port", self.port, "--tls-cert-file", certs.cert("server"), "--tls-key-file", certs.key("server"))
-        tls += ("--tls-ca-cert-file", certs.ca, "--tls-auth-clients", "yes", "--tls-protocols", "TLSv1.3")
-        command = (*self.server(self.name, self.folder), *tls, *self.options.get("flags", ()))
+        command = (*self.server(self.name, self.folder), *self.tls(self.port), *self.options.get("flags", ()))
         self.launch(self.name, command, self.port)
+
+    def tls(self, port):
+        certs = self.bench.certs
+        tls = ("--port", 0, "--tls-port", port, "--tls-cert-file", certs.cert("server"), "--tls-key-file", certs.key("server"))
+        return (*tls, "--tls-ca-cert-file", certs.ca, "--tls-auth-clients", "yes", "--tls-protocols", "TLSv1.3")
 
     def server(self, program, folder):
         quiet = ("--bind", "127.0.0.1", "--io-threads", 1, "--save", "", "--appendonly", "no", "--daemonize", "no", "--maxclients", 20000)

@@ -56,6 +56,7 @@ SPEED = {
     "many": "Direct, 5,000,000 keys",
     "memcached": "Beside memcached (our own load generator)",
     "proxied": "Proxied",
+    "cluster": "A proxy and three caches beside one server",
 }
 
 

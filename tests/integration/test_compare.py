@@ -1,4 +1,4 @@
-"""tests/compare measures what it says: one row with tiny counts, beside the Redis that came with redis-cli."""
+"""tests/compare measures what it says: a few rows with tiny counts, beside the Redis that came with redis-cli."""
 
 import json
 import shutil
@@ -79,6 +79,30 @@ def check_skipped(document, output):
     skipped = [(skip["row"], skip["system"]) for skip in document["skipped"]]
     assert skipped == [(ROW, "valkey")], document["skipped"]
     assert f"SKIP {ROW} valkey: valkey-server is not installed" in output, output
+
+
+@case(timeout=120, alone=True)
+def delay_between_replicas():
+    """A durable write cannot be faster than one round trip to a follower: 2 ms."""
+    folder = workspace.new_folder("compare")
+    file = folder / "figures.json"
+    result = compare("--manual", "--rows", "slow.network", "--quick", "--rounds", 1, "--no-download", "--cache", folder / "cache", "--json", file)
+    assert result.returncode == 0, result.stdout + result.stderr
+    (row,) = json.loads(file.read_text())["rows"]
+    assert list(row["systems"]) == ["ringhold"], row
+    figures = {metric: values["median"] for metric, values in row["systems"]["ringhold"]["metrics"].items()}
+    assert figures["lone_p50_ms"] >= 2, row
+    assert abs(figures["p50_growth"] - figures["p50_ms"] / figures["lone_p50_ms"]) < 1e-3, row
+
+
+@case(alone=True)
+def rows_of_the_manual():
+    """Each row is there once, with its own peers even where it shares servers with other rows."""
+    lines = compare("--manual", "--list").stdout.splitlines()
+    systems = {line.split()[0]: line[line.rindex("(") + 1 : -1] for line in lines}
+    assert len(systems) == len(lines) and "direct.get.d1.v16" not in systems, lines
+    assert systems["direct.get.d1.v64"] == "floor, ringhold, valkey, redis", systems
+    assert systems["direct.mget.d1.v64"] == "ringhold, valkey", systems
 
 
 @case(alone=True)

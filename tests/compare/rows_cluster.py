@@ -1,0 +1,92 @@
+"""A whole cluster, proxy included, beside a Redis or Valkey that has no proxy: CPU time, and the latency of durable writes."""
+
+import functools
+from dataclasses import replace
+
+from processes import Failed
+from rows import BEFORE, OURS, Group, Row
+from rows_speed import DEPTHS, Load, open_filled, row_of, run_ours, warm_up
+from systems_cluster import CACHES, REPLICATED
+
+COMMANDS = ("set", "get")
+VALUE_BYTES = 64
+WRITE = Load("set", 1, VALUE_BYTES)
+CACHED = "proxy + 3 caches; the others: one server"
+PACED_SECONDS = 2
+
+
+def groups():
+    return [*cache_groups(), replicated_group(1), replicated_group(3), *slow_groups()]
+
+
+def group(kinds, load, rows, **options):
+    return Group(tuple(kinds), functools.partial(open_filled, kinds=kinds, size=load.size, load=load, **options), rows)
+
+
+def cache_groups():
+    small = [Load(command, depth, VALUE_BYTES) for depth in DEPTHS for command in COMMANDS]
+    medium = [Load(command, 16, 1024, divisor=2) for command in COMMANDS]
+    large = [Load(command, 1, 100 * 1024, divisor=5) for command in COMMANDS]
+    made = [group(CACHES, loads[0], [cache_row(load) for load in loads]) for loads in (small, medium, large)]
+    made[0].rows += [paced_row("cluster", CACHED, load) for load in small if load.depth == 1]
+    return made
+
+
+def cache_row(load):
+    what = f"{load.command.upper()}, depth {load.depth}, values of {load.size} bytes, {CACHED}"
+    return row_of(f"cluster.{load.command}.d{load.depth}.v{load.size}", what, load)
+
+
+def replicated_group(shards):
+    where = f"proxy + {shards} × 3 replicas; the others: appendfsync always, two replicas"
+    rows = [row_of(f"replicated.set.d{depth}.s{shards}", f"SET, depth {depth}, {where}", replace(WRITE, depth=depth)) for depth in (1, 16)]
+    if shards == 1:
+        rows.append(row_of("replicated.lone", f"SET by one client, {where}", replace(WRITE, connections=1, divisor=25)))
+        rows.append(paced_row("replicated", where, WRITE))
+    return group(REPLICATED, WRITE, rows, shards=shards)
+
+
+def slow_groups():
+    load = replace(WRITE, ours=True, divisor=10)
+    steps = (functools.partial(queueing, load=load), functools.partial(warm_up, load=load))
+    what = "SET by 50 clients and by one, proxy + 3 replicas"
+    # The others do not wait for their replicas, so a delay would not show.
+    ours = {name: REPLICATED[name] for name in (OURS, BEFORE)}
+    return [
+        group(REPLICATED, load, [Row("slow.sync", f"{what}, each sync 2 ms slower", *steps)], preload="slow_sync"),
+        group(ours, load, [Row("slow.network", f"{what}, 1 ms each way between the replicas", *steps)], preload="via_relay"),
+    ]
+
+
+def queueing(bench, system, load):
+    """How much longer a write takes when other clients write too."""
+    requests = load.requests(bench)
+    alone = run_ours(bench, system, replace(load, connections=1), requests // 40)["p50_ms"]
+    seen = run_ours(bench, system, load, requests)
+    return {"p50_growth": seen["p50_ms"] / alone, "lone_p50_ms": alone, **seen}
+
+
+def paced_row(mode, where, load):
+    paced = Paced(load)
+    return Row(f"paced.{mode}.{load.command}", f"{load.command.upper()} at half of Ringhold's peak, {where}", paced.measure, paced.warm_up)
+
+
+class Paced:
+    """Latency at one rate for all systems and rounds, counted from when a request was due."""
+
+    def __init__(self, load):
+        self.load = load
+        self.rate = None
+
+    def warm_up(self, bench, system):
+        requests = self.load.requests(bench)
+        run_ours(bench, system, self.load, requests // 10)
+        if system.name == OURS:
+            self.rate = run_ours(bench, system, self.load, requests)["ops_per_s"] / 2
+
+    def measure(self, bench, system):
+        if self.rate is None:
+            raise Failed("Ringhold's peak could not be measured")
+        seconds = 0.2 if bench.quick else PACED_SECONDS
+        seen = run_ours(bench, system, self.load, round(self.rate * seconds), self.rate)
+        return {"paced_p99_ms": seen.pop("p99_ms"), **seen}

@@ -1,0 +1,93 @@
+"""Whole clusters behind a proxy, and the replicated Redis that durable ones are compared with."""
+
+import json
+import sys
+
+import wire
+from bench import HERE
+from harness import workspace
+from harness.wait import eventually
+from processes import Failed, Process
+from systems import Before, Redis, RingholdCluster, Valkey
+
+REPLICAS = 3
+LIMIT_SECONDS = 30
+
+
+class ThreeCaches(RingholdCluster):
+    shards = "abc"
+
+
+class ThreeCachesBefore(Before, ThreeCaches):
+    pass
+
+
+class DurableCluster(RingholdCluster):
+    """A proxy and `shards` shards of three replicas. `preload` names a library of this folder for the data servers."""
+
+    relay = None
+
+    def start(self):
+        shards = {f"s{index}": [workspace.free_port() for _ in range(REPLICAS)] for index in range(self.options.get("shards", 1))}
+        preload = self.options.get("preload")
+        if preload == "via_relay":
+            # It stands for the network, so it is not among the processes whose CPU time counts.
+            command = (sys.executable, HERE / "relay.py", *(port for ports in shards.values() for port in ports))
+            self.relay = Process("relay", command, self.bench.load_core, self.folder)
+        for name, ports in shards.items():
+            for port in ports:
+                own = ("--name", name, "--data-dir", self.folder / f"data-{port}", "--log-level", "warn")
+                self.launch(f"{name}-{port}", self.dataserver(port, *own), port, preload)
+        entries = [{"name": name, "replicas": [f"127.0.0.1:{port}" for port in ports]} for name, ports in shards.items()]
+        servers = self.folder / "servers.json"
+        servers.write_text(json.dumps({"servers": entries}))
+        self.start_proxy(servers)
+        for name, ports in shards.items():
+            eventually(lambda: any(map(self.leads_all, ports)), f"shard {name} has a leader and two followers", LIMIT_SECONDS, 0.1)
+
+    def leads_all(self, port):
+        with wire.connect(port, self.bench.context()) as connection:
+            info = wire.info(connection)
+        return info["role"] == "master" and int(info["connected_slaves"]) == REPLICAS - 1
+
+    def stop(self):
+        super().stop()
+        if self.relay:
+            self.relay.end()
+
+
+class DurableClusterBefore(Before, DurableCluster):
+    pass
+
+
+class ReplicatedRedis(Redis):
+    """One primary, whatever `shards` says, and two replicas that it does not wait for. All three sync each write."""
+
+    def start(self):
+        durable = ("--appendonly", "yes", "--appendfsync", "always", "--tls-replication", "yes", "--repl-diskless-sync-delay", 0)
+        replicas = [workspace.free_port() for _ in range(REPLICAS - 1)]
+        for port in (self.port, *replicas):
+            folder = self.folder / f"data-{port}"
+            folder.mkdir()
+            role = ("--replicaof", "127.0.0.1", self.port) if port in replicas else ()
+            command = (*self.server(self.name, folder), *self.tls(port), *durable, *role)
+            self.launch(f"{self.name}-{port}", command, port, self.options.get("preload"))
+        eventually(lambda: all(map(self.follows, replicas)), "both replicas follow and write their logs", LIMIT_SECONDS, 0.1)
+
+    def follows(self, port):
+        with wire.connect(port, self.bench.context()) as connection:
+            info = wire.info(connection)
+        return (info["master_link_status"], info["aof_enabled"], info["aof_rewrite_in_progress"]) == ("up", "1", "0")
+
+    def catch_up(self):
+        with self.filled([("SET", "mark", "")]) as connection:
+            if wire.ask(connection, wire.encode("WAIT", REPLICAS - 1, LIMIT_SECONDS * 1000)) != b":%d\r\n" % (REPLICAS - 1):
+                raise Failed(f"its replicas did not catch up within {LIMIT_SECONDS} s")
+
+
+class ReplicatedValkey(ReplicatedRedis, Valkey):
+    pass
+
+
+CACHES = {kind.name: kind for kind in (ThreeCaches, ThreeCachesBefore, Redis, Valkey)}
+REPLICATED = {kind.name: kind for kind in (DurableCluster, DurableClusterBefore, ReplicatedRedis, ReplicatedValkey)}
