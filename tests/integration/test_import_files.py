@@ -156,6 +156,8 @@ def damaged_files_change_nothing():
         chosen = random.Random(1)
         places = [chosen.randrange(9, len(good)) for _ in range(40 if FULL else 4)]
         damaged = [good[:-1], *(good[:at] for at in places), *(good[:at] + bytes([good[at] ^ 4]) + good[at + 1 :] for at in places)]
+        # A hash with a field twice: only the check of values finds that, before the file's checksum is read.
+        damaged.append(b"REDIS0009\xfe\x00\x04\x01h\x02\x01f\x01a\x01f\x01b\xff" + bytes(8))
         file = workspace.new_folder("damaged") / "copy.rdb"
         for content in damaged:
             file.write_bytes(content)

@@ -44,7 +44,10 @@ std::string_view misfit_name(Misfit reason);
 std::optional<Misfit> parse_misfit(std::string_view name);
 std::string all_misfit_names();
 
-// An error from a sink ends the reading, and comes back unchanged. A sink may wait (tasks.h).
+// How a sink's error begins if the record itself is invalid. The reader of a file adds the place.
+inline constexpr std::string_view kDamagedRecord = "the source is damaged";
+
+// Any other error from a sink ends the reading, and comes back unchanged. A sink may wait (tasks.h).
 class RecordSink {
  public:
   virtual ~RecordSink() = default;

@@ -26,7 +26,7 @@ class WarningsKept final : public RecordSink {
 
  private:
   Result<void> watch(Result<void> outcome) {
-    has_failed_ = !outcome.ok();
+    has_failed_ = !outcome.ok() && !outcome.error().message.starts_with(kDamagedRecord);
     return outcome;
   }
 

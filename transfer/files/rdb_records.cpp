@@ -223,7 +223,13 @@ Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink) {
   rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
   RdbRecordMaker maker(sink);
   const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
-  if (!checksum) return maker.sink_error().value_or(checksum.error());
+  if (!checksum) {
+    Error error = maker.sink_error().value_or(checksum.error());
+    const std::string& stopped = checksum.error().message;  // "at byte N: ..."
+    if (error.message.starts_with(kDamagedRecord))
+      error.message.insert(0, stopped, 0, stopped.find(": ") + 2);
+    return error;
+  }
   return RdbSummary{.bytes = in.offset(),
                     .checksum = *checksum,
                     .rest = std::string(in.rest()),

@@ -158,7 +158,7 @@ Result<void> FitCheck::build(const Record& record) {
   if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_, key);
   items_.assign(record.items.begin(), record.items.end());
   if (const Result<void> added = add_items(*scratch_, record.type, record.key, items_, 0); !added) {
-    return Error{fmt::format("the source is damaged at key '{}' of database {}: {}", printable(record.key),
+    return Error{fmt::format("{} at key '{}' of database {}: {}", kDamagedRecord, printable(record.key),
                              source_database_name(record.database), added.error().message)};
   }
   if (const Place place = scratch_->find(key, 0, Use::kWrite); place && record.is_last)
