@@ -1,3 +1,3 @@
 ringhold_library(rh_peer
-  SOURCES messages.cpp relay.cpp sightings.cpp topology_holder.cpp
+  SOURCES command_reader.cpp messages.cpp relay.cpp reply_frames.cpp sightings.cpp topology_holder.cpp
   LINKS rh_topology rh_wire rh_resp)

@@ -453,7 +453,12 @@ constexpr std::uint8_t kHasWaited = 64;
 constexpr std::uint8_t kSharesStamp = 32;
 
 void write_message(ByteBuffer& out, const CommandMessage& message) {
-  const FrameWriter frame(out, type_of(PeerMessage::kCommand));
+  write_command_head(out, message);
+  out.append(message.arguments);
+}
+
+void write_command_head(ByteBuffer& out, const CommandMessage& message) {
+  const FrameWriter frame(out, type_of(PeerMessage::kCommand), message.arguments.size());
   WireWriter writer(out);
   writer.varint(message.request);
   const bool in_database = message.database.is_whole();
@@ -473,7 +478,6 @@ void write_message(ByteBuffer& out, const CommandMessage& message) {
   writer.varint(static_cast<std::uint64_t>(message.deadline));
   write_version(writer, message.version);
   writer.varint(message.term);
-  out.append(message.arguments);
 }
 
 bool read_message(std::string_view body, CommandMessage& message) {
@@ -661,22 +665,19 @@ void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args) {
   for (const std::string_view arg : args) writer.bytes(arg);
 }
 
-bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args) {
-  args.clear();
-  WireReader in(encoded);
+bool read_arguments(WireReader& in, std::vector<std::string_view>& args) {
   const std::uint64_t count = in.varint();
   // Each argument takes at least its length byte, so a hostile count cannot make this loop long.
   if (!in.ok() || count == 0 || count > in.left()) return false;
   if (broken(Bug::kAddedWordsNotDecoded) && count > limits::kArgumentsMax) return false;
   for (std::uint64_t i = 0; i < count; ++i) args.push_back(in.bytes());
-  return in.done();
+  return in.ok();
 }
 
-bool decode_peer_arguments(std::string_view encoded, std::vector<std::string_view>& args) {
-  // Each takes a byte at least.
-  const std::size_t count_max = limits::inner_arguments_max();
-  if (encoded.size() > count_max && WireReader(encoded).varint() > count_max) return false;
-  return decode_arguments(encoded, args);
+bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args) {
+  args.clear();
+  WireReader in(encoded);
+  return read_arguments(in, args) && in.done();
 }
 
 std::array<std::string_view, 4> first_arguments(std::string_view encoded) {

@@ -71,6 +71,9 @@ enum class PeerMessage : std::uint8_t {
   kBusySignal = 34,  // also between replicas
   kTransfer = 35,
   kDrain = 36,
+  // From kLevelOfRuns on: see command_reader.h and reply_frames.h.
+  kRun = 37,
+  kReplies = 38,
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The
@@ -389,6 +392,8 @@ void write_message(ByteBuffer& out, const PongMessage& message);
 void write_message(ByteBuffer& out, const TopologyMessage& message);
 void write_message(ByteBuffer& out, const RememberedMessage& message);
 void write_message(ByteBuffer& out, const CommandMessage& message);
+// All of the frame but the arguments, which must follow.
+void write_command_head(ByteBuffer& out, const CommandMessage& message);
 void write_message(ByteBuffer& out, const ReplyMessage& message);
 // A reply that is written in place: inside an open frame of type kReply, this, then the RESP reply itself.
 // The status is set when it is known; the result of write_reply_head is where it stands.
@@ -434,8 +439,8 @@ std::optional<HandOver> decode_hand_over(std::string_view encoded);
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args);
 // False unless `encoded` is exactly that, with at least one argument. Reads whatever encode_arguments writes.
 bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args);
-// The same for bytes from a peer: false, too, if there are more than limits::inner_arguments_max().
-bool decode_peer_arguments(std::string_view encoded, std::vector<std::string_view>& args);
+// Reads the arguments of one command from `in`, and appends them to `args`. False if they are malformed.
+bool read_arguments(WireReader& in, std::vector<std::string_view>& args);
 // A command's name and the three arguments after it; empty ones where it has none, or the bytes are
 // malformed.
 std::array<std::string_view, 4> first_arguments(std::string_view encoded);

@@ -14,6 +14,11 @@ namespace ringhold {
 
 namespace {
 
+// A client with a node's certificate still gets only client rights: the node role is for peers.
+Role role_at_shard(const ClientCommand& command) {
+  return std::min(command.role, Role::kAdmin);
+}
+
 // A reply that is made here, not by a shard.
 void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error) {
   ByteBuffer reply;
@@ -61,6 +66,9 @@ void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::
   const bool one_slot = std::all_of(positions.begin() + 1, positions.end(), [&](std::uint32_t at) {
     return slot_of(command.args[at], database) == slot;
   });
+  const bool fits =
+      command.may_join_run && one_slot && command.stamp.session == 0 && fits_into_run(command.row);
+  if (fits && outstanding_ > 0 && join_run(command, slot, sink, tag)) return;
   const bool is_sharded = !router_.is_alone() && !database.is_whole();
   if (!one_slot && command.row.routing != Routing::kSplit && is_sharded) {
     answer_error(command, sink, tag, kCrossSlot);
@@ -69,7 +77,40 @@ void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::
   UpstreamRequest& request = make_request(command, sink, tag);
   request.slot = slot;
   request.many_slots = !one_slot || (command.row.keys.patterns && !is_sharded);
+  request.may_begin_run = fits;
   start(request);
+}
+
+// The command joins only if start() would write it to the link at once, right behind the run and with the
+// same head.
+bool ClientPipeline::join_run(const ClientCommand& command, Slot slot, const ReplySink& sink,
+                              std::uint64_t tag) {
+  const bool is_held = scattered_ > 0 || !settled() || must_follow_read(command.row, slot);
+  if (is_held && !broken(Bug::kRunOvertakesHeld)) return false;
+  ShardUpstream* upstream = router_.upstream_of(slot);
+  UpstreamRequest* request = upstream == nullptr ? nullptr : upstream->open_run(lane_, command.row);
+  if (request == nullptr || request->pipeline != this || request->sink != &sink ||
+      request->resp != command.resp || request->role != role_at_shard(command) ||
+      (request->database != command.database && !broken(Bug::kRunIgnoresDatabase)))
+    return false;
+  ByteBuffer& arguments = request->arguments;
+  const std::size_t start = arguments.size();
+  std::size_t bytes = start + command.args.size();
+  for (const std::string_view argument : command.args) bytes += argument.size();
+  if (bytes > limits::kRunBytesMax) return false;
+
+  const auto end = [&arguments] { return static_cast<std::uint32_t>(arguments.size()); };
+  if (!request->is_run()) {
+    request->run.add({request->row, request->tag, request->order, end(), request->slot});
+    arguments.prepare(last_run_bytes_);
+  }
+  if (command.row.is_read_only() && !request->has_reads()) ++reads_;
+  encode_arguments(arguments, command.args);
+  request->run.add({&command.row, tag, next_order_++, end(), slot});
+  argument_bytes_ += arguments.size() - start;
+  upstream->extend_run(*request, arguments.view().substr(start));
+  router_.count_request();
+  return true;
 }
 
 void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
@@ -101,7 +142,9 @@ void ClientPipeline::link(UpstreamRequest& request) {
   request.next = first_;
   if (first_ != nullptr) first_->previous = &request;
   first_ = &request;
-  if (request.row->is_read_only()) ++reads_;
+  ++requests_;
+  argument_bytes_ += request.arguments.size();
+  if (request.has_reads()) ++reads_;
   if (request.row->routing == Routing::kScatter) ++scattered_;
   if (request.may_wait()) waits_[request.tag] = &request;
 }
@@ -109,7 +152,9 @@ void ClientPipeline::link(UpstreamRequest& request) {
 void ClientPipeline::unlink(UpstreamRequest& request) {
   (request.previous == nullptr ? first_ : request.previous->next) = request.next;
   if (request.next != nullptr) request.next->previous = request.previous;
-  if (request.row->is_read_only()) --reads_;
+  --requests_;
+  argument_bytes_ -= request.arguments.size();
+  if (request.has_reads()) --reads_;
   if (request.row->routing == Routing::kScatter) --scattered_;
   if (request.may_wait()) waits_.erase(request.tag);
 }
@@ -121,8 +166,7 @@ UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, Repl
   request.lane = lane_;
   request.row = &command.row;
   request.resp = command.resp;
-  // A client with a node's certificate still gets only client rights here: the node role is for peers.
-  request.role = std::min(command.role, Role::kAdmin);
+  request.role = role_at_shard(command);
   request.stamp = command.stamp;
   // Numbered apart: others would have to be remembered for as long as this one waits.
   if (request.may_wait()) {
@@ -140,8 +184,6 @@ UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, Repl
   encode_arguments(request.arguments, command.args);
   if (request.arguments.size() > limits::kMiB) router_.allow_for_transfer(request);
   link(request);
-  ++requests_;
-  argument_bytes_ += request.arguments.size();
   return request;
 }
 
@@ -185,12 +227,17 @@ bool is_in_flight(const UpstreamRequest& request) {
          request.state == UpstreamRequest::State::kParked;
 }
 
-// Whether a write in one request could change the result of the other, a read.
-bool share_slot(const UpstreamRequest& a, const UpstreamRequest& b) {
-  const auto is_wide = [](const UpstreamRequest& request) {
-    return request.many_slots || request.row->routing == Routing::kScatter;
-  };
-  return is_wide(a) || is_wide(b) || a.slot == b.slot;
+// Nullopt if the request has several.
+std::optional<Slot> only_slot(const UpstreamRequest& request) {
+  if (request.many_slots || request.row->routing == Routing::kScatter) return std::nullopt;
+  return request.slot;
+}
+
+// Whether a write to the slot (nullopt: to several) could change what the request reads.
+bool reads_slot(const UpstreamRequest& request, std::optional<Slot> slot) {
+  if (!request.has_reads()) return false;
+  if (!slot || !only_slot(request)) return true;
+  return request.is_run() ? request.run.is_reading(*slot) : request.slot == *slot;
 }
 
 }  // namespace
@@ -201,16 +248,16 @@ bool ClientPipeline::must_follow_write(const UpstreamRequest& request) const {
   const bool follows = request.row->id == CommandId::kSendMessage || request.row->id == CommandId::kXreadWait;
   if (!follows || broken(Bug::kMessageOvertakesWrite)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_in_flight(*other) && other->row->is_write()) return true;
+    if (is_in_flight(*other) && (other->row->is_write() || other->run.has_writes())) return true;
   }
   return false;
 }
 
-bool ClientPipeline::must_follow_read(const UpstreamRequest& request) const {
-  if (reads_ == 0 || request.row->is_read_only() || !router_.retries_writes()) return false;
+bool ClientPipeline::must_follow_read(const CommandRow& row, std::optional<Slot> slot) const {
+  if (reads_ == 0 || row.is_read_only() || !router_.retries_writes()) return false;
   if (broken(Bug::kWriteOvertakesRead)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_in_flight(*other) && other->row->is_read_only() && share_slot(request, *other)) return true;
+    if (is_in_flight(*other) && reads_slot(*other, slot)) return true;
   }
   return false;
 }
@@ -223,13 +270,16 @@ bool ClientPipeline::must_keep_place(const UpstreamRequest& request) const {
     const bool is_for_all =
         request.row->routing == Routing::kScatter || other->row->routing == Routing::kScatter;
     // Not is_read_only(): SCRIPT LOAD and the like may be repeated, but they change something.
-    if (is_for_all && !(request.row->has(kReadOnly) && other->row->has(kReadOnly))) return true;
+    const bool both_read =
+        request.row->has(kReadOnly) && other->row->has(kReadOnly) && !other->run.has_writes();
+    if (is_for_all && !both_read) return true;
   }
   return false;
 }
 
 bool ClientPipeline::must_wait(UpstreamRequest& request) const {
-  if (!must_keep_place(request)) return must_follow_read(request) || must_follow_write(request);
+  if (!must_keep_place(request))
+    return must_follow_read(*request.row, only_slot(request)) || must_follow_write(request);
   request.is_queued = true;
   return true;
 }
@@ -245,16 +295,21 @@ void ClientPipeline::start(UpstreamRequest& request) {
   route_all({&one, 1});
 }
 
-void ClientPipeline::record_passed(const UpstreamRequest& request) {
-  std::uint64_t& highest = passed_[request.shard_index % passed_.size()];
-  highest = std::max(highest, request.order);
+void ClientPipeline::on_passed(std::uint16_t shard_index, std::uint64_t order) {
+  std::uint64_t& highest = passed_[shard_index % passed_.size()];
+  highest = std::max(highest, order);
+}
+
+void ClientPipeline::on_split_off(UpstreamRequest& request) {
+  link(request);
+  ++outstanding_;
 }
 
 void ClientPipeline::on_done(UpstreamRequest& request) {
-  if (request.state == UpstreamRequest::State::kInFlight) record_passed(request);
+  if (request.is_run()) last_run_bytes_ = request.arguments.size();
+  if (request.state == UpstreamRequest::State::kInFlight && !request.is_run())
+    on_passed(request.shard_index, request.order);
   unlink(request);
-  --requests_;
-  argument_bytes_ -= request.arguments.size();
   switch (request.state) {
     case UpstreamRequest::State::kHeld:
       held_.erase(std::find(held_.begin(), held_.end(), &request));
@@ -277,13 +332,13 @@ void ClientPipeline::on_waits(UpstreamRequest& request, std::string_view argumen
     request.arguments.append(arguments);
     argument_bytes_ += request.arguments.size();
   }
-  record_passed(request);
+  on_passed(request.shard_index, request.order);
   --outstanding_;
   request.state = UpstreamRequest::State::kWaiting;
 }
 
 void ClientPipeline::on_retry(UpstreamRequest& request) {
-  if (request.may_have_run) record_passed(request);
+  if (request.may_have_run) on_passed(request.shard_index, request.order);
   if (request.state != UpstreamRequest::State::kWaiting) --outstanding_;
   request.state = UpstreamRequest::State::kRetry;
   retry_.push_back(&request);

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 #include <vector>
 
@@ -35,6 +36,7 @@ struct ClientCommand {
   Stamp stamp = {};  // set by the client (CLIENT STAMP)
   Database database = {};
   bool keeps_retrying = false;  // for a subscription: no time-out while its shard is away
+  bool may_join_run = false;    // its sink implements on_run_replies
 };
 
 // Takes the place of a request, and answers it by requests of its own: a Scatter or an OutcomeCheck. Owned by
@@ -96,7 +98,11 @@ class ClientPipeline {
   bool settled() const;
 
   // --- called by the router ---
-  void on_done(UpstreamRequest& request);   // replied or failed; called before the sink is
+  void on_done(UpstreamRequest& request);  // replied or failed; called before the sink is
+  // The command of that order may have taken effect at that shard.
+  void on_passed(std::uint16_t shard_index, std::uint64_t order);
+  // A command of a run has become this request, which is in flight.
+  void on_split_off(UpstreamRequest& request);
   void on_retry(UpstreamRequest& request);  // was not executed, or may be executed again
   // The request is waiting at its shard, so later ones need not wait for it. `arguments`, if any, replace its
   // own: see ReplyStatus::kWaits.
@@ -136,15 +142,16 @@ class ClientPipeline {
   void route_all(std::span<UpstreamRequest* const> requests);
 
   void submit_to_named_shard(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
-  void record_passed(const UpstreamRequest& request);
+  // Adds the command to the run that this client has just begun for the slot's owner. False if it cannot.
+  bool join_run(const ClientCommand& command, Slot slot, const ReplySink& sink, std::uint64_t tag);
   void link(UpstreamRequest& request);
   void unlink(UpstreamRequest& request);
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   Stamp next_wait_stamp();
   void start(UpstreamRequest& request);
-  // Whether the request is a write that must wait for an earlier read of its slot, because writes may be sent
-  // again: see Router::retries_writes.
-  bool must_follow_read(const UpstreamRequest& request) const;
+  // Whether the command is a write that must wait for an earlier read of its slot (nullopt: it has several),
+  // because writes may be sent again: see Router::retries_writes.
+  bool must_follow_read(const CommandRow& row, std::optional<Slot> slot) const;
   // Whether the request is a message that must wait for an earlier write of its client.
   bool must_follow_write(const UpstreamRequest& request) const;
   // Whether the request must wait for an earlier one, because one of the two is for all shards.
@@ -158,11 +165,12 @@ class ClientPipeline {
   std::uint64_t next_order_ = 0;
   UpstreamRequest* first_ = nullptr;  // all requests that are not done, unordered
   std::size_t requests_ = 0;          // not done, in any state
-  std::size_t reads_ = 0;             // those that only read
+  std::size_t reads_ = 0;             // those that have reads
   std::size_t scattered_ = 0;         // those of Routing::kScatter
   std::size_t outstanding_ = 0;       // those that are parked or in flight, but not waiting
   std::size_t parked_ = 0;            // those that are parked
   std::size_t argument_bytes_ = 0;    // of all requests
+  std::size_t last_run_bytes_ = 0;    // the next run gets that much room at once
   std::uint64_t route_changes_ = 0;   // Router::route_changes() when the outstanding ones were sent
   std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // by tag: those that may wait
   Stamp wait_stamp_;                                           // of the last command that may wait

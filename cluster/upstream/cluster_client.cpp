@@ -37,8 +37,9 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
   if (has_scripts && scripts_ != nullptr) remember_scripts(row, args);
-  pipeline().submit({row, args, client_.version, client_.role, stamp, client_.database_of(row)}, *this,
-                    ticket);
+  ClientCommand command{row, args, client_.version, client_.role, stamp, client_.database_of(row)};
+  command.may_join_run = !replies_.has_filter(ticket);
+  pipeline().submit(command, *this, ticket);
 }
 
 void ClusterClient::submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp,
@@ -59,6 +60,16 @@ void ClusterClient::on_reply(std::uint64_t tag, std::string_view reply, std::str
     if (const auto text = loaded_script(reply, arguments)) scripts_->keep_loaded(*text);
   }
   replies_.complete(tag, reply);
+}
+
+void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t first,
+                                   std::span<const std::string_view> replies) {
+  const std::span<const RunCommand> commands = request.run.commands().subspan(first, replies.size());
+  // The first one has waited longest.
+  for (std::size_t i = 0; i < commands.size() && replies_.was_slow(commands[i].tag); ++i)
+    replies_.record_slow(commands[i].tag,
+                         sink_arguments(request.run.arguments_of(first + i, request.arguments.view())));
+  replies_.complete_all(replies, [commands](std::size_t i) { return commands[i].tag; });
 }
 
 // Scripts are remembered before the shard has answered: the client's next commands may name them already.

@@ -62,6 +62,8 @@ class ClusterClient : public Upstream, private ReplySink {
   void remember_scripts(const CommandRow& row, Args args);
   void forget_unused_scripts(std::string_view reply, std::string_view arguments);
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_run_replies(const UpstreamRequest& request, std::size_t first,
+                      std::span<const std::string_view> replies) override;
   void on_waiting(std::uint64_t tag) override { replies_.on_waiting(tag); }
 
   Scheduler& scheduler_;

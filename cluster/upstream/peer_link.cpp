@@ -154,6 +154,8 @@ Result<void> PeerLink::handle(const Frame& frame) {
   if (type == PeerMessage::kReply) {
     ReplyMessage reply;
     if ((understood = read_message(frame.body, reply))) handler_.on_link_reply(*this, reply);
+  } else if (type == PeerMessage::kReplies) {
+    if ((understood = read_message(frame.body, replies_))) handler_.on_link_replies(*this, replies_);
   } else if (type == PeerMessage::kEvent) {
     EventMessage event;
     if ((understood = read_message(frame.body, event))) handler_.on_link_event(*this, event);

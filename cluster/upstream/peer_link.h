@@ -14,6 +14,7 @@
 #include <string>
 
 #include "cluster/peer/messages.h"
+#include "cluster/peer/reply_frames.h"
 #include "cluster/peer/topology_holder.h"
 #include "common/reactor/world.h"
 #include "common/wire/frame.h"
@@ -32,6 +33,8 @@ class PeerLinkHandler {
   // The link could not be opened, for another reason than last time: see down_reason().
   virtual void on_link_failed(PeerLink& /*link*/) {}
   virtual void on_link_reply(PeerLink& /*link*/, const ReplyMessage& /*message*/) {}
+  // Only on a connection that has carried a run.
+  virtual void on_link_replies(PeerLink& /*link*/, const RepliesMessage& /*message*/) {}
   virtual void on_link_event(PeerLink& /*link*/, const EventMessage& /*event*/) {}
   virtual void on_link_pong(PeerLink& /*link*/, const PongMessage& /*message*/) {}
   // remembered() is known.
@@ -102,6 +105,7 @@ class PeerLink final : private StreamHandler {
   // While up: append messages to output(), then flush().
   ByteBuffer& output() { return stream_->output(); }
   void flush() { stream_->flush(); }
+  void send(std::string_view bytes) { stream_->send(bytes); }
   std::size_t unsent() const { return stream_ ? stream_->unsent() : 0; }
   // Whether a large message is being received, and has made progress a moment ago.
   bool receiving() const;
@@ -149,6 +153,7 @@ class PeerLink final : private StreamHandler {
   std::unique_ptr<Stream> retired_;  // closed inside its own callback; freed with the next attempt
   State state_ = State::kDelayed;
   FrameParser parser_;
+  RepliesMessage replies_;  // scratch
   std::uint64_t link_;
   std::uint64_t generation_ = 0;
   std::string ip_;         // the sighted address that the last attempt went to; empty: it looked the name up

@@ -1,4 +1,4 @@
-// UpstreamRequest: one command that is sent to one shard, until its reply.
+// UpstreamRequest: one command, or a Run of them, that is sent to one shard, until its reply.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "cluster/upstream/run.h"
 #include "cluster/upstream/script_attempts.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
@@ -22,6 +23,7 @@ namespace ringhold {
 class ClientPipeline;
 class ShardUpstream;
 class Stamps;
+struct UpstreamRequest;
 
 // Whether a command on all keys concerns one shard only: the keys of a whole database are on one shard.
 inline bool is_of_one_shard(const CommandRow& row, Database database) {
@@ -35,6 +37,9 @@ class ReplySink {
   // `reply` is one complete RESP reply; `arguments` are the command's, as encode_arguments() wrote them, or
   // empty if it was too large to be kept until now. Both are valid during the call only.
   virtual void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) = 0;
+  // Replaces on_reply for the commands of a run, from the one at `first` on: see ClientCommand::may_join_run.
+  virtual void on_run_replies(const UpstreamRequest& /*request*/, std::size_t /*first*/,
+                              std::span<const std::string_view> /*replies*/) {}
   // The shard has accepted a waiting command, for the first time or after a change of leader. The command
   // sees all events from now on.
   virtual void on_waiting(std::uint64_t /*tag*/) {}
@@ -45,8 +50,8 @@ class ReplySink {
 // Decodes the arguments that a ReplySink was given, into views.
 std::vector<std::string_view> sink_arguments(std::string_view arguments);
 
-// Owned by the Router, which reuses it. Its ClientPipeline refers to it until it is done.
-struct UpstreamRequest {
+// All of a request that can be copied: a command that leaves a run inherits it.
+struct RequestState {
   enum class State : std::uint8_t {
     kFree,
     kRouting,   // being assigned to a link during the current call
@@ -75,7 +80,6 @@ struct UpstreamRequest {
   bool many_slots = false;        // it has keys of several slots
   bool is_queued = false;         // it is held by ClientPipeline::must_keep_place, and its time does not run
   ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
-  ByteBuffer arguments;               // encode_arguments
   MonoTime deadline{};
   MonoTime began_at{};
   // A waiting command whose time-out passes before this is still sent to its shard: see kFirstLookTime.
@@ -97,7 +101,14 @@ struct UpstreamRequest {
   UpstreamRequest* previous = nullptr;  // of the same pipeline
   UpstreamRequest* next = nullptr;
   int retries = 0;
-  ScriptAttempts script;  // only if runs_scripts(*row)
+  ScriptAttempts script;       // only if runs_scripts(*row)
+  bool may_begin_run = false;  // until it is first written to a link
+};
+
+// Owned by the Router, which reuses it. Its ClientPipeline refers to it until it is done.
+struct UpstreamRequest : RequestState {
+  ByteBuffer arguments;  // encode_arguments, for each command
+  Run run;               // if there is one, the state is that of its first command
 
   // With thousands of requests under way, none stays in the processor's cache until it is needed again.
   void prefetch() const {
@@ -106,6 +117,9 @@ struct UpstreamRequest {
       __builtin_prefetch(reinterpret_cast<const char*>(this) + at);
   }
 
+  bool is_run() const { return !run.commands().empty(); }
+  std::size_t commands() const { return is_run() ? run.commands().size() : 1; }
+  bool has_reads() const { return row->is_read_only() || run.has_reads(); }
   bool is_stamped() const { return stamp.session != 0; }
   // Whether its client waits for nothing else.
   bool is_alone() const { return previous == nullptr && next == nullptr; }

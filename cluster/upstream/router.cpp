@@ -159,9 +159,7 @@ ShardHealth Router::health(const Shard& shard) const {
 }
 
 Refusals Router::refusals(Database whole) const {
-  const Slot home{static_cast<std::uint16_t>(first_slot(whole))};
-  if (topology() == nullptr || !topology()->has_owner(home)) return {};
-  const ShardUpstream* upstream = by_index_[topology()->owner_index(home)];
+  const ShardUpstream* upstream = upstream_of(Slot{static_cast<std::uint16_t>(first_slot(whole))});
   return upstream == nullptr ? Refusals() : upstream->refusals();
 }
 
@@ -181,7 +179,7 @@ std::uint32_t Router::take_lane() {
   return static_cast<std::uint32_t>(chosen - lane_clients_.begin());
 }
 
-UpstreamRequest& Router::allocate() {
+UpstreamRequest& Router::take_free() {
   if (free_.empty()) {
     memory_.push_back(std::make_unique<UpstreamRequest>());
     free_.push_back(memory_.back().get());
@@ -189,7 +187,6 @@ UpstreamRequest& Router::allocate() {
   UpstreamRequest& request = *free_.back();
   free_.pop_back();
   if (!free_.empty()) free_.back()->prefetch();
-  ++figures_.requests;
   request.id = next_id_++;
   request.state = UpstreamRequest::State::kRouting;
   request.database = {};
@@ -203,7 +200,13 @@ UpstreamRequest& Router::allocate() {
   request.was_late = request.may_have_run = false;
   request.retries = 0;
   request.script = {};
-  request.is_ending = false;
+  request.is_ending = request.may_begin_run = false;
+  return request;
+}
+
+UpstreamRequest& Router::allocate() {
+  UpstreamRequest& request = take_free();
+  count_request();
   request.began_at = world_.clock.turn_time();
   request.retry_until = request.began_at + limits::kWaitPatience;
   request.deadline = request.began_at + options_.deadline;
@@ -239,9 +242,12 @@ void Router::add_deadline(UpstreamRequest& request) {
     deadlines_.push_back({request.deadline, &request, request.id});
     return;
   }
-  const auto later = std::upper_bound(deadlines_.begin(), deadlines_.end(), request.deadline,
-                                      [](MonoTime at, const Deadline& entry) { return at < entry.at; });
-  deadlines_.insert(later, {request.deadline, &request, request.id});
+  deadlines_.insert(first_deadline_after(request.deadline), {request.deadline, &request, request.id});
+}
+
+std::deque<Router::Deadline>::iterator Router::first_deadline_after(MonoTime at) {
+  return std::partition_point(deadlines_.begin(), deadlines_.end(),
+                              [at](const Deadline& entry) { return entry.at <= at; });
 }
 
 void Router::give_way_to_parts(UpstreamRequest& request) {
@@ -252,7 +258,9 @@ void Router::give_way_to_parts(UpstreamRequest& request) {
 void Router::free_request(UpstreamRequest& request) {
   constexpr std::size_t kKeptArgumentBytes = 512;
   INVARIANT(request.state != UpstreamRequest::State::kFree);
-  if (request.stamps != nullptr) std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence);
+  if (request.stamps != nullptr)
+    std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence, request.commands());
+  if (request.is_run()) request.run.clear();
   request.id = 0;
   request.state = UpstreamRequest::State::kFree;
   request.pipeline = nullptr;

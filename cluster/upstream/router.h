@@ -72,6 +72,12 @@ class Router final : private ShardUpstreamHandler {
   std::uint32_t take_lane();
   void return_lane(std::uint32_t lane) { --lane_clients_[lane]; }
   UpstreamRequest& allocate();
+  // For a command that joins a run. The pool is null if the slot has no owner, or no links to it exist.
+  void count_request() { ++figures_.requests; }
+  ShardUpstream* upstream_of(Slot slot) const {
+    const Topology* known = topology().get();
+    return known != nullptr && known->has_owner(slot) ? by_index_[known->owner_index(slot)] : nullptr;
+  }
   // Extends the deadline of a large command by the time that the slowest supported network needs for it.
   void allow_for_transfer(UpstreamRequest& request);
   // Starts the time of a request that has been queued (UpstreamRequest::is_queued).
@@ -105,6 +111,9 @@ class Router final : private ShardUpstreamHandler {
   void release_later(ClientPipeline& pipeline);
 
   void on_request_replied(UpstreamRequest& request, const ReplyMessage& message) override;
+  void on_run_replied(UpstreamRequest& request, std::size_t first,
+                      std::span<const std::string_view> replies) override;
+  std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) override;
   void on_requests_returned(std::span<UpstreamRequest* const> requests) override;
   void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
                         bool unexecuted, const std::string& reason) override;
@@ -118,6 +127,9 @@ class Router final : private ShardUpstreamHandler {
   void on_request_parked(UpstreamRequest& request) override;
   void on_request_unparked(UpstreamRequest& request) override;
 
+  // A request without a deadline, which is not counted.
+  UpstreamRequest& take_free();
+  UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);
   void route_to_owner(UpstreamRequest& request);
   bool has_several_owners(std::span<const std::string_view> args, const CommandRow& row);
   void add_deadline(UpstreamRequest& request);
@@ -150,6 +162,7 @@ class Router final : private ShardUpstreamHandler {
     UpstreamRequest* request;
     std::uint64_t id;
   };
+  std::deque<Deadline>::iterator first_deadline_after(MonoTime at);
 
   World world_;
   RouterOptions options_;

@@ -144,6 +144,63 @@ void Router::on_script_held_back(const ShardUpstream& upstream, UpstreamRequest&
                    upstream.shard(), reason));
 }
 
+// --- runs ---
+
+void Router::on_run_replied(UpstreamRequest& request, std::size_t first,
+                            std::span<const std::string_view> replies) {
+  ClientPipeline& pipeline = *request.pipeline;
+  request.run.mark_answered(first, replies.size());
+  pipeline.on_passed(request.shard_index, request.run.commands()[first + replies.size() - 1].order);
+  if (request.run.unanswered() > 0) return request.sink->on_run_replies(request, first, replies);
+  pipeline.on_done(request);
+  request.sink->on_run_replies(request, first, replies);
+  request.upstream = nullptr;
+  free_request(request);
+  pipeline.release_if_clear();
+}
+
+std::vector<UpstreamRequest*> Router::split_run(UpstreamRequest& request) {
+  std::vector<UpstreamRequest*> parts;
+  std::vector<Deadline> deadlines;
+  for (std::size_t index = 0; index < request.commands(); ++index) {
+    UpstreamRequest* part = request.run.commands()[index].is_answered ? nullptr : &split_off(request, index);
+    const bool keeps_number = part != nullptr && part->stamps != nullptr;
+    if (request.stamps != nullptr && !keeps_number) request.stamps->finish(request.stamp.sequence + index);
+    if (part == nullptr) continue;
+    parts.push_back(part);
+    deadlines.push_back({part->deadline, part, part->id});
+  }
+  deadlines_.insert(first_deadline_after(request.deadline), deadlines.begin(), deadlines.end());
+  request.pipeline->on_done(request);
+  request.stamps = nullptr;
+  request.upstream = nullptr;
+  free_request(request);
+  return parts;
+}
+
+UpstreamRequest& Router::split_off(const UpstreamRequest& request, std::size_t index) {
+  const RunCommand& command = request.run.commands()[index];
+  UpstreamRequest& part = take_free();
+  const std::uint64_t id = part.id;
+  static_cast<RequestState&>(part) = request;
+  part.id = id;
+  part.row = command.row;
+  part.slot = command.slot;
+  part.tag = command.tag;
+  part.order = broken(Bug::kRunSplitOutOfOrder) ? request.run.commands().back().order - index : command.order;
+  part.link_number += index;
+  part.stamp.sequence += index;
+  if (request.stamps == nullptr || command.row->is_read_only()) {
+    part.stamps = nullptr;
+    part.stamp = {};
+  } else if (broken(Bug::kRunRepeatedWhole)) {
+    part.stamps->finish(std::exchange(part.stamp.sequence, part.stamps->next()));
+  }
+  part.arguments.append(request.run.arguments_of(index, request.arguments.view()));
+  part.pipeline->on_split_off(part);
+  return part;
+}
+
 // --- commands that wait ---
 
 void Router::on_request_waits(UpstreamRequest& request, std::string_view arguments) {
@@ -224,6 +281,8 @@ void Router::expire_requests() {
     if (done || waits) continue;
     if (next.request->deadline > now) {
       add_deadline(*next.request);  // it was given more time
+    } else if (next.request->is_run()) {
+      next.request->upstream->take_apart(*next.request);
     } else {
       expire(*next.request);
     }
@@ -238,8 +297,7 @@ bool Router::is_being_served(const UpstreamRequest& request) const {
   if (request.state == UpstreamRequest::State::kInFlight &&
       (upstream->receiving(request) || upstream->may_be_running(request)))
     return true;
-  if (upstream == nullptr && topology() != nullptr && topology()->has_owner(request.slot))
-    upstream = by_index_[topology()->owner_index(request.slot)];
+  if (upstream == nullptr) upstream = upstream_of(request.slot);
   return upstream != nullptr && upstream->is_busy();
 }
 

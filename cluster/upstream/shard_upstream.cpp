@@ -288,8 +288,16 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   }
   // Most servers have heard of it on another link by then, and said so in a pong.
   lane.link->show_topology();
-  write_message(lane.link->output(), message);
-  lane.link->flush();
+  ByteBuffer& out = lane.link->output();
+  const std::size_t start = out.size();
+  const std::size_t generation = out.generation();
+  write_command_head(out, message);
+  lane.link->send(message.arguments);
+  // Commands that join it get its deadline, so it must be as new as they are.
+  const bool may_grow = std::exchange(request.may_begin_run, false) && request.began_at == request.sent_at &&
+                        lane.link->peer_level() >= kLevelOfRuns && out.generation() == generation;
+  lane.last_frame = may_grow ? OpenFrame(out, start) : OpenFrame();
+  lane.needs_stamps = message.term > 0;
 }
 
 // The server may have been restarted since a client has sent them.
@@ -344,6 +352,7 @@ void ShardUpstream::return_parked(Lane& lane) {
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
+  if (request.is_run()) return forget_run(request);
   Lane& lane = lanes_[request.lane];
   --pending_;
   request.upstream = nullptr;
@@ -397,7 +406,8 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
-  for (UpstreamRequest* request : lane.in_flight) {
+  for (UpstreamRequest* const& request : lane.in_flight) {
+    if (request != nullptr && request->is_run()) take_apart(*request);  // which replaces it
     if (request != nullptr) lost.push_back(request);
   }
   for (UpstreamRequest* request : lost) {
@@ -410,6 +420,19 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   if (lost.empty()) return;
   return_parked(lane);
   handler_.on_requests_lost(*this, lost, unexecuted, reason);
+}
+
+UpstreamRequest* ShardUpstream::in_flight_at(const Lane& lane, std::uint64_t number) {
+  const std::uint64_t offset = number - lane.first_number;
+  return offset < lane.in_flight.size() ? lane.in_flight[offset] : nullptr;
+}
+
+void ShardUpstream::drop_answered(Lane& lane) {
+  while (!lane.in_flight.empty() && lane.in_flight.front() == nullptr) {
+    lane.in_flight.pop_front();
+    ++lane.first_number;
+  }
+  if (!lane.in_flight.empty()) lane.in_flight.front()->prefetch();
 }
 
 void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
@@ -433,16 +456,15 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
 
 void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   Lane& lane = *lane_of(link);
-  const std::uint64_t offset = message.request - lane.first_number;
-  // It waited, or was forgotten long ago.
-  if (offset >= lane.in_flight.size() || lane.in_flight[offset] == nullptr)
-    return take_late_reply(lane, message);
-  UpstreamRequest* request = std::exchange(lane.in_flight[offset], nullptr);
-  while (!lane.in_flight.empty() && lane.in_flight.front() == nullptr) {
-    lane.in_flight.pop_front();
-    ++lane.first_number;
+  UpstreamRequest* request = in_flight_at(lane, message.request);
+  if (request == nullptr) return take_late_reply(lane, message);
+  if (request->is_run() && message.status == ReplyStatus::kDone) {
+    take_run_replies(*request, message.request, {&message.reply, 1});
+    return;
   }
-  if (!lane.in_flight.empty()) lane.in_flight.front()->prefetch();
+  if (request->is_run()) take_apart(*request);
+  request = std::exchange(lane.in_flight[message.request - lane.first_number], nullptr);
+  drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->link_number, request);
     return handler_.on_request_waits(*request, message.reply);

@@ -46,6 +46,11 @@ class ShardUpstreamHandler {
  public:
   virtual ~ShardUpstreamHandler() = default;
   virtual void on_request_replied(UpstreamRequest& request, const ReplyMessage& message) = 0;
+  // The commands of a run from the one at `first` on were executed.
+  virtual void on_run_replied(UpstreamRequest& request, std::size_t first,
+                              std::span<const std::string_view> replies) = 0;
+  // Frees the run, and returns a request in flight for each of its unanswered commands. Calls no client.
+  virtual std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) = 0;
   // The shard answers later (ReplyStatus::kWaits): the request stays with this pool, in the state kWaiting
   // from now on.
   virtual void on_request_waits(UpstreamRequest& request, std::string_view arguments) = 0;
@@ -119,6 +124,12 @@ class ShardUpstream final : private PeerLinkHandler {
 
   // Sends the request or parks it; may call on_request_refused or on_script_held_back at once.
   void send(UpstreamRequest& request);
+  // The lane's last request, if a command of that row can still be added to its frame; else null.
+  UpstreamRequest* open_run(std::uint32_t lane_number, const CommandRow& row);
+  // Sends one more command with the request that open_run() has just returned.
+  void extend_run(UpstreamRequest& request, std::string_view arguments);
+  // Replaces a run by a request for each of its unanswered commands.
+  void take_apart(UpstreamRequest& request);
   // Drops the request, and the reply if it still arrives. Its memory can be reused after this.
   void forget(UpstreamRequest& request);
   // Tells the server to answer the request now. If it is waiting, a reply follows.
@@ -138,7 +149,7 @@ class ShardUpstream final : private PeerLinkHandler {
   bool is_busy() const;
   // As far as its leader has said so.
   Refusals refusals() const;
-  // Requests in flight or parked.
+  // Commands in flight or parked.
   std::size_t pending() const { return pending_; }
   ShardLinkFigures figures() const;
   ShardHealth health() const;
@@ -149,9 +160,12 @@ class ShardUpstream final : private PeerLinkHandler {
   // One connection of the pool, with its requests.
   struct Lane {
     std::unique_ptr<PeerLink> link;
-    // In flight, by consecutive numbers from first_number on; null: answered or forgotten.
+    // In flight, by consecutive numbers from first_number on; null: answered or forgotten. A run stands
+    // here once for each command.
     std::deque<UpstreamRequest*> in_flight;
     std::uint64_t first_number = 1;
+    OpenFrame last_frame;       // of the last one in flight, if that may become or is a run
+    bool needs_stamps = false;  // for writes in that frame
     // Requests that the server has accepted and answers later, by number.
     std::map<std::uint64_t, UpstreamRequest*> waiting;
     std::deque<UpstreamRequest*> parked;
@@ -186,6 +200,13 @@ class ShardUpstream final : private PeerLinkHandler {
   void send_parked(Lane& lane);
   void refuse_if_long_closed(Lane& lane);
   static UpstreamRequest& take_parked(Lane& lane, std::size_t index = 0);
+  // Null if that command waits, or was answered or forgotten.
+  static UpstreamRequest* in_flight_at(const Lane& lane, std::uint64_t number);
+  static void drop_answered(Lane& lane);
+  // Takes those of `replies`, to the commands from `number` on, that belong to the run. Returns how many.
+  std::size_t take_run_replies(UpstreamRequest& request, std::uint64_t number,
+                               std::span<const std::string_view> replies);
+  void forget_run(UpstreamRequest& request);
   void take_late_reply(Lane& lane, const ReplyMessage& message);
   std::string closed_reason(const Lane& lane) const;
   void return_parked(Lane& lane);
@@ -202,6 +223,7 @@ class ShardUpstream final : private PeerLinkHandler {
   void on_link_leader(PeerLink& link) override;
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
   void on_link_reply(PeerLink& link, const ReplyMessage& message) override;
+  void on_link_replies(PeerLink& link, const RepliesMessage& message) override;
   void on_link_event(PeerLink& link, const EventMessage& event) override;
   void on_link_drained(PeerLink& link) override;
 

@@ -5,6 +5,7 @@
 // once all earlier numbers are finished, too (acknowledged_below).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 
@@ -22,10 +23,12 @@ class Stamps {
     finished_.push_back(false);
     return first_ + finished_.size() - 1;
   }
-  // Call it once for each number.
-  void finish(std::uint64_t number) {
-    INVARIANT(number >= first_ && number - first_ < finished_.size());
-    finished_[number - first_] = true;
+  // The number that next() will return.
+  std::uint64_t upcoming() const { return first_ + finished_.size(); }
+  // Finishes `count` numbers from `number` on. Each is finished once.
+  void finish(std::uint64_t number, std::size_t count = 1) {
+    INVARIANT(number >= first_ && number + count <= upcoming());
+    std::fill_n(finished_.begin() + static_cast<std::ptrdiff_t>(number - first_), count, true);
     while (!finished_.empty() && finished_.front()) {
       finished_.pop_front();
       ++first_;

@@ -205,6 +205,18 @@ constexpr std::array kBugs = {
            "a file of an earlier revision is applied when it arrives late"},
     BugRow{Bug::kRevisionIgnoredAtStart, "revision-ignored-at-start",
            "a proxy does not apply the higher revision that it starts with"},
+    BugRow{Bug::kRunRepeatedWhole, "run-repeated-whole",
+           "a run that is taken apart sends its writes again under new stamps"},
+    BugRow{Bug::kRunSharesStamp, "run-shares-stamp", "all writes of a run get the stamp of the first"},
+    BugRow{Bug::kRunSplitOutOfOrder, "run-split-out-of-order",
+           "the commands of a run that is taken apart lose their places in the client's order"},
+    BugRow{Bug::kRunOvertakesHeld, "run-overtakes-held",
+           "a command joins a run although earlier ones of its client are held back"},
+    BugRow{Bug::kRunIgnoresDatabase, "run-ignores-database", "a command joins a run of another database"},
+    BugRow{Bug::kUndoKeepsNewKeys, "undo-keeps-new-keys",
+           "a deposed leader keeps the keys that its script has created"},
+    BugRow{Bug::kUndoKeepsReplies, "undo-keeps-replies",
+           "a deposed leader keeps the replies of the writes that it takes back"},
 };
 }  // namespace
 

@@ -131,6 +131,15 @@ enum class Bug {
   kUpdateHidesStaleEdit,    // after a proxy has updated its file, an edit of the earlier content passes
   kLowerRevisionApplied,    // a file of an earlier revision is applied when it arrives late
   kRevisionIgnoredAtStart,  // a proxy does not apply the higher revision that it starts with
+  // Runs: cluster/upstream
+  kRunRepeatedWhole,    // a run that is taken apart sends its writes again under new stamps
+  kRunSharesStamp,      // all writes of a run get the stamp of the first
+  kRunSplitOutOfOrder,  // the commands of a run that is taken apart lose their places in the client's order
+  kRunOvertakesHeld,    // a command joins a run although earlier ones of its client are held back
+  kRunIgnoresDatabase,  // a command joins a run of another database
+  // Taking back a batch that ran ahead: dataserver/replica
+  kUndoKeepsNewKeys,  // keys that the batch has created stay
+  kUndoKeepsReplies,  // the batch's writes still count as executed
 };
 
 struct BugRow {

@@ -25,13 +25,17 @@ ByteBuffer::ByteBuffer(ByteBuffer&& other) noexcept
     : data_(std::exchange(other.data_, nullptr)),
       begin_(std::exchange(other.begin_, 0)),
       end_(std::exchange(other.end_, 0)),
-      capacity_(std::exchange(other.capacity_, 0)) {}
+      capacity_(std::exchange(other.capacity_, 0)) {
+  ++other.generation_;
+}
 
 ByteBuffer& ByteBuffer::operator=(ByteBuffer&& other) noexcept {
   std::swap(data_, other.data_);
   std::swap(begin_, other.begin_);
   std::swap(end_, other.end_);
   std::swap(capacity_, other.capacity_);
+  ++generation_;
+  ++other.generation_;
   return *this;
 }
 

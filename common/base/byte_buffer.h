@@ -26,6 +26,8 @@ class ByteBuffer {
   std::size_t size() const { return end_ - begin_; }
   bool empty() const { return begin_ == end_; }
   std::size_t capacity() const { return capacity_; }
+  // Changes whenever content leaves at the front. While it stays the same, offsets keep their meaning.
+  std::size_t generation() const { return generation_; }
 
   void append(std::string_view bytes) {
     if (bytes.empty()) return;  // its data may be null, which memcpy must not see
@@ -50,6 +52,7 @@ class ByteBuffer {
 
   // Drops the first `n` bytes. Their memory is freed only if capacity() falls. Precondition: n <= size().
   void consume(std::size_t n) {
+    ++generation_;
     begin_ += n;
     if (begin_ == end_) begin_ = end_ = 0;
     if (begin_ >= limits::kConsumedBytesMax) [[unlikely]]
@@ -57,7 +60,10 @@ class ByteBuffer {
   }
   // Content from byte `offset` on, to be overwritten in place. Precondition: offset <= size().
   char* data_at(std::size_t offset) { return data_ + begin_ + offset; }
-  void clear() { begin_ = end_ = 0; }
+  void clear() {
+    ++generation_;
+    begin_ = end_ = 0;
+  }
   // Cuts the content back to its first `n` bytes. Precondition: n <= size().
   void truncate(std::size_t n) { end_ = begin_ + n; }
 
@@ -82,6 +88,7 @@ class ByteBuffer {
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   std::size_t capacity_ = 0;
+  std::size_t generation_ = 0;
 };
 
 }  // namespace ringhold

@@ -22,9 +22,9 @@ struct LatencyHistogram {
   LatencyBuckets buckets{};
   std::uint64_t usec = 0;  // the sum of all durations
 
-  void record(std::uint64_t duration_usec) {
-    ++buckets[latency_bucket(duration_usec)];
-    usec += duration_usec;
+  void record(std::uint64_t duration_usec, std::uint64_t times = 1) {
+    buckets[latency_bucket(duration_usec)] += times;
+    usec += duration_usec * times;
   }
   void add(const LatencyHistogram& other) {
     for (std::size_t i = 0; i < buckets.size(); ++i) buckets[i] += other.buckets[i];

@@ -57,6 +57,15 @@ inline constexpr auto kWatchTime = std::chrono::milliseconds(60'000);
 // Changed keys that are recorded while clients use WATCH; they take 6 MB. Beyond that, all watched keys count
 // as changed.
 inline constinit Knob kChangedKeysMax = 100'000;
+// What a leader sets aside to take back a batch that it runs ahead of its log, and the size of a list or
+// stream whose chunks it notes for that. Beyond it, scripts would pay too much for a rare event: if that
+// leader is deposed, it rebuilds its keys from its disk.
+inline constinit Knob kUndoBytesMax = 8 * kMiB;
+// If no commit is quicker than this, a leader has several batches in flight (BatchPace). Fast disks in one
+// data centre need about half of it.
+inline constexpr auto kSlowCommitTime = std::chrono::milliseconds(1);
+// With 8, the median write of 50 clients on a slow disk took 5% longer; with 4, a quarter.
+inline constexpr std::size_t kBatchesInFlightMax = 16;
 // Redis's PROTO_INLINE_MAX_SIZE: an inline command, or any header line, longer than this is an error.
 inline constexpr std::size_t kInlineBytesMax = 64 * kKiB;
 // A whole command: one value of the greatest size plus a generous key and options.
@@ -116,6 +125,10 @@ inline constexpr auto kLingerTimeout = std::chrono::milliseconds(500);
 // One TLS write and one system call carry at most this much of a larger output, so that a reply of 500 MB is
 // never held twice.
 inline constexpr std::size_t kWriteSliceBytes = 256 * kKiB;
+// From this size on, a system call of its own costs less than copying a value into a stream's output.
+inline constexpr std::size_t kSendAtOnceBytesMin = 64 * kKiB;
+// Commands wait no longer for others to share a write to a link. A loop reads about 50 clients in that time.
+inline constexpr auto kLinkGatherTimeMax = std::chrono::microseconds(500);
 // The most that one stream may read, and write, in one loop turn, so that others are not delayed.
 inline constexpr std::size_t kTurnBytesMax = kMiB;
 // Steps of incoming TLS handshakes in one turn. A handshake has two.
@@ -168,6 +181,10 @@ inline constexpr std::size_t kFrameBytesMax = kRequestBytesMax + kMiB;
 // Unsent and unanswered requests to one data server, per pool; beyond that, requests fail at once.
 inline constexpr std::size_t kUpstreamQueueBytesMax = 64 * kMiB;
 inline constexpr std::size_t kUpstreamQueueRequestsMax = 256 * kKiB;
+// A run, or a frame of replies, takes no more once it has this much. Its receiver starts only when all of it
+// has come, and longer ones would save nothing.
+inline constinit Knob kRunCommandsMax = 128;
+inline constinit Knob kRunBytesMax = 32 * kKiB;
 // Clients that share one link to a data server before the next link is used. Measured with 50 clients: all on
 // one link costs the proxy and the servers a third less CPU than spread over ten, because their commands
 // share writes and reads.

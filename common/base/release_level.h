@@ -17,7 +17,7 @@
 //   8  LOAD, and its job in snapshots; archives' acknowledgements in the log; a hand-over's archive time
 //      RESTORE of streams, and of the payloads of Redis 7.2 and later
 //   9  revisions: topologies of format 5; the messages Transfer and Drain; a takeover from a durable
-//   authority
+//      authority; the messages Run and Replies; stamps in the log that follow the one before
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -55,6 +55,7 @@ inline constexpr ReleaseLevel kLevelOfAllDumps = 8;
 inline constexpr ReleaseLevel kLevelOfRevisions = 9;
 inline constexpr ReleaseLevel kLevelOfTransfers = 9;
 inline constexpr ReleaseLevel kLevelOfLostAuthority = 9;
+inline constexpr ReleaseLevel kLevelOfRuns = 9;
 
 inline constexpr ReleaseLevel kOwnLevel = 9;
 

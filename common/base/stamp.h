@@ -22,6 +22,7 @@ struct Stamp {
   std::uint64_t acknowledged_below = 0;  // replies of earlier ones are no longer needed
   UnixMs deadline = 0;                   // in the shard's log time; the write must not be executed later
   StampSharing sharing = StampSharing::kNone;
+  bool operator==(const Stamp&) const = default;
 };
 
 }  // namespace ringhold

@@ -79,6 +79,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // Precondition: established. Whether it resumed an earlier TLS session.
   bool resumed() const { return session_->resumed(); }
   void schedule_flush();
+  void send(std::string_view bytes);
   void set_busy_signal(std::string_view message);
   std::size_t unsent() const;
   void pause_reading();
@@ -131,7 +132,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void peer_left(int code);
   void note_if_high();
   void pump();
-  bool send_slice(std::size_t bytes);
+  bool send_slice(std::size_t bytes, std::string_view behind = {});
   void end_busy_signal();
   void send_scratch();
   void start_write(ByteBuffer& rest);

@@ -21,7 +21,7 @@ StreamHub::~StreamHub() {
 void StreamHub::remove(StreamCore& core) {
   cores_.erase(&core);
   handshakes_.remove(core);
-  for (auto* list : {&urgent_, &dirty_, &flushing_, &resting_}) {
+  for (auto* list : {&urgent_, &gathered_, &dirty_, &flushing_, &resting_}) {
     std::replace(list->begin(), list->end(), &core, static_cast<StreamCore*>(nullptr));
   }
 }
@@ -43,6 +43,10 @@ void StreamHub::flush_all() {
   // What a flush triggers (on_drained, and commands that run then) is flushed in the next turn, so that one
   // stream cannot hold the loop.
   flushing_.swap(urgent_);
+  if (!gathered_.empty() && !gathering_.goes_on(loop_.turn_time(), loop_.now())) {
+    flushing_.insert(flushing_.end(), gathered_.begin(), gathered_.end());
+    gathered_.clear();
+  }
   flushing_.insert(flushing_.end(), dirty_.begin(), dirty_.end());
   dirty_.clear();
   for (std::size_t i = 0; i < flushing_.size(); ++i) {
@@ -52,7 +56,7 @@ void StreamHub::flush_all() {
   }
   flushing_.clear();
   if (resources_->over_budget()) enforce_budget();
-  if (!urgent_.empty() || !dirty_.empty()) loop_.want_turn();
+  if (!urgent_.empty() || !gathered_.empty() || !dirty_.empty()) loop_.want_turn();
 }
 
 // Closes this loop's client with the most, if that is much; the other loops do the same in their turns. Links

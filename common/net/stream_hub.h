@@ -14,6 +14,7 @@
 #include "common/loop/process_resources.h"
 #include "common/net/busy_signals.h"
 #include "common/net/handshake_queue.h"
+#include "common/net/link_gathering.h"
 #include "common/net/resolver.h"
 #include "common/reactor/network.h"
 
@@ -58,6 +59,9 @@ class StreamHub {
   // Calls core.flush_now() at the end of this turn, or of the next one if this one is being flushed; of
   // streams to other servers first: they can work on it while clients get their replies.
   void schedule_flush(StreamCore& core, bool to_server) { (to_server ? urgent_ : dirty_).push_back(&core); }
+  // The same for a link with commands, when LinkGathering allows it.
+  void schedule_gathered_flush(StreamCore& core) { gathered_.push_back(&core); }
+  void record_read() { gathering_.record_read(); }
   // Calls core.resume_turn() at the end of this turn.
   void schedule_resume(StreamCore& core) { resting_.push_back(&core); }
 
@@ -73,10 +77,12 @@ class StreamHub {
   NetTimeouts timeouts_;
   ByteBuffer scratch_;
   std::uint64_t turn_ = 0;
+  LinkGathering gathering_;
   NetworkFigures figures_;
   std::unordered_set<StreamCore*> cores_;
   // An entry becomes null when its stream is destroyed.
   std::vector<StreamCore*> urgent_;
+  std::vector<StreamCore*> gathered_;
   std::vector<StreamCore*> dirty_;
   std::vector<StreamCore*> flushing_;
   std::vector<StreamCore*> resting_;

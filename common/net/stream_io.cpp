@@ -156,6 +156,7 @@ void StreamCore::on_read(uv_stream_t* socket, ssize_t got, const uv_buf_t* buffe
 
 // A stream that has had its share of the turn rests until its end.
 void StreamCore::note_read(std::size_t bytes) {
+  hub_.record_read();
   if (turn_ != hub_.turn()) {
     turn_ = hub_.turn();
     turn_bytes_ = 0;
@@ -252,6 +253,19 @@ void StreamCore::schedule_flush() {
   hub_.schedule_flush(*this, peer_.protocol == Protocol::kPeer);
 }
 
+void StreamCore::send(std::string_view bytes) {
+  ByteBuffer& output = stream_->output();
+  const bool is_clear = state_ == State::kOpen && intact_ && write_ == nullptr && !write_broken_;
+  if (!is_clear || bytes.size() < limits::kSendAtOnceBytesMin ||
+      output.size() + bytes.size() > limits::kWriteSliceBytes) {
+    output.append(bytes);
+  } else if (!send_slice(output.size(), bytes)) {
+    return finish(session_->failure());
+  }
+  if (is_clear && is_link() && !std::exchange(dirty_, true)) hub_.schedule_gathered_flush(*this);
+  schedule_flush();
+}
+
 std::size_t StreamCore::unsent() const {
   std::size_t bytes = queued_.size();
   if (stream_ != nullptr) bytes += stream_->output().size();
@@ -274,6 +288,9 @@ void StreamCore::pump() {
   if (!intact_ || stream_ == nullptr) return;
   ByteBuffer& output = stream_->output();
   note_if_high();
+  // A busy link keeps its buffer, which would else grow and be copied in each turn. A ping frees it.
+  const bool keeps_buffer =
+      is_link() && output.capacity() <= std::min(16 * output.size(), limits::kTurnBytesMax);
   for (std::size_t share = limits::kTurnBytesMax; !output.empty() && write_ == nullptr && !write_broken_;) {
     if (share == 0) return schedule_flush();
     const std::size_t slice = std::min({output.size(), limits::kWriteSliceBytes, share});
@@ -281,18 +298,21 @@ void StreamCore::pump() {
     share -= slice;
   }
   if (state_ != State::kOpen) return;
-  output.release_if_empty();
+  if (!keeps_buffer) output.release_if_empty();
   if (was_high_ && unsent() <= limits::kOutputLowBytes) {
     was_high_ = false;
     if (handler_ != nullptr) handler_->on_drained();
   }
 }
 
-// False if the session has failed.
-bool StreamCore::send_slice(std::size_t bytes) {
+// Sends the first `bytes` of the output, and then `behind`. False if the session has failed.
+bool StreamCore::send_slice(std::size_t bytes, std::string_view behind) {
   const SessionUse use(*this);
   ByteBuffer& output = stream_->output();
-  if (session_->write(output.view().substr(0, bytes), hub_.scratch()) == TlsSession::Status::kFailed) {
+  const auto fails = [this](std::string_view plain) {
+    return !plain.empty() && session_->write(plain, hub_.scratch()) == TlsSession::Status::kFailed;
+  };
+  if (fails(output.view().substr(0, bytes)) || fails(behind)) {
     hub_.scratch().clear();
     intact_ = false;
     return false;

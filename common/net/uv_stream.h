@@ -22,6 +22,7 @@ class UvStream final : public Stream {
   void set_handler(StreamHandler* handler) override { core_->set_handler(handler); }
   const PeerInfo& peer() const override { return core_->peer(); }
   void flush() override { core_->schedule_flush(); }
+  void send(std::string_view bytes) override { core_->send(bytes); }
   void set_busy_signal(std::string_view message) override { core_->set_busy_signal(message); }
   std::size_t unsent() const override { return core_->unsent(); }
   void pause_reading() override { core_->pause_reading(); }

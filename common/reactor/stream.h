@@ -74,6 +74,13 @@ class Stream {
 
   // output() has content: send it at the end of this turn. Calling it often costs nothing.
   virtual void flush() = 0;
+  // The same as appending `bytes` to output() and flush(). But large bytes may leave at once, from where they
+  // are, and then so does output(), which must end where they belong. No callback runs during the call. On a
+  // link, small bytes may wait for up to limits::kLinkGatherTimeMax while the loop has more to read.
+  virtual void send(std::string_view bytes) {
+    output_.append(bytes);
+    flush();
+  }
   // While a turn of this loop takes long, another thread sends `message` every limits::kBusyAfter, for at
   // most limits::kBusyMax. It goes between two flushes, never into one, and may overtake any output but that
   // which was written before the first call. None is sent while earlier bytes wait for the peer to read.

@@ -1,7 +1,10 @@
 #include "common/session/reply_queue.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "common/base/bug.h"
-#include "common/base/check.h"
+#include "common/base/limits.h"
 
 namespace ringhold {
 
@@ -10,6 +13,9 @@ namespace {
 constexpr std::size_t kGapMax = 64;
 // ... and that of so many in a queue that is empty.
 constexpr std::size_t kPlacesKept = 16;
+// Replies share a buffer up to this size, so that it need not grow and copy them often.
+constexpr std::size_t kSharedBytesFirst = 4 * limits::kKiB;
+constexpr std::size_t kSharedBytesMax = 16 * limits::kKiB;
 }  // namespace
 
 ReplyQueue::Place& ReplyQueue::push_place() {
@@ -17,12 +23,8 @@ ReplyQueue::Place& ReplyQueue::push_place() {
     places_.erase(places_.begin(), places_.begin() + static_cast<std::ptrdiff_t>(front_));
     front_ = 0;
   }
+  if (places_.capacity() == 0) places_.reserve(places_before_);
   return places_.emplace_back();
-}
-
-std::size_t ReplyQueue::index_of(Ticket ticket) const {
-  INVARIANT(ticket >= first_ && ticket - first_ < size());
-  return front_ + (ticket - first_);
 }
 
 Ticket ReplyQueue::push(const Waiting& command) {
@@ -34,48 +36,65 @@ ByteBuffer& ReplyQueue::push_ready() {
   INVARIANT(!empty());
   Place& place = push_place();
   place.ready = true;
-  return place.reply;
+  place.own = std::make_unique<ByteBuffer>();
+  return *place.own;
 }
 
 void ReplyQueue::settle() {
-  bytes_ += places_.back().reply.size();
+  bytes_ += places_.back().own->size();
 }
 
 ReplyQueue::Waiting ReplyQueue::complete(Ticket ticket, std::string_view reply, ByteBuffer& out) {
   Place& place = places_[index_of(ticket)];
   INVARIANT(!place.ready);
   place.ready = true;
-  const bool is_next = ticket == first_ || broken(Bug::kSwappedReplies);
+  const bool leaves = ticket == first_ || broken(Bug::kSwappedReplies);
   const Waiting command = place.command;
-  if (!command.muted && is_next) {
+  if (!command.muted && leaves) {
+    // The others are likely to be as large.
+    if (out.capacity() == 0) out.prepare(std::min(size() * reply.size(), limits::kOutputExpectedMax));
     out.append(reply);
   } else if (!command.muted) {
-    place.reply.append(reply);
-    bytes_ += reply.size();
+    keep(place, reply);
   }
-  release_ready(out);
+  if (ticket == first_) release_ready(out);
   return command;
 }
 
-const ReplyQueue::Waiting& ReplyQueue::waiting(Ticket ticket) const {
-  return places_[index_of(ticket)].command;
+void ReplyQueue::keep(Place& place, std::string_view reply) {
+  bytes_ += reply.size();
+  if (reply.empty() || small_.size() + reply.size() > kSharedBytesMax) {
+    place.own = std::make_unique<ByteBuffer>();
+    return place.own->append(reply);
+  }
+  if (small_count_++ == 0) small_.prepare(kSharedBytesFirst);
+  place.small_at = static_cast<std::uint16_t>(small_.size());
+  place.small_bytes = static_cast<std::uint16_t>(reply.size());
+  small_.append(reply);
 }
 
 void ReplyQueue::release_ready(ByteBuffer& out) {
+  const std::size_t before = out.size();
   for (; front_ < places_.size() && places_[front_].ready; ++front_, ++first_) {
-    ByteBuffer& reply = places_[front_].reply;
-    if (reply.capacity() == 0) continue;
-    bytes_ -= reply.size();
-    out.append(reply.view());
-    reply = ByteBuffer();
+    Place& place = places_[front_];
+    if (place.small_bytes > 0) {
+      out.append({small_.data_at(place.small_at), place.small_bytes});
+      if (--small_count_ == 0) small_.clear();
+    } else if (place.own != nullptr) {
+      out.append(std::exchange(place.own, nullptr)->view());
+    }
   }
+  bytes_ -= out.size() - before;
   if (empty()) clear();
 }
 
 void ReplyQueue::clear() {
   first_ += size();
   front_ = 0;
-  bytes_ = 0;
+  bytes_ = small_count_ = 0;
+  small_.clear();
+  small_.release_if_empty();
+  places_before_ = places_.size();
   places_.clear();
   if (places_.capacity() > kPlacesKept) places_ = std::vector<Place>();
 }

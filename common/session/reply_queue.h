@@ -5,10 +5,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
 #include "common/base/byte_buffer.h"
+#include "common/base/check.h"
 #include "common/reactor/clock.h"
 
 namespace ringhold {
@@ -42,23 +44,35 @@ class ReplyQueue {
   // given to push().
   Waiting complete(Ticket ticket, std::string_view reply, ByteBuffer& out);
   // Precondition: `ticket` is still waiting for its reply.
-  const Waiting& waiting(Ticket ticket) const;
+  const Waiting& waiting(Ticket ticket) const { return places_[index_of(ticket)].command; }
+  // Whether its reply is the next that the client gets.
+  bool is_next(Ticket ticket) const { return ticket == first_ && !waiting(ticket).muted; }
   void clear();
 
  private:
   struct Place {
-    ByteBuffer reply;
-    bool ready = false;
     Waiting command;
+    // A reply that waits has a buffer of its own, or lies in small_.
+    std::unique_ptr<ByteBuffer> own;
+    std::uint16_t small_at = 0;
+    std::uint16_t small_bytes = 0;
+    bool ready = false;
   };
   Place& push_place();
-  std::size_t index_of(Ticket ticket) const;
+  std::size_t index_of(Ticket ticket) const {
+    INVARIANT(ticket - first_ < size());
+    return front_ + (ticket - first_);
+  }
+  void keep(Place& place, std::string_view reply);
   void release_ready(ByteBuffer& out);
 
   std::vector<Place> places_;
   std::size_t front_ = 0;  // index of the first place that is still in use
   Ticket first_ = 0;       // the ticket of places_[front_]
   std::size_t bytes_ = 0;
+  std::size_t places_before_ = 0;  // how many there were when the queue last ran empty
+  ByteBuffer small_;               // shared by small replies, and emptied when the last of them has left
+  std::size_t small_count_ = 0;
 };
 
 }  // namespace ringhold

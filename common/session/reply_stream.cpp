@@ -11,8 +11,8 @@ namespace ringhold {
 namespace {
 
 // The time that a command spends blocked does not count as work.
-std::int64_t work_usec(const ReplyQueue::Waiting& command, const Clock& clock) {
-  return command.row->has(kBlocking) ? 0 : (clock.turn_time() - command.since).count();
+std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
+  return command.row->has(kBlocking) ? 0 : (now - command.since).count();
 }
 
 }  // namespace
@@ -33,27 +33,34 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
     if (ticket == kPartTicket) return;
     if (reply.empty()) return kill();
   }
-  const ReplyQueue::Waiting command = queue_.complete(ticket, reply, stream_->output());
-  bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
-  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, clock_)), reply);
-  stats_.record_output(reply.size());
-  if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
+  deliver(ticket, reply, clock_.turn_time());
   owner_.on_completed();
 }
 
+void ReplyStream::deliver(Ticket ticket, std::string_view reply, MonoTime now) {
+  const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && queue_.is_next(ticket);
+  if (is_sent) stream_->send(reply);
+  const ReplyQueue::Waiting command =
+      queue_.complete(ticket, is_sent ? std::string_view() : reply, stream_->output());
+  bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
+  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, now)), reply);
+  stats_.record_output(reply.size());
+  if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
+}
+
 void ReplyStream::on_waiting(Ticket ticket) {
-  if (!closed_ && waiting(ticket).filter != nullptr) waiting(ticket).filter->on_waiting();
+  if (has_filter(ticket)) waiting(ticket).filter->on_waiting();
 }
 
 bool ReplyStream::was_slow(Ticket ticket) const {
-  return !closed_ && slowlog_.is_slow(work_usec(waiting(ticket), clock_));
+  return !closed_ && slowlog_.is_slow(work_usec(waiting(ticket), clock_.turn_time()));
 }
 
 void ReplyStream::record_slow(Ticket ticket, Args args) {
   const ReplyQueue::Waiting& command = waiting(ticket);
   const std::string_view name_only[] = {command.row->name, "..."};
   if (args.empty() || command.row->id == CommandId::kExec) args = name_only;
-  slowlog_.record(*command.row, args, work_usec(command, clock_), clock_.wall_ms(), client_);
+  slowlog_.record(*command.row, args, work_usec(command, clock_.turn_time()), clock_.wall_ms(), client_);
 }
 
 void ReplyStream::release(bool resume) {

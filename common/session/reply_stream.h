@@ -64,6 +64,15 @@ class ReplyStream {
 
   // --- deferred replies ---
   void complete(Ticket ticket, std::string_view reply);
+  // Completes `ticket_of(i)` with `replies[i]`, and lets the session go on once. None of them has_filter().
+  template <typename TicketOf>
+  void complete_all(std::span<const std::string_view> replies, const TicketOf& ticket_of) {
+    if (closed_) return;
+    const MonoTime now = clock_.turn_time();
+    for (std::size_t i = 0; i < replies.size(); ++i) deliver(ticket_of(i), replies[i], now);
+    owner_.on_completed();
+  }
+  bool has_filter(Ticket ticket) const { return !closed_ && waiting(ticket).filter != nullptr; }
   // Completes with what `write` writes to the ReplyWriter that it gets.
   template <typename Write>
   void complete_with(Ticket ticket, const Write& write) {
@@ -124,8 +133,8 @@ class ReplyStream {
     if (holds_ > 0 || slow_ != nullptr) return true;
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
-    const std::size_t fitting = limits::kInFlightBytesMax / std::max<std::size_t>(bytes_expected_, 1);
-    return queue_.size() >= std::clamp<std::size_t>(fitting, 1, limits::kInFlightCommandsMax) ||
+    return queue_.size() >= limits::kInFlightCommandsMax ||
+           (queue_.size() + 1) * bytes_expected_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;
   }
   bool is_writing_slowly() const { return slow_ != nullptr; }
@@ -146,6 +155,7 @@ class ReplyStream {
     ByteBuffer messages;  // that have come meanwhile
   };
 
+  void deliver(Ticket ticket, std::string_view reply, MonoTime now);
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
     return ticket == kPartTicket ? compound_->part : queue_.waiting(ticket);
   }

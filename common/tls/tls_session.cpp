@@ -204,6 +204,8 @@ TlsSession::Status TlsSession::check_peer() {
 TlsSession::Status TlsSession::read(ByteBuffer& plain, ByteBuffer& cipher) {
   const OutputScope scope(out_, cipher);
   forget_old_errors();
+  // A full read has more behind it, for which the buffer would be copied.
+  if (plain.empty() && in_.size() >= limits::kReadChunkBytes) plain.prepare(2 * in_.size());
   // SSL_read only while there is something to read: its last call, that finds nothing, is not cheap.
   while (!in_.empty() || SSL_has_pending(ssl_.get()) == 1) {
     // What is to come in all, so that nothing is copied between two records.

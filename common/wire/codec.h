@@ -15,6 +15,14 @@ namespace ringhold {
 
 inline constexpr std::size_t kVarintBytesMax = 10;
 
+// Overwrites four bytes with a number, as WireWriter::u32 writes it.
+inline void store_u32(char* at, std::uint32_t value) {
+  at[0] = static_cast<char>(value);
+  at[1] = static_cast<char>(value >> 8U);
+  at[2] = static_cast<char>(value >> 16U);
+  at[3] = static_cast<char>(value >> 24U);
+}
+
 // Appends to a buffer. Never fails.
 class WireWriter {
  public:
@@ -52,6 +60,7 @@ class WireReader {
     return !in_.empty() && static_cast<unsigned char>(in_.front()) < 0x80U ? u8() : long_varint();
   }
   std::string_view bytes() { return take(varint()); }
+  std::string_view raw(std::size_t count) { return take(count); }
   Id128 id();
 
   bool ok() const { return ok_; }

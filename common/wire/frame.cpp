@@ -10,6 +10,12 @@ namespace ringhold {
 namespace {
 // What the length field counts besides the body: version and type.
 constexpr std::size_t kCountedHeaderBytes = 2;
+
+void set_frame_length(ByteBuffer& out, std::size_t start, std::size_t end) {
+  const std::size_t length = end - start - (kFrameHeaderBytes - kCountedHeaderBytes);
+  INVARIANT(length <= limits::kFrameBytesMax);
+  store_u32(out.data_at(start), static_cast<std::uint32_t>(length));
+}
 }  // namespace
 
 FrameParser::Status FrameParser::next(std::string_view input) {
@@ -43,7 +49,8 @@ FrameParser::Status FrameParser::next(std::string_view input) {
   return Status::kFrame;
 }
 
-FrameWriter::FrameWriter(ByteBuffer& out, std::uint8_t type) : out_(out), start_(out.size()) {
+FrameWriter::FrameWriter(ByteBuffer& out, std::uint8_t type, std::size_t later_bytes)
+    : out_(out), start_(out.size()), later_bytes_(later_bytes) {
   WireWriter writer(out);
   writer.u32(0);
   writer.u8(kFrameVersion);
@@ -51,10 +58,13 @@ FrameWriter::FrameWriter(ByteBuffer& out, std::uint8_t type) : out_(out), start_
 }
 
 FrameWriter::~FrameWriter() {
-  const std::size_t length = out_.size() - start_ - (kFrameHeaderBytes - kCountedHeaderBytes);
-  INVARIANT(length <= limits::kFrameBytesMax);
-  char* at = out_.data_at(start_);
-  for (unsigned i = 0; i < 4; ++i) at[i] = static_cast<char>((length >> (8 * i)) & 0xFFU);
+  set_frame_length(out_, start_, out_.size() + later_bytes_);
+}
+
+void OpenFrame::grow(ByteBuffer& out, std::uint8_t type) {
+  end_ = out.size();
+  *out.data_at(start_ + kFrameHeaderBytes - 1) = static_cast<char>(type);
+  set_frame_length(out, start_, end_);
 }
 
 }  // namespace ringhold

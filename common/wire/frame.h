@@ -48,7 +48,8 @@ class FrameParser {
 // Writes one frame: the header first, with its length filled in when the writer is destroyed.
 class FrameWriter {
  public:
-  FrameWriter(ByteBuffer& out, std::uint8_t type);
+  // `later_bytes` more belong to the frame, which the caller sends afterwards.
+  FrameWriter(ByteBuffer& out, std::uint8_t type, std::size_t later_bytes = 0);
   ~FrameWriter();
   FrameWriter(const FrameWriter&) = delete;
   FrameWriter& operator=(const FrameWriter&) = delete;
@@ -56,6 +57,30 @@ class FrameWriter {
  private:
   ByteBuffer& out_;
   std::size_t start_;  // offset of the header within the buffer's content
+  std::size_t later_bytes_;
+};
+
+// Remembers a complete frame in a stream's output, so that more can be added to it before it is sent.
+class OpenFrame {
+ public:
+  OpenFrame() = default;
+  // The frame reaches from byte `start` to the end of `out`.
+  OpenFrame(const ByteBuffer& out, std::size_t start)
+      : generation_(out.generation()), start_(start), end_(out.size()) {}
+
+  // Whether nothing has been sent since, and nothing has been written behind the frame.
+  bool can_grow(const ByteBuffer& out) const {
+    return end_ != 0 && out.size() == end_ && out.generation() == generation_;
+  }
+  // Makes all that was appended since can_grow() a part of the frame, which has this type from now on.
+  void grow(ByteBuffer& out, std::uint8_t type);
+  std::size_t start() const { return start_; }
+  std::size_t bytes() const { return end_ - start_; }
+
+ private:
+  std::size_t generation_ = 0;
+  std::size_t start_ = 0;
+  std::size_t end_ = 0;
 };
 
 }  // namespace ringhold

@@ -91,10 +91,11 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
          classes_.find(static_cast<char>(which)) != std::string::npos;
 }
 
-// A leader may be ahead of its log all the time, with one batch after the other.
+// A leader may be ahead of its log all the time, with one batch after the other. A deposed one keeps no
+// events: its batch may be taken back.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
-  if (ahead_ != 0 && shard_.batch_ahead() == ahead_) {
+  if (ahead_ != 0 && shard_.batch_ahead() == ahead_ && shard_.leads()) {
     const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_);
     events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
     events.erase(rest, events.end());

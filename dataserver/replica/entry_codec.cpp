@@ -15,6 +15,7 @@ namespace {
 constexpr std::uint8_t kClustered = 1;
 constexpr std::uint8_t kStamped = 4;
 constexpr std::uint8_t kInDatabase = 8;
+constexpr std::uint8_t kNextStamp = 16;
 constexpr std::uint8_t kSharesStamp = 128;
 constexpr std::size_t kLargeBytes = 64 * limits::kKiB;
 
@@ -24,8 +25,10 @@ std::uint8_t byte_of(PayloadKind kind) {
 
 }  // namespace
 
-void BatchWriter::begin(const BatchHead& head) {
+void BatchWriter::begin(const BatchHead& head, ReleaseLevel level) {
   INVARIANT(empty());
+  level_ = level;
+  next_stamp_ = {};
   head_.clear();
   WireWriter writer(head_);
   writer.u8(byte_of(PayloadKind::kCommands));
@@ -41,11 +44,17 @@ void BatchWriter::add(const BatchCommand& command) {
   head_.clear();
   WireWriter writer(head_);
   const bool stamped = command.stamp.session != 0;
+  const bool is_next = stamped && level_ >= kLevelOfRuns && command.stamp == next_stamp_;
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
   const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
-                                      (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U)));
+                                      (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |
+                                      (is_next ? kNextStamp : 0U)));
   if (stamped) {
+    next_stamp_ = command.stamp;
+    ++next_stamp_.sequence;
+  }
+  if (stamped && !is_next) {
     writer.u64(command.stamp.session);
     writer.varint(command.stamp.sequence);
     writer.varint(command.stamp.acknowledged_below);
@@ -97,14 +106,16 @@ bool BatchReader::next(BatchCommand& command) {
   if (!in_.ok() || in_.left() == 0) return false;
   const std::uint8_t head = in_.u8();
   command.resp = (head & 3U) == 3 ? RespVersion::k3 : RespVersion::k2;
-  command.stamp = {};
-  if ((head & kStamped) != 0) {
-    command.stamp.session = in_.u64();
-    command.stamp.sequence = in_.varint();
-    command.stamp.acknowledged_below = in_.varint();
-    command.stamp.deadline = static_cast<UnixMs>(in_.varint());
-    if ((head & kSharesStamp) != 0) command.stamp.sharing = static_cast<StampSharing>(in_.u8());
+  if ((head & kNextStamp) != 0) {
+    ++last_stamp_.sequence;
+  } else if ((head & kStamped) != 0) {
+    last_stamp_.session = in_.u64();
+    last_stamp_.sequence = in_.varint();
+    last_stamp_.acknowledged_below = in_.varint();
+    last_stamp_.deadline = static_cast<UnixMs>(in_.varint());
+    last_stamp_.sharing = static_cast<StampSharing>((head & kSharesStamp) != 0 ? in_.u8() : 0);
   }
+  command.stamp = (head & kStamped) != 0 ? last_stamp_ : Stamp();
   command.database.number = (head & kInDatabase) != 0 ? in_.u8() : 0;
   command.arguments = in_.bytes();
   return in_.ok();

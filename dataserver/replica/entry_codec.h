@@ -29,7 +29,9 @@
 //   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database | stamp | u8 database
 //              | varint length | arguments (encode_arguments)
 //   stamp      u64 session | varint sequence | varint acknowledged below | varint deadline, ms of log time
-//              | u8 StampSharing, if 128 is added to the command's first byte
+//              | u8 StampSharing, if 128 is added to the command's first byte.
+//              If 16 is added, it is left out: it is the batch's last stamp with the next sequence
+//              (kLevelOfRuns)
 //
 // Commands of one entry take effect together, in order, at one log time.
 #pragma once
@@ -83,8 +85,8 @@ struct BatchCommand {
 // Makes the payload of one entry.
 class BatchWriter {
  public:
-  // `head` is written first; commands follow.
-  void begin(const BatchHead& head);
+  // `head` is written first; commands follow, as a log of that level may have them.
+  void begin(const BatchHead& head, ReleaseLevel level = kFirstLevel);
   void add(const BatchCommand& command);
   // Replaces the time in the head. Precondition: not empty.
   void set_time(UnixMs wall_ms);
@@ -99,6 +101,8 @@ class BatchWriter {
   std::string payload_;
   ByteBuffer head_;  // the head of the command that is being added
   std::size_t commands_ = 0;
+  ReleaseLevel level_ = kFirstLevel;
+  Stamp next_stamp_;  // which can be left out
 };
 
 // Reads a batch. Results are views into `payload`, which begins with PayloadKind::kCommands.
@@ -113,6 +117,7 @@ class BatchReader {
  private:
   WireReader in_;
   BatchHead head_;
+  Stamp last_stamp_;
 };
 
 // The shard stops serving these slots until a topology settles the hand-over with this number.

@@ -14,9 +14,7 @@
 namespace ringhold {
 
 namespace {
-// One more than this would wait for a disk that is busy with the one before.
-constexpr std::size_t kBatchesUnderWay = 1;
-// ... unless there is so much in it: with one more command it still fits into one entry, as a rule.
+// A batch of this size waits for no other: with one more command it still fits into one entry, as a rule.
 std::size_t batch_bytes() {
   return limits::kEntryPayloadBytes / 8 * 7;
 }
@@ -120,17 +118,20 @@ void Replica::begin_batch() {
   head.origin = world_.rng.next();
   head.clustered = !state_.topology_version().is_none();
   head.value_bytes_max = store_.options().value_bytes_max;
-  writer_.begin(head);
+  writer_.begin(head, log_level());
   open_.origin = head.origin;
 }
 
-// While batches are on their way, what comes is gathered in the next one: each costs a write to every disk
-// and a message to every replica, however many commands are in it.
 void Replica::close_batch() {
   if (writer_.empty() || !leads() || !parts_.empty()) return;
   if (is_running_ahead()) return;
   if (must_run_ahead()) return run_ahead();
-  if (batches_.size() >= kBatchesUnderWay && writer_.bytes() < batch_bytes()) return;
+  // Scripts need all earlier batches applied, so those that come next would wait for one that overlaps.
+  const bool may_go =
+      batches_.empty() ||
+      (!batches_.back().runs_ahead &&
+       pace_.may_overlap(batches_.size(), world_.clock.turn_time() - batches_.back().closed_at));
+  if (!may_go && writer_.bytes() < batch_bytes()) return;
   const Batch& batch = seal_batch();
   add_parts(batch.origin, batch.payload);
   propose_parts();
@@ -235,6 +236,7 @@ void Replica::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::Prop
     const auto took = std::min<MonoTime::duration>(now - batch->closed_at, kGatherTimeMax);
     if (batch->waiting.size() > 1) gather_until_ = now + took;
     gathered_ = 0;
+    pace_.record_commit(batch->closed_at, now);
     batches_.erase(batch);
   }
   if (parts_.empty() && writer_.empty()) return;

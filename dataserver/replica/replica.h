@@ -25,6 +25,7 @@
 #include "cluster/raft_io/driver.h"
 #include "common/base/guard.h"
 #include "common/reactor/world.h"
+#include "dataserver/replica/batch_pace.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/replica/replicated_store.h"
 #include "dataserver/replica/slot_writes.h"
@@ -292,6 +293,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   ReplicatedStore state_;
   raft_io::Driver driver_;
 
+  BatchPace pace_;
   BatchWriter writer_;
   Batch open_;  // the commands of this turn, in writer_
   bool closes_soon_ = false;

@@ -60,7 +60,7 @@ void Replica::propose_ahead(std::uint64_t origin, std::string in_log) {
   INVARIANT(batch != batches_.end());
   batch->is_running = false;
   if (!leads() || core()->term() != batch->term) {
-    state_.give_up_ahead();
+    state_.take_back_ahead();
     Batch ended = std::move(*batch);
     batches_.erase(batch);
     // A script that had to be ended must not block the next leader, too.

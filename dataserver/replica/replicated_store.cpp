@@ -97,7 +97,8 @@ void ReplicatedStore::apply(const raft::Entry& entry) {
   digest_ = 0;
   if (is_stopped_ || is_lost_) return;
   // Another leader has taken over, and what this one ran ahead with is not in the log.
-  if (ahead_ != nullptr && entry.position.term > ahead_->term()) return lose_state();
+  if (ahead_ != nullptr && entry.position.term > ahead_->term()) take_back_ahead();
+  if (is_lost_) return;
   std::string joined;
   apply_payload(joiner_.take(entry, joined));
 }
@@ -516,6 +517,7 @@ void ReplicatedStore::drop_keys() {
     end_save_later(Error{"the state was replaced by a newer snapshot"});
   }
   ahead_.reset();
+  undo_.end();
   is_lost_ = false;
   lagging_watches_ = {};
   store_.flush();

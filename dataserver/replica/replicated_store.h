@@ -25,6 +25,7 @@
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/commands/memory_bound.h"
 #include "dataserver/commands/sent_message.h"
+#include "dataserver/replica/batch_undo.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/replica/lagging_watches.h"
 #include "dataserver/replica/shard_state.h"
@@ -109,8 +110,9 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
   // --- scripts ---
   // Only the leader runs scripts, before it proposes their batch; the log then contains their writes. Until
-  // that batch is applied, the state is ahead of the log; if another entry is committed instead, the state
-  // must be rebuilt. In the same way the leader decides which commands fit into --max-memory.
+  // that batch is applied, the state is ahead of the log; if another entry is committed instead, the batch
+  // is taken back (BatchUndo), or else the state must be rebuilt. In the same way the leader decides which
+  // commands fit into --max-memory.
 
   // Executes a batch of this replica's clients after everything in the log, and returns the payload to
   // propose for it. It may take long: see LongWork. Precondition: !is_ahead().
@@ -131,6 +133,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_ahead_at(std::optional<Slot> slot) const;
   // Call it if the batch was not committed, and never will be.
   void give_up_ahead();
+  // The same, if its term is over.
+  void take_back_ahead();
   // Reports the outcomes of the batch's commands, which are valid once it is committed. Precondition:
   // is_ahead().
   void tell_ahead(OutcomeTaker& taker) const;
@@ -193,6 +197,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   const ReleaseLevel known_;
   bool is_stopped_ = false;            // because of an unknown entry
   std::unique_ptr<BatchAhead> ahead_;  // null: the state is that of the log
+  BatchUndo undo_{state_};
   bool is_lost_ = false;
   bool is_evicting_ = false;
   UnixMs log_time_ = 0;

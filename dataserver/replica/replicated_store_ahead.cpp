@@ -3,6 +3,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/base/log.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
@@ -31,11 +32,12 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
   const BatchHead& head = batch.head();
   ahead_ = std::make_unique<BatchAhead>(head.origin, term);
   BatchAhead& ahead = *ahead_;
+  undo_.begin(log_time_);
   begin_batch(head);
   const std::uint64_t own_value_bytes_max = store_.options().value_bytes_max;
   store_.set_value_bytes_max(head.value_bytes_max);
   BatchWriter log;
-  log.begin(head);
+  log.begin(head, state_.level());
   // A few words of a script may write, publish or return megabytes: the rest then goes into the next batch.
   for (BatchCommand command; batch.next(command);) {
     run_one_ahead(head, command, log);
@@ -85,7 +87,9 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   // A repeated MSET gets past its stamp, since it may have slots left to write.
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
-  if (!run(head, command, seed, ahead_.get(), lead)) return log.add(command);
+  const bool is_executed = run(head, command, seed, ahead_.get(), lead);
+  undo_.after(row);
+  if (!is_executed) return log.add(command);
   const std::string_view reply = ahead_->reply();
   if (lead.writes == nullptr && !lead.is_refused && !is_error(reply, kOutOfMemory)) return log.add(command);
 
@@ -143,6 +147,7 @@ std::size_t ReplicatedStore::commands_ahead() const {
 bool ReplicatedStore::take_ahead(const BatchHead& head) {
   if (head.origin != ahead_->origin()) return false;
   const std::unique_ptr<BatchAhead> ahead = std::exchange(ahead_, nullptr);
+  undo_.end();
   if (taker_.is_own(head)) ahead->tell(taker_);
   return true;
 }
@@ -157,6 +162,16 @@ void ReplicatedStore::tell_ahead(OutcomeTaker& taker) const {
 
 void ReplicatedStore::give_up_ahead() {
   if (ahead_ != nullptr) lose_state();
+}
+
+void ReplicatedStore::take_back_ahead() {
+  if (ahead_ == nullptr) return;
+  if (is_lost_ || is_busy() || broken(Bug::kDeposedKeepsScriptWrites) || !undo_.roll_back())
+    return lose_state();
+  log::info(
+      "this replica lost the leadership before a script's writes were committed, and has taken them back");
+  log_time_ = undo_.log_time();
+  ahead_.reset();
 }
 
 void ReplicatedStore::lose_state() {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "common/base/check.h"
 #include "common/base/limits.h"
 
 namespace ringhold {
@@ -22,7 +23,24 @@ std::size_t ReplyRecords::reply_kept_max() {
 ReplyRecords::Session& ReplyRecords::session_of(std::uint64_t id) {
   const auto [session, is_new] = sessions_.try_emplace(id);
   if (is_new) bytes_ += kSessionBytes;
+  if (savepoint_)
+    is_new ? savepoint_->sessions.try_emplace(id) : savepoint_->sessions.try_emplace(id, session->second);
   return session->second;
+}
+
+void ReplyRecords::roll_back() {
+  INVARIANT(savepoint_.has_value());
+  for (auto& [id, session] : savepoint_->sessions) {
+    if (session) {
+      sessions_[id] = std::move(*session);
+    } else {
+      sessions_.erase(id);
+    }
+  }
+  bytes_ = savepoint_->bytes;
+  records_ = savepoint_->records;
+  swept_at_ = savepoint_->swept_at;
+  release_savepoint();
 }
 
 // Nearly always the next one, or one of a row without gaps.
@@ -100,6 +118,7 @@ void ReplyRecords::advance(UnixMs now) {
   swept_at_ = now;
   for (auto it = sessions_.begin(); it != sessions_.end();) {
     Session& session = it->second;
+    if (savepoint_) savepoint_->sessions.try_emplace(it->first, session);
     // Whoever sends it again is refused for its deadline.
     while (!session.records.empty() &&
            (session.records.front().deadline < now || broken(Bug::kRecordDroppedEarly)))

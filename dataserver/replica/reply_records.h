@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,12 @@ class ReplyRecords {
   // Adds the records of another shard that has handed over slots, because writes to those may be sent again.
   void add(const ReplyRecords& others);
 
+  // Between these two calls, roll_back() takes back advance(), look_up(), record() and keep(). Each session
+  // that they change is copied once.
+  void set_savepoint() { savepoint_ = {{}, bytes_, records_, swept_at_}; }
+  void release_savepoint() { savepoint_.reset(); }
+  void roll_back();
+
   // For snapshots.
   void write(WireWriter& out) const;
   // False if the bytes are malformed.
@@ -69,6 +76,12 @@ class ReplyRecords {
     std::deque<Record> records;  // ascending; there are gaps for writes that have not arrived yet
     UnixMs last_deadline = 0;    // the latest deadline of the session, which is kept until then
   };
+  struct Savepoint {
+    std::map<std::uint64_t, std::optional<Session>> sessions;  // as they were; nullopt: absent
+    std::size_t bytes;
+    std::size_t records;
+    UnixMs swept_at;
+  };
 
   // The position of the record of `sequence`, or where it would be inserted.
   static std::deque<Record>::iterator place_of(Session& session, std::uint64_t sequence);
@@ -80,6 +93,7 @@ class ReplyRecords {
   std::size_t bytes_ = 0;
   std::size_t records_ = 0;
   UnixMs swept_at_ = 0;
+  std::optional<Savepoint> savepoint_;
 };
 
 }  // namespace ringhold

@@ -22,9 +22,9 @@ namespace ringhold {
 
 namespace {
 
-// Before a reply in its frame.
-constexpr std::size_t kReplyHeadBytesMax = 32;
-constexpr std::string_view kReplyTooLarge = "-ERR the reply is too large; ask for less at a time\r\n";
+Stamp stamp_of(const CommandMessage& message) {
+  return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
+}
 
 }  // namespace
 
@@ -78,7 +78,7 @@ void PeerSession::resume() {
   timer_.begin();
   handle_received();
   // The input may change before the next call.
-  frames_ahead_ = 0;
+  commands_.forget();
   shard_.store().read_ahead({});
   timer_.settle();
   if (!peer_.is_gone && !stream_.output().empty()) stream_.flush();
@@ -93,63 +93,79 @@ void PeerSession::handle_received() {
       process_.turns.wait(*this);
       return stream_.pause_reading();
     }
-    stream_.resume_reading();
-    const FrameParser::Status status = parser_.next(stream_.input().view());
-    if (status == FrameParser::Status::kNeedMore) break;
-    if (status == FrameParser::Status::kError) return peer_.refuse(parser_.error());
-    if (must_wait(parser_.frame())) {
-      stream_.pause_reading();
-      return report_waiting();
+    if (commands_.window().empty()) {
+      stream_.resume_reading();
+      if (stream_.input().empty()) break;
+      if (peer_.has_greeted) read_commands();
     }
-    const std::size_t consumed = parser_.consumed();
-    if (frames_ahead_ == 0) look_ahead();
-    --frames_ahead_;
-    process_.stats.record_input(consumed);
-    if (!handle(parser_.frame()))
-      return peer_.refuse(fmt::format("unexpected message of type {}", parser_.frame().type));
-    consumed_ += consumed;
-    if (peer_.is_closing) return;
-    const std::size_t capacity = stream_.input().capacity();
-    const bool was_taken = std::exchange(is_taken_, false);
-    stream_.input().consume(was_taken ? 0 : consumed);
-    // Keys that were read ahead have moved, or have been freed.
-    if (was_taken || stream_.input().capacity() != capacity) frames_ahead_ = 0;
+    if (!(commands_.window().empty() ? take_frame() : take_command(commands_.window().front()))) break;
   }
 }
 
+// Decodes the next commands, and has their keys read from memory together.
+void PeerSession::read_commands() {
+  static_assert(CommandReader::kWindowMax <= kKeysAhead);
+  commands_.read(stream_.input().view());
+  if (commands_.window().size() < 2) return shard_.store().read_ahead({});
+  std::array<ComingKey, kKeysAhead> keys;
+  std::size_t count = 0;
+  for (const PeerCommand& command : commands_.window())
+    keys[count++] = coming_key(command.args, command.message.database);
+  shard_.store().read_ahead(std::span(keys).first(count));
+}
+
+bool PeerSession::take_command(const PeerCommand& command) {
+  const CommandRow* row = command.args.empty() ? nullptr : find_command_row(command.args);
+  if (row != nullptr && must_wait(*row, command.message.database)) {
+    stream_.pause_reading();
+    report_waiting();
+    return false;
+  }
+  if (command.is_in_run) replies_.allow_sharing();
+  process_.stats.record_input(command.bytes);
+  handle_command(command, row);
+  commands_.pop();
+  consume(command.bytes);
+  return true;
+}
+
+bool PeerSession::take_frame() {
+  const auto refuse = [this](const std::string& reason) {
+    peer_.refuse(reason);
+    return false;
+  };
+  if (commands_.is_in_run()) return refuse("a run of commands is malformed");
+  const FrameParser::Status status = parser_.next(stream_.input().view());
+  if (status == FrameParser::Status::kNeedMore) return false;
+  if (status == FrameParser::Status::kError) return refuse(parser_.error());
+  const std::size_t bytes = parser_.consumed();
+  process_.stats.record_input(bytes);
+  if (!handle(parser_.frame()))
+    return refuse(fmt::format("unexpected message of type {}", parser_.frame().type));
+  consume(bytes);
+  return true;
+}
+
+void PeerSession::consume(std::size_t bytes) {
+  consumed_ += bytes;
+  if (peer_.is_closing) return;
+  const std::size_t capacity = stream_.input().capacity();
+  const bool was_taken = std::exchange(is_taken_, false);
+  stream_.input().consume(was_taken ? 0 : bytes);
+  // Commands that were read ahead have moved, or have been freed.
+  if (was_taken || stream_.input().capacity() != capacity) commands_.forget();
+}
+
 LargeBytes PeerSession::take(std::string_view bytes) {
-  LargeBytes memory = stream_.input().take(bytes, parser_.consumed());
+  LargeBytes memory = stream_.input().take(bytes, commands_.window().front().bytes);
   is_taken_ = is_taken_ || !memory.empty();
   return memory;
 }
 
-// Has the keys of the next commands read from memory together.
-void PeerSession::look_ahead() {
-  std::string_view input = stream_.input().view();
-  std::array<ComingKey, kKeysAhead> keys;
-  FrameParser frames;
-  for (frames_ahead_ = 0; frames_ahead_ < keys.size(); ++frames_ahead_) {
-    if (frames.next(input) != FrameParser::Status::kFrame) break;
-    CommandMessage message;
-    const bool is_command = static_cast<PeerMessage>(frames.frame().type) == PeerMessage::kCommand &&
-                            read_message(frames.frame().body, message);
-    if (is_command) keys[frames_ahead_] = coming_key(first_arguments(message.arguments), message.database);
-    input.remove_prefix(frames.consumed());
-  }
-  shard_.store().read_ahead(std::span(keys).first(frames_ahead_));
-}
-
-// Whether the frame is a command that has to wait. Later frames wait with it, which keeps their order.
-bool PeerSession::must_wait(const Frame& frame) {
-  if (static_cast<PeerMessage>(frame.type) != PeerMessage::kCommand) return false;
-  const bool reads_wait = !shard_.may_read(timer_.read_at());
-  if (!reads_wait && !backpressure_.is_possible()) return false;
-  CommandMessage message;
-  if (!read_message(frame.body, message) || !decode_peer_arguments(message.arguments, args_)) return false;
-  const CommandLookup found = find_command(args_);
-  if (found.row == nullptr) return false;
-  if (backpressure_.must_wait(*found.row, message.database)) return true;
-  return reads_wait && found.row->is_read_only() &&
+// Later commands and frames wait with this one, which keeps their order.
+bool PeerSession::must_wait(const CommandRow& row, Database database) {
+  if (backpressure_.is_possible() && backpressure_.must_wait(row, database)) return true;
+  return row.is_read_only() &&
          !reads_.open(shard_, timer_.read_at(), consumed_, consumed_ + stream_.input().size());
 }
 
@@ -163,7 +179,6 @@ void PeerSession::report_waiting() {
 
 bool PeerSession::handle(const Frame& frame) {
   const auto type = static_cast<PeerMessage>(frame.type);
-  if (peer_.has_greeted && type == PeerMessage::kCommand) return handle_command(frame.body);
   if (!peer_.has_greeted || type != PeerMessage::kEndWait) return control_.handle(peer_, frame);
   EndWaitMessage message;
   if (!read_message(frame.body, message)) return false;
@@ -173,25 +188,28 @@ bool PeerSession::handle(const Frame& frame) {
 
 // --- commands ---
 
-bool PeerSession::handle_command(std::string_view body) {
-  CommandMessage message;
-  if (!read_message(body, message)) return false;
+// `row` is null if the command is unknown.
+void PeerSession::handle_command(const PeerCommand& command, const CommandRow* row) {
+  const CommandMessage& message = command.message;
   // A sender with an older topology gets the new one before the refusal.
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
     control_.show_topology(peer_);
   }
-  const Stamp stamp{message.session, message.sequence, message.acknowledged_below, message.deadline,
-                    message.sharing};
-  Call call{.database = message.database,
+  Stamp stamp = stamp_of(message);
+  if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
+  Call call{.row = row,
+            .args = command.args,
+            .database = message.database,
             .resp = message.resp,
             .stamp = &stamp,
             .sender = peer_.link ^ message.client,
             .encoded = message.arguments};
-  if (!accept(message, call)) return true;
+  if (!accept(message, call)) return;
   switch (const Verdict verdict = dispatcher_.admit(call); verdict.action) {
     case Action::kRun:
-      call.row->id == CommandId::kSendMessage ? publish_when_settled(message) : answer(message.request, call);
+      call.row->id == CommandId::kSendMessage ? publish_when_settled(message, call)
+                                              : answer(message.request, call);
       break;
     case Action::kRunScript:
       record_in_flight(message, call);
@@ -212,10 +230,9 @@ bool PeerSession::handle_command(std::string_view body) {
       write_error(message, verdict.error);
       break;
   }
-  return true;
 }
 
-// Decodes the command into `call`, and checks that its sender has picked the right server at the right time.
+// Finds the call's keys, and checks that its sender has picked the right server at the right time.
 // If not, it writes the reply.
 bool PeerSession::accept(const CommandMessage& message, Call& call) {
   const auto send_back = [&](ReplyStatus status) {
@@ -236,15 +253,12 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   // client.
   if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
   // Only the log knows what became of a command with a stamp.
-  if ((message.session == 0 || message.term == 0) && message.deadline < shard_.log_time())
+  if ((call.stamp->session == 0 || message.term == 0) && message.deadline < shard_.log_time())
     return send_back(ReplyStatus::kTooLate);
-  if (!decode_peer_arguments(message.arguments, args_)) return refuse("ERR no arguments, or too many");
-  const CommandLookup found = find_command(args_);
-  if (found.row == nullptr) return refuse(found.error);
-  const CommandRow& row = *found.row;
-  call.row = &row;
-  call.args = args_;
-  if (message.session != 0 && message.sharing != StampSharing::kNumbered && !shard_.deduplicates())
+  if (call.args.empty()) return refuse("ERR no arguments, or too many");
+  if (call.row == nullptr) return refuse(find_command(call.args).error);
+  const CommandRow& row = *call.row;
+  if (call.stamp->session != 0 && message.sharing != StampSharing::kNumbered && !shard_.deduplicates())
     return refuse(kNoStamps);
   if (placement_.topology().remembered() != nullptr) return send_back(ReplyStatus::kNotOwner);
   if (message.role < row.role)
@@ -324,12 +338,11 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
     write_reply(request, ReplyStatus::kNotOwner);
   } else if (is_merged_by_keys(row)) {
     // The log has ordered the command after its client's writes, but has given the reply for a client.
-    INVARIANT(decode_arguments(command.arguments, args_));
+    const std::vector<std::string_view> args = sink_arguments(command.arguments);
     timer_.begin();
-    answer(request, {&row, args_, command.database, command.resp});
+    answer(request, {&row, args, command.database, command.resp});
     timer_.settle();
   } else {
-    if (text.size() > limits::kFrameBytesMax - kReplyHeadBytesMax) text = kReplyTooLarge;
     write_reply(request, ReplyStatus::kDone, text);
     const auto usec = (world_.clock.turn_time() - command.since).count();
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), text);
@@ -340,24 +353,13 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
 
 // Executes the command, which writes its reply into the frame.
 void PeerSession::answer(std::uint64_t request, const Call& call) {
-  ByteBuffer& out = stream_.output();
-  const std::size_t frame_start = out.size();
-  {
-    const FrameWriter frame(out, static_cast<std::uint8_t>(PeerMessage::kReply));
-    write_reply_head(out, request);
-    const std::size_t reply_start = out.size();
-    ReplyWriter reply(out, call.resp);
-    execute(call, reply);
-    const std::int64_t usec = timer_.end(call.row->id);
-    process_.stats.record_reply(call.row->id, out.view().substr(reply_start));
-    if (process_.slowlog.is_slow(usec))
-      process_.slowlog.record(*call.row, call.args, usec, world_.clock.wall_ms(), peer_.client);
-    if (out.size() - frame_start > limits::kFrameBytesMax) {
-      out.truncate(reply_start);
-      reply.raw(kReplyTooLarge);
-    }
-  }
-  process_.stats.record_output(out.size() - frame_start);
+  ReplyWriter reply(replies_.begin(request), call.resp);
+  execute(call, reply);
+  const std::int64_t usec = timer_.end(call.row->id);
+  process_.stats.record_reply(call.row->id, replies_.written());
+  if (process_.slowlog.is_slow(usec))
+    process_.slowlog.record(*call.row, call.args, usec, world_.clock.wall_ms(), peer_.client);
+  process_.stats.record_output(replies_.end());
 }
 
 void PeerSession::execute(const Call& call, ReplyWriter& reply) {
@@ -374,10 +376,7 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
 }
 
 void PeerSession::write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply) {
-  ByteBuffer& out = stream_.output();
-  const std::size_t before = out.size();
-  write_message(out, ReplyMessage{request, status, reply});
-  process_.stats.record_output(out.size() - before);
+  process_.stats.record_output(replies_.write({request, status, reply}));
 }
 
 void PeerSession::write_error(const CommandMessage& message, std::string_view error) {
@@ -400,25 +399,29 @@ void PeerSession::hold(const CommandMessage& message, const Call& call) {
               *this, message.request);
 }
 
-void PeerSession::publish_when_settled(const CommandMessage& message) {
+void PeerSession::publish_when_settled(const CommandMessage& message, const Call& call) {
   const MonoTime settled_at = holders_.channels.settled_at();
   const bool is_settled = settled_at <= world_.clock.turn_time();
-  if (is_settled && (held_messages_ == nullptr || held_messages_->empty())) return publish(message.request);
+  if (is_settled && (held_messages_ == nullptr || held_messages_->empty()))
+    return publish(message.request, call);
   if (held_messages_ == nullptr) {
     held_messages_ = std::make_unique<HeldMessages>(world_, [this](const CommandMessage& held) {
       if (!peer_.is_open()) return;
+      const std::vector<std::string_view> args = sink_arguments(held.arguments);
+      const Stamp stamp = stamp_of(held);
+      Call again{.row = find_command_row(args), .args = args, .database = held.database, .stamp = &stamp};
       // The slot or the leadership may have gone meanwhile.
-      if (Call call{.database = held.database}; accept(held, call)) publish(held.request);
+      if (accept(held, again)) publish(held.request, again);
       stream_.flush();
     });
   }
   held_messages_->add(message, settled_at);
 }
 
-// Publishes the message in args_. The peer may have subscribers, so the reply follows the message.
-void PeerSession::publish(std::uint64_t request) {
-  const auto kind = static_cast<ChannelKind>(args_[2].empty() ? 'c' : args_[2].front());
-  const std::string reply = fmt::format(":{}\r\n", holders_.channels.send(kind, args_[1], args_[3]));
+// The peer may have subscribers, so the reply follows the message.
+void PeerSession::publish(std::uint64_t request, const Call& call) {
+  const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
+  const std::string reply = fmt::format(":{}\r\n", holders_.channels.send(kind, call.args[1], call.args[3]));
   write_message(stream_.output(), ReplyMessage{request, ReplyStatus::kDone, reply});
   process_.stats.record_call(CommandId::kPublish, 0, reply);
 }

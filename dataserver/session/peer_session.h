@@ -14,6 +14,8 @@
 #include <set>
 #include <vector>
 
+#include "cluster/peer/command_reader.h"
+#include "cluster/peer/reply_frames.h"
 #include "common/session/command_timer.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
@@ -72,14 +74,18 @@ class PeerSession final : private StreamHandler,
   void on_share() override;
   LargeBytes take(std::string_view bytes) override;
   void handle_received();
-  void look_ahead();
-  bool must_wait(const Frame& frame);
+  void read_commands();
+  // These take what stands at the front of the input. False if the session cannot go on now.
+  bool take_command(const PeerCommand& command);
+  bool take_frame();
+  void consume(std::size_t bytes);
+  bool must_wait(const CommandRow& row, Database database);
   void report_waiting();
-  // These return false if the frame is malformed or unexpected.
+  // False if the frame is malformed or unexpected.
   bool handle(const Frame& frame);
-  bool handle_command(std::string_view body);
 
   // --- commands ---
+  void handle_command(const PeerCommand& command, const CommandRow* row);
   bool accept(const CommandMessage& message, Call& call);
   bool is_meant(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
@@ -94,8 +100,8 @@ class PeerSession final : private StreamHandler,
 
   // --- held requests and messages ---
   void hold(const CommandMessage& message, const Call& call);
-  void publish_when_settled(const CommandMessage& message);
-  void publish(std::uint64_t request);
+  void publish_when_settled(const CommandMessage& message, const Call& call);
+  void publish(std::uint64_t request, const Call& call);
   void on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
   void on_unsubscribed(std::uint64_t request, ReplyStatus status) override;
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
@@ -119,13 +125,13 @@ class PeerSession final : private StreamHandler,
   ProcessState& process_;
   std::function<void()> closed_;
   FrameParser parser_;
-  std::vector<std::string_view> args_;
+  CommandReader commands_;
+  ReplyFrames replies_{stream_.output()};
   TopologyVersion sent_version_;     // the newest topology by which a command on this link was sent
   std::uint64_t sent_term_ = 0;      // likewise
   std::set<std::uint64_t> bounced_;  // clients with a refused command that was sent by it: see serves_keys
   std::deque<InFlight> in_flight_;   // in the order in which they came
-  std::size_t frames_ahead_ = 0;     // the next frames, whose keys have been read ahead
-  std::uint64_t consumed_ = 0;       // bytes of finished frames
+  std::uint64_t consumed_ = 0;       // bytes of finished commands and other frames
   std::uint64_t last_position_ = 0;  // when finishing: frames from here on are not executed
   ReadGate reads_;
   CommandTimer timer_;

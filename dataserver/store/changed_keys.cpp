@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/bug.h"
+#include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 
@@ -24,7 +25,32 @@ bool ChangedKeys::is_full() const {
 }
 
 void ChangedKeys::on_write(const HashedKey& key) {
-  if (!is_full() || broken(Bug::kChangedKeysUnbounded)) changed_[id_of(key)] = command_;
+  if (is_full() && !broken(Bug::kChangedKeysUnbounded)) return;
+  const auto [place, is_new] = changed_.try_emplace(id_of(key));
+  if (savepoint_ && can_roll_back() && savepoint_->moment.era != 0)
+    savepoint_->changed.try_emplace(place->first, is_new ? std::nullopt : std::optional(place->second));
+  place->second = command_;
+}
+
+bool ChangedKeys::can_roll_back() const {
+  if (!savepoint_) return false;
+  const Moment& then = savepoint_->moment;
+  return then.era == 0 || (then.era == era_ && known_since_ <= then.command);
+}
+
+void ChangedKeys::roll_back() {
+  INVARIANT(savepoint_ && can_roll_back());
+  if (savepoint_->moment.era == 0) end();
+  for (const auto& [id, command] : savepoint_->changed) {
+    if (command) {
+      changed_[id] = *command;
+    } else {
+      changed_.erase(id);
+    }
+  }
+  command_ = savepoint_->moment.command;
+  until_ = savepoint_->until;
+  release_savepoint();
 }
 
 void ChangedKeys::end() {

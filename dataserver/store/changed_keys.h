@@ -51,6 +51,13 @@ class ChangedKeys final : private KeyObserver {
   // The same state of a key, at another moment.
   static std::string with_moment(std::string_view state, const Moment& moment);
 
+  // Between these two calls, roll_back() returns to the state at the first, unless the table was emptied
+  // since.
+  void set_savepoint() { savepoint_ = {moment(), until_, {}}; }
+  void release_savepoint() { savepoint_.reset(); }
+  bool can_roll_back() const;
+  void roll_back();
+
   // For snapshots. Nothing need be written if it is idle.
   bool is_idle() const { return era_ == 0; }
   void write(WireWriter& out) const;
@@ -61,6 +68,12 @@ class ChangedKeys final : private KeyObserver {
   }
 
  private:
+  struct Savepoint {
+    Moment moment;
+    UnixMs until = 0;
+    std::unordered_map<std::uint64_t, std::optional<std::uint64_t>> changed;  // as it was; nullopt: absent
+  };
+
   void on_write(const HashedKey& key) override;
   // If so, changes may be missing; the next command forgets them all.
   bool is_full() const;
@@ -76,6 +89,7 @@ class ChangedKeys final : private KeyObserver {
   std::uint64_t command_ = 0;                                 // counted in this era
   std::uint64_t known_since_ = 0;                             // what was changed by earlier ones is forgotten
   std::unordered_map<std::uint64_t, std::uint64_t> changed_;  // by id_of: the last command
+  std::optional<Savepoint> savepoint_;
 };
 
 }  // namespace ringhold

@@ -37,6 +37,14 @@ void ChunkedList::end_reading(ListReader& reader) {
   std::for_each(kept_.begin(), still_read, [](const KeptChunk& chunk) { std::free(chunk.buffer); });
   kept_.erase(kept_.begin(), still_read);
   if (kept_.empty()) kept_.shrink_to_fit();
+  // Scripts make thousands of readers a second, and the clock must not wrap around.
+  constexpr std::uint32_t kClockMax = 64;
+  if (!readers_.empty() || clock_ < kClockMax) return;
+  clock_ = 0;
+  for (std::size_t block = 0; block < blocks_.size(); ++block) {
+    auto& chunks = blocks_[block].chunks;
+    for (std::size_t chunk = 0; chunk < chunks.size(); ++chunk) chunks[chunk].set_birth(0);
+  }
 }
 
 std::size_t ChunkedList::chunks_with(std::size_t first, std::size_t count,

@@ -213,11 +213,15 @@ void Store::copy(const HashedKey& from, const HashedKey& to, UnixMs now) {
   if (const Place old = find(to, now, Use::kWrite)) erase(to, old, KeyEvent::kNone);
   const Place source = find(from, now, Use::kWrite);
   INVARIANT(source);
-  const GrowthCount bytes(heap_, slots_[to.slot.value].bytes);
-  const Entry::Head head{to.bytes, to.order, source.entry->deadline(), static_cast<std::uint32_t>(now)};
+  insert_copy(to, *source.entry, now);
+}
+
+void Store::insert_copy(const HashedKey& key, const Entry& entry, UnixMs now) {
+  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const Entry::Head head{key.bytes, key.order, entry.deadline(), static_cast<std::uint32_t>(now)};
   Place target;
-  target.entry = Entry::copy(heap_, head, *source.entry);
-  insert(to, target);
+  target.entry = Entry::copy(heap_, head, entry);
+  insert(key, target);
 }
 
 // --- figures ---

@@ -215,6 +215,8 @@ class Store {
   // differ, and their slots have the same seed: in a cluster, they are in one slot or one whole database.
   void rename(const HashedKey& from, const HashedKey& to, UnixMs now);
   void copy(const HashedKey& from, const HashedKey& to, UnixMs now);
+  // Creates the key, which is absent, with a copy of the value and the deadline of an entry from anywhere.
+  void insert_copy(const HashedKey& key, const Entry& entry, UnixMs now);
 
   // All keys, those included that are due and were not met yet.
   std::uint64_t size() const { return size_; }

@@ -6,7 +6,9 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/peer/command_reader.h"
 #include "cluster/peer/messages.h"
+#include "cluster/peer/reply_frames.h"
 #include "cluster/raft_io/handshake.h"
 #include "cluster/raft_io/message_codec.h"
 #include "common/wire/frame.h"
@@ -128,12 +130,31 @@ void handle(const Frame& frame) {
     case PeerMessage::kCheck:
       raft_round_trip(frame);
       break;
+    case PeerMessage::kReplies: {
+      RepliesMessage replies;
+      (void)read_message(frame.body, replies);
+      break;
+    }
+    case PeerMessage::kRun:
     case PeerMessage::kCommand: {
       round_trip<CommandMessage>(frame.body);
       CommandMessage command;
       if (read_message(frame.body, command)) (void)decode_arguments(command.arguments, args);
       break;
     }
+  }
+}
+
+// Pauses after every command.
+void read_commands(std::string_view frame) {
+  CommandReader reader;
+  std::vector<std::string_view> args;
+  for (reader.read(frame); !reader.window().empty(); reader.read(frame)) {
+    const PeerCommand& command = reader.window().front();
+    if (command.bytes == 0 || command.bytes > frame.size()) std::abort();
+    if (decode_arguments(command.message.arguments, args) == command.args.empty()) std::abort();
+    frame.remove_prefix(command.bytes);
+    reader.pop();
   }
 }
 
@@ -146,6 +167,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   FrameParser parser(1U << 20U);
   while (parser.next(input) == FrameParser::Status::kFrame) {
     ringhold::handle(parser.frame());
+    ringhold::read_commands(input.substr(0, parser.consumed()));
     input.remove_prefix(parser.consumed());
   }
   return 0;

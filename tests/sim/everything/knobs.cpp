@@ -40,6 +40,8 @@ const KnobRow kKnobs[] = {
     {KNOB(kMoveSlotsMax), 1000},
     {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
     {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
+    {KNOB(kRunBytesMax), 100},
+    {KNOB(kRunCommandsMax), 2},
     {KNOB(kScriptMemoryBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kScriptMessagesBytesMax), 100},
     {KNOB(kScriptReplyBytesMax), kMiB, Bounds::kMemory},
@@ -52,6 +54,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kTransactionBytesMax), 4 * kKiB},
     {KNOB(kTransactionCommandsMax), 4},
     {KNOB(kTransactionReplyBytesMax), 256 * kKiB, Bounds::kMemory},
+    {KNOB(kUndoBytesMax), 16 * kKiB, Bounds::kMemory},
 };
 #undef KNOB
 

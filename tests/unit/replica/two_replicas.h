@@ -93,10 +93,11 @@ class TwoReplicas {
   Replies apply(const std::vector<Words>& commands) { return commit(batch_of(commands)); }
   std::string apply_one(const Words& command) { return apply({command}).front(); }
   // One batch, which the leader executes before both apply what it has made of it.
-  Replies run_ahead(const std::vector<Words>& commands) {
+  Replies run_ahead(const std::vector<Words>& commands) { return commit(run_uncommitted(commands)); }
+  std::string run_uncommitted(const std::vector<Words>& commands) {
     std::string in_log;
     run([&] { in_log = leader->state.run_ahead(batch_of(commands), term); });
-    return commit(std::move(in_log));
+    return in_log;
   }
   Replies commit(std::string payload) {
     last_entry_bytes = payload.size();

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/peer/command_reader.h"
 #include "cluster/peer/messages.h"
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/router.h"
@@ -33,6 +34,7 @@ class ScriptedPeer final : public StreamHandler {
     std::string last_argument;
     std::uint64_t session = 0;  // of its stamp
     std::uint64_t sequence = 0;
+    std::uint64_t acknowledged_below = 0;
   };
 
   ScriptedPeer(SimLoop& loop, std::unique_ptr<Stream> accepted, Topology topology, LeaderMessage leadership)
@@ -64,6 +66,8 @@ class ScriptedPeer final : public StreamHandler {
 
   std::unique_ptr<Stream> stream;
   std::vector<Command> commands;
+  std::size_t command_frames = 0;
+  ReleaseLevel level = kOwnLevel;
   bool answers_pings = true;  // false while a test writes a frame in pieces
   bool is_busy = false;       // with a script, as its pongs say
   bool closed = false;
@@ -72,19 +76,28 @@ class ScriptedPeer final : public StreamHandler {
   void handle(const Frame& frame) {
     const auto type = static_cast<PeerMessage>(frame.type);
     if (type == PeerMessage::kHello) {
-      write_message(stream->output(),
-                    WelcomeMessage{"a", topology_.cluster, topology_.version, loop_.wall_ms(), leadership_});
+      write_message(stream->output(), WelcomeMessage{"a", topology_.cluster, topology_.version,
+                                                     loop_.wall_ms(), leadership_, level});
     } else if (type == PeerMessage::kPing && answers_pings) {
       PongMessage pong{topology_.version, loop_.wall_ms(), 0, 0, 0};
       pong.is_busy = is_busy;
       write_message(stream->output(), pong);
-    } else if (type == PeerMessage::kCommand) {
-      CommandMessage message;
-      REQUIRE(read_message(frame.body, message));
-      std::vector<std::string_view> args;
-      REQUIRE(decode_arguments(message.arguments, args));
+    } else if (type == PeerMessage::kCommand || type == PeerMessage::kRun) {
+      ++command_frames;
+      keep_commands(stream->input().view().substr(0, parser_.consumed()));
+    }
+  }
+  void keep_commands(std::string_view frame) {
+    for (CommandReader reader; !frame.empty(); reader.pop()) {
+      reader.read(frame);
+      REQUIRE(!reader.window().empty());
+      const PeerCommand& command = reader.window().front();
+      const CommandMessage& message = command.message;
+      REQUIRE(!command.args.empty());
       commands.push_back({message.request, message.role, message.deadline - loop_.wall_ms(),
-                          std::string(args.back()), message.session, message.sequence});
+                          std::string(command.args.back()), message.session, message.sequence,
+                          message.acknowledged_below});
+      frame.remove_prefix(command.bytes);
     }
   }
 
@@ -102,6 +115,10 @@ class Replies final : public ReplySink {
     CHECK_MESSAGE(!text.contains(tag), "a second reply to one command");
     text[tag] = reply;
     at[tag] = world_.now();
+  }
+  void on_run_replies(const UpstreamRequest& request, std::size_t first,
+                      std::span<const std::string_view> replies) override {
+    for (const std::string_view reply : replies) on_reply(request.run.commands()[first++].tag, reply, {});
   }
 
   std::map<std::uint64_t, std::string> text;
@@ -142,6 +159,7 @@ struct RouterWorld : AcceptHandler {
   void on_accept(std::unique_ptr<Stream> stream) override {
     peers.push_back(
         std::make_unique<ScriptedPeer>(shard_loop, std::move(stream), *topology.current(), leadership));
+    peers.back()->level = level;
   }
 
   void on_router(const std::function<void()>& code) { sim.run_on(proxy_loop, code); }
@@ -171,7 +189,8 @@ struct RouterWorld : AcceptHandler {
   SimLoop& proxy_loop;
   Address address{"10.0.1.1", 9501};
   TopologyHolder topology;
-  LeaderMessage leadership;  // what the shard says in its next Welcome; a cache says nothing
+  LeaderMessage leadership;        // what the shard says in its next Welcome; a cache says nothing
+  ReleaseLevel level = kOwnLevel;  // likewise
   std::unique_ptr<Listener> listener;
   std::vector<std::unique_ptr<ScriptedPeer>> peers;  // connections to the shard, the newest last
   Replies replies{sim};

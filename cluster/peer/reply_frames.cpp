@@ -1,0 +1,73 @@
+#include "cluster/peer/reply_frames.h"
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+namespace {
+
+constexpr std::string_view kReplyTooLarge = "-ERR the reply is too large; ask for less at a time\r\n";
+constexpr std::size_t kReplyLengthBytes = sizeof(std::uint32_t);
+
+}  // namespace
+
+void ReplyFrames::begin_frame(std::uint64_t request) {
+  {
+    const FrameWriter frame(out_, type());
+    if (is_sharing_) {
+      WireWriter(out_).varint(request);
+    } else {
+      write_reply_head(out_, request);
+    }
+  }
+  frame_ = {out_, began_at_};
+}
+
+ByteBuffer& ReplyFrames::begin(std::uint64_t request) {
+  began_at_ = out_.size();
+  const bool joins = next_request_ != 0 && request == next_request_ && frame_.can_grow(out_) &&
+                     frame_.bytes() < limits::kRunBytesMax;
+  if (!joins) begin_frame(request);
+  if (is_sharing_) {
+    next_request_ = request + 1;
+    out_.prepare(kReplyLengthBytes);
+    out_.commit(kReplyLengthBytes);
+  }
+  reply_at_ = out_.size();
+  return out_;
+}
+
+std::size_t ReplyFrames::end() {
+  if (out_.size() - frame_.start() > limits::kFrameBytesMax) {
+    out_.truncate(reply_at_);
+    out_.append(kReplyTooLarge);
+  }
+  if (is_sharing_)
+    store_u32(out_.data_at(reply_at_ - kReplyLengthBytes),
+              static_cast<std::uint32_t>(out_.size() - reply_at_));
+  frame_.grow(out_, type());
+  return out_.size() - began_at_;
+}
+
+std::size_t ReplyFrames::write(const ReplyMessage& message) {
+  if (message.status == ReplyStatus::kDone) {
+    begin(message.request)
+        .append(message.reply.size() > limits::kFrameBytesMax ? kReplyTooLarge : message.reply);
+    return end();
+  }
+  const std::size_t before = out_.size();
+  write_message(out_, message);
+  return out_.size() - before;
+}
+
+bool read_message(std::string_view body, RepliesMessage& message) {
+  // Far more than fit into limits::kRunBytesMax.
+  constexpr std::size_t kRepliesMax = 64 * limits::kKiB;
+  WireReader in(body);
+  message.first = in.varint();
+  message.replies.clear();
+  while (in.left() > 0 && message.replies.size() < kRepliesMax) message.replies.push_back(in.raw(in.u32()));
+  return in.done();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,77 @@
+// Run: the commands that one client has sent for one shard in one turn, and that travel as one request.
+//
+// A run only ever is in flight for the first time. Its commands have consecutive numbers on the link and, if
+// the first has a stamp, consecutive sequences. When anything but a plain reply happens to one of them, the
+// run is taken apart (ShardUpstream::take_apart): each unanswered command becomes the request that it would
+// have been by itself. So the rules for retries and order need not know runs.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/command/command_table.h"
+
+namespace ringhold {
+
+// Whether such a command has one reply, goes to the owner of its keys, and needs no state beside its stamp.
+inline bool fits_into_run(const CommandRow& row) {
+  return (row.flags & (kInternal | kBlocking | kPubSub | kNotOnKeys)) == 0 && !row.keys.patterns;
+}
+
+struct RunCommand {
+  const CommandRow* row = nullptr;
+  std::uint64_t tag = 0;
+  std::uint64_t order = 0;
+  std::uint32_t end = 0;  // of its arguments, within those of the request
+  Slot slot;
+  bool is_answered = false;
+};
+
+class Run {
+ public:
+  // Empty for a request of one command.
+  std::span<const RunCommand> commands() const { return commands_; }
+  std::size_t unanswered() const { return unanswered_; }
+  bool has_reads() const { return has_reads_; }
+  bool has_writes() const { return has_writes_; }
+  // Whether a read of that slot is unanswered.
+  bool is_reading(Slot slot) const {
+    return std::any_of(commands_.begin(), commands_.end(), [slot](const RunCommand& command) {
+      return command.slot == slot && !command.is_answered && command.row->is_read_only();
+    });
+  }
+  // The part of the request's arguments that belongs to one command.
+  std::string_view arguments_of(std::size_t index, std::string_view all) const {
+    const std::size_t start = index == 0 ? 0 : commands_[index - 1].end;
+    return all.substr(start, commands_[index].end - start);
+  }
+
+  void add(const RunCommand& command) {
+    commands_.push_back(command);
+    ++unanswered_;
+    (command.row->is_read_only() ? has_reads_ : has_writes_) = true;
+  }
+  void mark_answered(std::size_t first, std::size_t count) {
+    for (RunCommand& command : std::span(commands_).subspan(first, count)) command.is_answered = true;
+    unanswered_ -= count;
+  }
+  void clear() {
+    constexpr std::size_t kCommandsKept = 32;
+    commands_.clear();
+    if (commands_.capacity() > kCommandsKept) commands_.shrink_to_fit();
+    unanswered_ = 0;
+    has_reads_ = has_writes_ = false;
+  }
+
+ private:
+  std::vector<RunCommand> commands_;
+  std::size_t unanswered_ = 0;
+  bool has_reads_ = false;
+  bool has_writes_ = false;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,76 @@
+// ShardUpstream: requests that consist of several commands (run.h).
+#include "cluster/upstream/shard_upstream.h"
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const CommandRow& row) {
+  const Lane& lane = lanes_[lane_number];
+  if (lane.in_flight.empty() || !lane.parked.empty() || !lane.link->up() || !lane.was_open) return nullptr;
+  UpstreamRequest* request = lane.in_flight.back();
+  // A frame stays in the output for longer than its turn if the server does not read.
+  if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
+      request->sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
+    return nullptr;
+  if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
+  // Other lanes draw from the same numbers.
+  return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
+}
+
+void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
+  Lane& lane = lanes_[request.lane];
+  ++pending_;
+  lane.in_flight.push_back(&request);
+  if (request.stamps != nullptr) request.stamps->next();
+  ByteBuffer& out = lane.link->output();
+  out.append(arguments);
+  lane.last_frame.grow(out, static_cast<std::uint8_t>(PeerMessage::kRun));
+}
+
+void ShardUpstream::take_apart(UpstreamRequest& request) {
+  Lane& lane = lanes_[request.lane];
+  lane.last_frame = {};
+  for (UpstreamRequest* part : handler_.split_run(request))
+    lane.in_flight[part->link_number - lane.first_number] = part;
+}
+
+void ShardUpstream::forget_run(UpstreamRequest& request) {
+  Lane& lane = lanes_[request.lane];
+  pending_ -= request.run.unanswered();
+  request.upstream = nullptr;
+  const std::uint64_t end = request.link_number + request.commands();
+  for (auto number = std::max(request.link_number, lane.first_number); number < end; ++number)
+    lane.in_flight[number - lane.first_number] = nullptr;
+}
+
+std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint64_t number,
+                                            std::span<const std::string_view> replies) {
+  Lane& lane = lanes_[request.lane];
+  auto place = lane.in_flight.begin() + static_cast<std::ptrdiff_t>(number - lane.first_number);
+  std::size_t count = 0;
+  for (; count < replies.size() && place != lane.in_flight.end() && *place == &request; ++count)
+    *place++ = nullptr;
+  drop_answered(lane);
+  pending_ -= count;
+  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.sent_at).count()), count);
+  handler_.on_run_replied(request, number - request.link_number, replies.first(count));
+  return count;
+}
+
+void ShardUpstream::on_link_replies(PeerLink& link, const RepliesMessage& message) {
+  const Lane* lane = lane_of(link);
+  const std::span replies(message.replies);
+  for (std::size_t at = 0; lane != nullptr && at < replies.size() && link.up();) {
+    const std::uint64_t number = message.first + at;
+    if (UpstreamRequest* request = in_flight_at(*lane, number); request != nullptr && request->is_run()) {
+      at += take_run_replies(*request, number, replies.subspan(at));
+    } else {
+      on_link_reply(link, {number, ReplyStatus::kDone, replies[at++]});
+    }
+  }
+}
+
+}  // namespace ringhold

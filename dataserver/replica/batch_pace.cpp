@@ -1,0 +1,27 @@
+#include "dataserver/replica/batch_pace.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+void BatchPace::record_commit(MonoTime proposed_at, MonoTime now) {
+  constexpr std::chrono::seconds kPeriod{5};
+  if (now >= period_ends_) {
+    quickest_before_ = std::exchange(quickest_, MonoTime::duration::max());
+    period_ends_ = now + kPeriod;
+  }
+  quickest_ = std::min(quickest_, now - proposed_at);
+}
+
+bool BatchPace::may_overlap(std::size_t in_flight, MonoTime::duration age) const {
+  constexpr auto kMost = static_cast<int>(limits::kBatchesInFlightMax);
+  const auto quickest = std::min(quickest_, quickest_before_);
+  if (quickest < limits::kSlowCommitTime || quickest == MonoTime::duration::max()) return false;
+  // The second half is spread over a commit's time, so that a burst does not use up all of them.
+  return in_flight < kMost / 2 || (in_flight < kMost && age >= quickest / (kMost / 2));
+}
+
+}  // namespace ringhold

@@ -1,0 +1,101 @@
+#include "dataserver/replica/batch_undo.h"
+
+#include "common/base/bug.h"
+#include "common/base/check.h"
+#include "dataserver/backup/restorer.h"
+
+namespace ringhold {
+
+void BatchUndo::begin(UnixMs log_time) {
+  // Kept replies are copied for each batch, so there must be few. Earlier levels have more state:
+  // LaggingWatches.
+  constexpr std::size_t kShareOfReplies = 16;
+  end();
+  is_complete_ =
+      state_.level() >= kLevelOfBounds && state_.records().bytes() <= limits::kUndoBytesMax / kShareOfReplies;
+  if (!is_complete_) return;
+  log_time_ = log_time;
+  functions_version_ = state_.functions().version();
+  state_.records().set_savepoint();
+  state_.changed_keys().set_savepoint();
+  store_.observe(*this, kChanges);
+}
+
+void BatchUndo::before_change(const HashedKey& key) {
+  constexpr std::size_t kNodeBytes = 128;
+  if (!is_complete_) return;
+  const auto [place, is_new] = keys_.try_emplace({database_of(key.slot), std::string(key.bytes)});
+  if (!is_new) return;
+  held_ += kNodeBytes + key.bytes.size();
+  const Entry* entry = store_.peek(key);
+  const bool is_table = entry != nullptr && entry->payload() == Payload::kTable;
+  // The reader of a list or a stream notes each chunk. Other readers cost nothing until the value changes.
+  const bool is_free = entry == nullptr ||
+                       (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
+  is_complete_ = has_room(is_free ? 0 : entry->bytes());
+  if (entry == nullptr || !is_complete_) return;
+  Before& before = place->second;
+  before.type = entry->type();
+  before.deadline = entry->deadline();
+  if (is_table) {
+    before.reader = std::make_unique<ItemReader>(*entry, held_);
+  } else {
+    before.copy = Entry::copy(heap_, {key.bytes, key.order, before.deadline}, *entry);
+  }
+}
+
+// Readers are not destroyed in the middle of a command, which may still use what they keep.
+void BatchUndo::after(const CommandRow& row) {
+  if (!is_complete_ || !has_room(0) || row.routing == Routing::kShard) end();
+}
+
+bool BatchUndo::roll_back() {
+  if (!is_complete_ || state_.functions().version() != functions_version_ ||
+      !state_.changed_keys().can_roll_back())
+    return false;
+  store_.stop_observing(*this);
+  store_.keep_due_after(log_time_);
+  // For clients, nothing has happened.
+  KeyEventQueue* events = store_.event_queue();
+  store_.set_event_queue(nullptr);
+  for (const auto& [name, before] : keys_) restore(name, before);
+  store_.set_event_queue(events);
+  state_.changed_keys().roll_back();
+  if (!broken(Bug::kUndoKeepsReplies)) state_.records().roll_back();
+  end();
+  return true;
+}
+
+void BatchUndo::restore(const NamedKey& name, const Before& before) {
+  if (broken(Bug::kUndoKeepsNewKeys) && before.copy == nullptr && before.reader == nullptr) return;
+  const HashedKey key = store_.hash(name.name, name.database);
+  if (const Place place = store_.find(key, log_time_, Use::kWrite)) store_.erase(key, place);
+  if (before.copy != nullptr) store_.insert_copy(key, *before.copy, log_time_);
+  if (before.reader == nullptr) return;
+  Restorer restorer(store_, log_time_);
+  BackupRecord record;
+  record.database = name.database;
+  record.key = name.name;
+  record.type = before.type;
+  record.deadline = before.deadline;
+  for (bool is_first = true, has_more = true; has_more; is_first = false) {
+    record.items.clear();
+    has_more = before.reader->read(limits::kBackupPartBytes,
+                                   [&record](std::string_view item) { record.items.emplace_back(item); });
+    INVARIANT(restorer.take(record, is_first, !has_more).ok());
+  }
+}
+
+void BatchUndo::end() {
+  is_complete_ = false;
+  store_.stop_observing(*this);
+  state_.records().release_savepoint();
+  state_.changed_keys().release_savepoint();
+  for (const auto& [name, before] : keys_) {
+    if (before.copy != nullptr) Entry::destroy(heap_, before.copy);
+  }
+  keys_.clear();
+  held_ = 0;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,116 @@
+// A deposed leader takes back what it has run ahead of the log.
+#include <map>
+
+#include "dataserver/backup/value_items.h"
+#include "tests/unit/replica/two_replicas.h"
+
+namespace ringhold::testing {
+namespace {
+
+// Each key's deadline and items.
+std::map<std::string, Words> all_values(const Store& store) {
+  std::map<std::string, Words> values;
+  store.scan({}, SIZE_MAX, [&values](const Entry& entry) {
+    Words& items = values[std::string(entry.key())] = {std::to_string(entry.deadline())};
+    visit_items(entry, [&items](std::string_view item) { items.emplace_back(item); });
+  });
+  return values;
+}
+
+void fill_all_types(TwoReplicas& shard, int items) {
+  shard.run_ahead({script("for i = 1, " + std::to_string(items) + R"( do
+    local text = 'item number ' .. i
+    redis.call('rpush', 'l', text) redis.call('hset', 'h', text, i) redis.call('sadd', 's', text)
+    redis.call('zadd', 'z', i, text) redis.call('xadd', 'x', i, 'f', text) redis.call('append', 't', text) end)"),
+                   {"XGROUP", "CREATE", "x", "g", "0"},
+                   {"XREADGROUP", "GROUP", "g", "c", "COUNT", "2", "STREAMS", "x", ">"},
+                   {"PEXPIRE", "h", "90000"},
+                   {"SET", "soon", "v", "PX", "100"}});
+}
+
+// The next leader's clock is behind that of the batch.
+void depose(TwoReplicas& shard) {
+  shard.term = shard.term.next();
+  shard.now = 1001;
+  shard.apply({});
+}
+
+}  // namespace
+
+TEST_CASE("undo: keys, kept replies, watches and the log's time are as if the batch had never run") {
+  const std::vector<std::vector<Words>> batches = {
+      {{"LPOP", "l"},
+       {"RPUSH", "l", "new"},
+       {"HSET", "h", "item number 1", "new", "new", "1"},
+       {"SPOP", "s"},
+       {"ZINCRBY", "z", "9", "item number 1"},
+       {"SETRANGE", "t", "2", "new"},
+       {"XACK", "x", "g", "1"},
+       {"XREADGROUP", "GROUP", "g", "d", "STREAMS", "x", ">"},
+       {"XTRIM", "x", "MAXLEN", "1"},
+       {"PERSIST", "h"}},
+      {{"DEL", "l", "h", "s", "z", "x", "t"}, {"SET", "l", "other type"}},
+      {{"RENAME", "l", "new"},
+       {"LPOP", "new"},
+       {"RENAME", "z", "h"},
+       {"RENAME", "h", "l"},
+       {"PEXPIRE", "s", "0"}},
+      {{"WATCH", "t"}, script("for i = 1, 999 do redis.call('sadd', 's', i) redis.call('incr', 'new') end")},
+  };
+  for (const int items : {3, 2000}) {
+    for (const std::vector<Words>& batch : batches) {
+      TwoReplicas shard;
+      shard.stamps = true;
+      shard.apply({{"WATCH", "l"}});
+      fill_all_types(shard, items);
+      shard.now += 5000;
+      shard.run_uncommitted(batch);
+      shard.leader->store.expire_slice(shard.now, SIZE_MAX);
+      REQUIRE(!shard.agree());
+      depose(shard);
+      CHECK(!shard.leader->state.is_lost());
+      CHECK(shard.agree());
+      CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+      CHECK(shard.apply_one({"PTTL", "soon"}) == ":99\r\n");
+      while (shard.leader->store.free_slice(SIZE_MAX)) {
+      }
+      CHECK(shard.leader->store.used_bytes() == shard.leader->store.recount_bytes());
+    }
+  }
+}
+
+TEST_CASE("undo: a list that many batches have set aside still comes back") {
+  TwoReplicas shard;
+  fill_all_types(shard, 2000);
+  for (int round = 0; round < 70; ++round) {
+    for (int i = 0; i < round; ++i) shard.run_ahead({{"LMOVE", "l", "l", "LEFT", "RIGHT"}});
+    shard.run_uncommitted({{"LSET", "l", "0", "new"}, {"LSET", "l", "-1", "new"}});
+    depose(shard);
+  }
+  CHECK(!shard.leader->state.is_lost());
+  CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+}
+
+TEST_CASE("undo: what was not set aside has the state rebuilt") {
+  TwoReplicas shard;
+  shard.apply({{"SET", "k", "v"}});
+  SUBCASE("a flush") {
+    shard.run_uncommitted({script("redis.call('flushall')")});
+  }
+  SUBCASE("a function") {
+    shard.run_uncommitted(
+        {{"FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)"}});
+  }
+  SUBCASE("too many keys") {
+    shard.run_uncommitted({script("for i = 1, 70000 do redis.call('incr', i) end")});
+  }
+  SUBCASE("the end of all watches") {
+    shard.apply({{"WATCH", "k"}});
+    shard.now += 2 * limits::kWatchTime.count();
+    shard.run_uncommitted({{"SET", "k", "w"}});
+  }
+  depose(shard);
+  CHECK(shard.leader->state.is_lost());
+}
+
+}  // namespace ringhold::testing
