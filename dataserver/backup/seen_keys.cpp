@@ -8,7 +8,11 @@
 namespace ringhold {
 
 bool SeenKeys::add(std::string_view key, Database database) {
-  const XXH128_hash_t hash = XXH3_128bits_withSeed(key.data(), key.size(), seed_ + database.number);
+  // The database must not go into the seed: XXH3 only XORs that into a short key, so that different keys get
+  // the same hash under neighbouring seeds.
+  XXH128_hash_t hash = XXH3_128bits_withSeed(key.data(), key.size(), seed_);
+  hash.low64 += database.number;
+  hash.high64 += database.number;
   Table& table = tables_[hash.high64 % kTables];
   if (++table.used > table.buckets.size() * 7 / 8) {
     std::vector<std::uint64_t> larger(std::max<std::size_t>(8, table.buckets.size() * 3 / 2));

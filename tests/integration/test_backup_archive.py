@@ -272,6 +272,17 @@ def old_backups_are_deleted():
             assert ask(target, "GET", "day") == b"%d" % day
 
 
+@case(timeout=90)
+def short_keys_in_several_databases():
+    with durable(1) as source, standalone() as target:
+        for database in range(1, 16):
+            send(source.proxy, ("MSET", *(word for number in range(1000) for word in (number, database))), database=database)
+        assert ask(source["a1"], "SAVE") == "OK"
+        archive = new_archive()
+        done(source.proxy, "backup", archive)
+        assert done(target, "restore", archive)["keys"] == 15_000
+
+
 # --- Undoing a flush ---
 
 

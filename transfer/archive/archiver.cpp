@@ -261,6 +261,7 @@ class Archiver {
     MonoTime next_round = tasks_.now() + limits::kArchivePullInterval;
     for (MonoTime copied_at = tasks_.now(); newest_ < wanted_;) {
       const bool have_all = tasks_.wait_for([this] { return have_copied() || run_.fatal; }, kLookInterval);
+      warn_of_trouble();
       show_copies();
       if (run_.copies > 0) copied_at = tasks_.now();
       const auto trouble = oldest_trouble();
@@ -347,12 +348,16 @@ class Archiver {
       run_.progress.warn("old backups were not deleted: " + pruned.error().message);
   }
 
-  void show_state() {
+  void warn_of_trouble() {
     constexpr auto kReportAfter = std::chrono::seconds(10);
     const auto trouble = oldest_trouble();
     const bool is_lasting = trouble && tasks_.now() - trouble->first >= kReportAfter;
     if (is_lasting && !is_trouble_reported_) run_.progress.warn(trouble->second.message + "; trying again");
     is_trouble_reported_ = is_lasting;
+  }
+
+  void show_state() {
+    warn_of_trouble();
     if (newest_ < wanted_) return show_copies();
     if (!std::exchange(is_following_, true))
       run_.progress.say("backed up to " + format_time(newest_by_clock()) + "; following");

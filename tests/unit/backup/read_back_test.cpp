@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/backup/seen_keys.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/store/streams.h"
 #include "tests/unit/shrunk_limit.h"
@@ -70,6 +71,18 @@ TEST_CASE("read back: a key that comes twice is found among many, and the header
   CHECK(read_back_of(once, once.size(), 4096) == "intact");
   const auto refuse = [](const BackupHeader& header) -> Result<void> { return Error{"not " + header.shard}; };
   CHECK(read_back_of(once, once.size(), 4096, refuse) == "not alpha");
+}
+
+TEST_CASE("read back: short keys in several databases are not taken for each other") {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    SeenKeys seen(seed * 0x9e3779b97f4a7c15U);
+    int mistaken = 0;
+    DatabaseSet::all().for_each([&](Database database) {
+      for (int i = 0; i < 2000; ++i) mistaken += seen.add(std::to_string(i), database) ? 0 : 1;
+    });
+    CHECK(mistaken == 0);
+    CHECK_FALSE(seen.add("100", Database{5}));
+  }
 }
 
 TEST_CASE("read back: a huge value is checked a piece at a time") {
