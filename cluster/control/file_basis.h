@@ -31,8 +31,9 @@ class FileBasis {
   // Precondition of all that follows: begin() was called.
   void on_topology(const Topology& running);
   void on_saved(const ServersFile& file);
-  // The author has seen the running topology.
-  void catch_up();
+  // The author of this file has seen the running topology. A file that is based on an earlier list stays
+  // behind: it may be open in somebody else's editor.
+  void catch_up(const ServersFile& file);
 
   // Whether the cluster was edited since the list on which the file is based.
   bool has_missed_edits(const ServersFile& file) const { return index_of(file) + 1 < lists_.size(); }
@@ -43,7 +44,7 @@ class FileBasis {
 
  private:
   struct List {
-    std::uint64_t epoch = 0;  // of the topology that first had it
+    std::uint64_t epoch = 0;  // files from this one on are based on it
     std::vector<ShardSpec> specs;
   };
 
@@ -51,9 +52,9 @@ class FileBasis {
   std::size_t index_of(const ServersFile& file) const;
 
   Id128 cluster_;
-  std::uint64_t epoch_ = 0;                       // of the running topology
-  std::deque<List> lists_;                        // the first is the author's, the last the running one
-  std::deque<std::vector<ShardSpec>> unapplied_;  // what the file has said since, oldest first
+  std::uint64_t epoch_ = 0;            // of the running topology
+  std::deque<List> lists_;             // oldest first; the last is the running one
+  std::deque<ServersFile> unapplied_;  // what the file has said since, oldest first
   bool is_assumed_ = false;
 };
 

@@ -121,7 +121,7 @@ void Reconciler::pursue() {
   if (topology_ != nullptr && (pursue_founders() || pursue_leavers() || pursue_databases())) return;
   if (!wanted_ && file_ && is_taken_back_request_made()) {
     wanted_ = FileRead{file_->file};
-    basis_.catch_up();
+    basis_.catch_up(file_->file);
     tell_basis_of_wanted();
     list_servers();
   }

@@ -27,7 +27,7 @@ void Reconciler::tell_basis_of_wanted() {
   if (!wanted_ || wanted_->origin == Origin::kGiven) return;
   const std::optional<ServersFile> file = resolved_file();
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
-  if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up();
+  if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
   basis_.on_saved(*file);
 }
 

@@ -63,6 +63,21 @@ def an_old_file_does_not_remove_a_shard():
 
 
 @case()
+def an_editor_stays_behind_after_a_later_edit_of_its_file():
+    with Cluster(1, spare=2) as cluster, second_proxy(cluster) as there:
+        assert admin(cluster, "add", "b", f"127.0.0.1:{cluster['b'].port}", "--wait").returncode == 0
+        eventually(lambda: '"b"' in there.servers_file.read_text(), "the other proxy updates its file")
+        assert admin(there, "add", "c", f"127.0.0.1:{cluster['c'].port}", "--wait").returncode == 0
+        current = json.loads(there.servers_file.read_text())
+        there.write(cluster.entries("a", a=2))
+        assert "would undo what was changed elsewhere: - b" in refusal(there)
+        assert weights(cluster) == {"a": 1, "b": 1, "c": 1}
+        del current["servers"][1:]
+        there.write(json.dumps(current))
+        eventually(lambda: weights(cluster) == {"a": 1}, "an edit of the current file removes both")
+
+
+@case()
 def revisions():
     with Cluster(2) as cluster:
 

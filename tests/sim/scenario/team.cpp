@@ -52,6 +52,7 @@ void Team::edit_later() {
     if (is_over_) return;
     const std::size_t people = editors_.size() - (world_.now() < all_are_back_at_ ? 1 : 0);
     plan_.team == TeamWork::kRevisions ? publish_revision() : edit_own_file(rng_.below(people));
+    if (plan_.team == TeamWork::kOwnFiles && people < editors_.size()) stand_in();
     edit_later();
   });
 }
@@ -89,6 +90,18 @@ void Team::edit_own_file(std::size_t person) {
   history_.push_back(fmt::format("{:.6f}: at {}, from {} (epoch {}): {}", seconds_of(world_.now()),
                                  proxy.name, source, open->epoch.value_or(0), change(open->servers)));
   files.write(kServersFile, format_servers_file(*open));
+}
+
+// Edits the file that the absent person has open, once its proxy has updated it.
+void Team::stand_in() {
+  SimProxy& proxy = cluster_.proxies().back();
+  SimFiles& files = proxy.process->files();
+  ServersFile file =
+      parse_servers_file(files.read(kServersFile, limits::kServersFileBytesMax).value()).value();
+  if (!file.epoch) return;
+  history_.push_back(fmt::format("{:.6f}: at {}, by another person (epoch {}): {}", seconds_of(world_.now()),
+                                 proxy.name, *file.epoch, change(file.servers)));
+  files.write(kServersFile, format_servers_file(file));
 }
 
 // A person's own edit may be under way while he looks, and he may undo that one.

@@ -33,6 +33,7 @@ class Team {
  private:
   void edit_later();
   void edit_own_file(std::size_t person);
+  void stand_in();
   void take_back(std::vector<ShardSpec> saved, std::vector<ShardSpec> shown);
   void publish_revision();
   void deliver(SimProxy& proxy, const ServersFile& file, std::int64_t within_ms);
