@@ -349,6 +349,27 @@ def undo_flushdb():
         expect_same(contents(node, (1, 5)), others)
 
 
+@case(timeout=90)
+def undo_flushall_soon_after_a_flushdb():
+    """The writes between the two come back. The same command does nothing a second time, also after another backup."""
+    archive = new_archive()
+    with durable() as cluster:
+        node = cluster.proxy
+        send(node, ("SET", "scratch", 1), ("FLUSHDB",), database=9)
+        fill(node, large=20)
+        expected = contents(node)
+        send(node, ("FLUSHALL",))
+        done(node, "backup", archive, "--no-snapshot")
+        undo = ("restore", archive, "--to", "before-flush", "--replace")
+        report = done(node, *undo)
+        expect_same(contents(node), expected)
+        expect_words(" ".join(report["warnings"]), "earlier flush of database 9")
+        assert len(done(node, "backup", "list", archive)["flushes"]) == 2
+        send(node, ("SET", "text", "newer"))
+        done(node, "backup", archive, "--no-snapshot")
+        assert not expect_untouched(node, lambda: done(node, *undo))["loaded"]
+
+
 # --- The service comes first ---
 
 

@@ -11,7 +11,7 @@ from harness.keyspace import LIBRARY, ask, ballast, contents, expect_same, expec
 from harness.relay import Relay
 from harness.replicas import Counting, ReplicatedCluster
 from harness.resp import ReplyError
-from harness.transfer import Transfer, at, done, expect_words, ms_of, now_ms, periods, printed, refused
+from harness.transfer import Transfer, at, done, expect_words, ms_of, now_ms, periods, printed, refused, wait_archived
 from harness.wait import eventually
 
 MB = 1_000_000
@@ -272,6 +272,35 @@ def damaged_object(damage):
             if number < 2 or (status and path.exists()):
                 expect_words(restore.output(), '"ok":false', path.name)
             path.write_bytes(intact)
+
+
+@case(timeout=90, variants={"with_its_log": True, "without": False})
+def an_older_snapshot_stands_in(has_log):
+    archive = workspace.new_folder("archive")
+    with ReplicatedCluster(1, 1) as source, standalone() as target:
+        node = source.proxy
+        send(node, ("SET", "text", "old"))
+        old, first = contents(node), done(node, "backup", archive)
+        send(node, ("SET", "text", "new"), *ballast(1))
+        if has_log:
+            archiver = Transfer(node, "backup", archive, "--follow").start()
+            wait_archived(archiver, node, archive)
+        earlier = objects_of(archive)
+        second = workspace.new_folder("archive")
+        done(node, "backup", second)
+        if has_log:
+            wait_archived(archiver, node, archive)
+            archiver.terminate()
+        shutil.copytree(second, archive, dirs_exist_ok=True)
+        snapshot = next(path for path in objects_of(archive) if path not in earlier)
+        flip(snapshot)
+        [period] = done(node, "backup", "list", second)["periods"]
+        restore = ("restore", archive, "--to", period["to"])
+        if not has_log:
+            expect_words(refused(target, *restore)["error"], snapshot.name, f"--to {first['time']}")
+        report = done(target, *restore, *([] if has_log else ["--partial"]))
+        expect_words(" ".join(report["warnings"]), snapshot.name, "older snapshot")
+        expect_same(contents(target), contents(node) if has_log else old)
 
 
 @case(timeout=90)

@@ -8,15 +8,17 @@
 #include "cluster/raft_io/handshake.h"
 #include "common/base/checksum.h"
 #include "common/base/text.h"
+#include "transfer/archive/flushes.h"
 #include "transfer/archive/pick_reading.h"
-#include "transfer/base/limits.h"
 #include "transfer/base/times.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-constexpr UnixMs kSameFlushMs = std::chrono::milliseconds(limits::kSameFlushTime).count();
+std::string snapshot_id(const Span& span) {
+  return fmt::format("{} {} {}", span.volume->name, span.snapshot->history, span.snapshot->objects.number);
+}
 
 }  // namespace
 
@@ -31,6 +33,7 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
   std::unique_ptr<ArchiveSource> source(new ArchiveSource(tasks, store, std::move(*catalog), request));
   if (const Result<void> chosen = source->choose_cluster(progress); !chosen) return chosen.error();
   source->warn_of_shortcomings(progress);
+  if (equals_ignore_case(request.to, kBeforeFlush)) source->warn_of_close_flushes(progress);
   return source;
 }
 
@@ -67,6 +70,8 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
 Result<void> ArchiveSource::choose_time(const Id128& cluster) {
   cluster_ = cluster;
   spans_ = catalog_.spans(cluster);
+  if (request_.damaged != nullptr)
+    std::erase_if(spans_, [this](const Span& span) { return request_.damaged->contains(snapshot_id(span)); });
   Result<UnixMs> time = request_.time;
   if (request_.time == 0 && equals_ignore_case(request_.to, kBeforeFlush)) {
     time = time_before_flush();
@@ -86,25 +91,37 @@ Result<void> ArchiveSource::choose_time(const Id128& cluster) {
   return missing.none() || (request_.is_partial && missing != wanted) ? Result<void>() : not_covered(*time);
 }
 
-Result<UnixMs> ArchiveSource::time_before_flush() const {
-  std::vector<Flush> flushes = catalog_.flushes(cluster_);
+std::vector<Flush> ArchiveSource::wanted_flushes() const {
+  std::vector<Flush> flushes = join_flushes(catalog_.flushes(cluster_));
   std::erase_if(flushes, [this](const Flush& flush) { return !flush.databases.meets(request_.databases); });
+  return flushes;
+}
+
+Result<UnixMs> ArchiveSource::time_before_flush() const {
+  const std::vector<Flush> flushes = wanted_flushes();
   if (flushes.empty()) {
     return Error{
         fmt::format("{} has no such flush. If the servers still have it in their logs, fetch these with "
                     "`ringhold backup DIRECTORY --no-snapshot`, and restore from there",
                     store_.location())};
   }
-  const auto is_same = [&flushes](const Flush& flush) {
-    return flushes.back().time - flush.time <= kSameFlushMs;
-  };
-  return std::find_if(flushes.begin(), flushes.end(), is_same)->time - 1;
+  return flushes.back().time - 1;
+}
+
+// They may be parts of the same mistake. But to go back before them would lose the writes in between.
+void ArchiveSource::warn_of_close_flushes(Progress& progress) const {
+  for (const Flush& flush : wanted_flushes()) {
+    if (flush.time > cut_.time || !are_close(flush, {cut_.time, {}})) continue;
+    progress.warn(fmt::format("an earlier flush of {} is not undone; the moment before it is --to {}",
+                              describe(flush.databases),
+                              format_time(catalog_.clock_at_time(cluster_, flush.time - 1))));
+  }
 }
 
 DatabaseSet ArchiveSource::flushed() const {
   DatabaseSet databases;
   for (const Flush& flush : catalog_.flushes(cluster_)) {
-    if (flush.time > cut_.time && flush.time <= cut_.time + 1 + kSameFlushMs) databases.add(flush.databases);
+    if (flush.time == cut_.time + 1) databases.add(flush.databases);
   }
   return DatabaseSet(databases.bits() & request_.databases.bits());
 }
@@ -157,8 +174,37 @@ std::uint64_t ArchiveSource::fingerprint() const {
   return checksum(text);
 }
 
+Result<void> ArchiveSource::on_damaged_snapshot(const Span& span, const Error& damage,
+                                                RecordSink& sink) const {
+  std::vector<Span> others = spans_;
+  std::erase_if(others, [&span](const Span& other) { return other.snapshot == span.snapshot; });
+  const SlotSet lost = choose_cut(others, cut_.time, request_.is_partial).missing & ~cut_.missing &
+                       units_of(request_.databases);
+  // No log leads from a cache's older snapshot to the same keys.
+  if (request_.damaged != nullptr && lost.none() && (request_.is_partial || !span.snapshot->is_cache)) {
+    request_.damaged->insert(snapshot_id(span));
+    sink.warn(damage.message + "; taking an older snapshot");
+    return damage;
+  }
+  // One shard's snapshot must not keep the others from being restored.
+  if (request_.is_partial) {
+    sink.warn(fmt::format("keys of shard '{}' are missing: {}", span.snapshot->shard_name, damage.message));
+    return {};
+  }
+  std::string earlier;
+  for (const Period& period : covered_periods(others)) {
+    const UnixMs time = std::min(period.to, span.snapshot->time - 1);
+    if (period.from <= time)
+      earlier = fmt::format("go back with --to {}, or ", format_time(catalog_.clock_at_time(cluster_, time)));
+  }
+  return Error{fmt::format("{}; {}say --partial to take what can be read", damage.message, earlier)};
+}
+
 Result<void> ArchiveSource::read(RecordSink& sink) {
-  return read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial}, sink);
+  const auto on_damage = [&](const Span& span, const Error& damage) {
+    return on_damaged_snapshot(span, damage, sink);
+  };
+  return read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial, on_damage}, sink);
 }
 
 }  // namespace ringhold::transfer

@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ struct CutRequest {
   bool is_partial = false;
   std::string cluster;  // the beginning of its id; empty: the archive's only one that has the time
   DatabaseSet databases = DatabaseSet::all();  // that are wanted
+  // Snapshots to do without. If read() fails at a snapshot for which an older one can stand in, it adds that
+  // here, and the caller opens the source again. Null: the caller cannot.
+  std::set<std::string>* damaged = nullptr;
 };
 
 class ArchiveSource final : public Source {
@@ -46,7 +50,10 @@ class ArchiveSource final : public Source {
 
   Result<void> choose_cluster(Progress& progress);
   Result<void> choose_time(const Id128& cluster);
+  std::vector<Flush> wanted_flushes() const;
   Result<UnixMs> time_before_flush() const;
+  void warn_of_close_flushes(Progress& progress) const;
+  Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   Error not_covered(UnixMs time) const;
   void warn_of_shortcomings(Progress& progress) const;
 

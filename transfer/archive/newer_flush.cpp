@@ -6,6 +6,7 @@
 
 #include "common/command/command_table.h"
 #include "dataserver/archive/archive_replies.h"
+#include "transfer/archive/flushes.h"
 #include "transfer/archive/log_scanner.h"
 #include "transfer/base/limits.h"
 #include "transfer/base/times.h"
@@ -46,7 +47,7 @@ std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& sp
 
 Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
                                   DatabaseSet databases, Progress& progress) {
-  const UnixMs same_until = source.cut().time + 1 + std::chrono::milliseconds(limits::kSameFlushTime).count();
+  const Flush chosen{source.cut().time + 1, source.flushed()};
   return cluster.tasks().run_all(layout.shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     const Span* span = furthest_span(source.spans(), layout.shards[at]);
     if (span == nullptr) return Result<void>();
@@ -55,7 +56,8 @@ Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const 
     if (!flushes)
       progress.warn("the archive ends before the shards' logs begin, so it may lack a later flush");
     for (const Flush& flush : flushes.value_or(std::vector<Flush>())) {
-      if (flush.time <= same_until || !flush.databases.meets(databases)) continue;
+      const DatabaseSet cleared(flush.databases.bits() & databases.bits());
+      if (!cleared.any() || are_one_flush(chosen, {flush.time, cleared})) continue;
       return Result<void>(Error{fmt::format(
           "the archive lacks the flush of {}; nothing was changed. Fetch it with `ringhold backup DEST "
           "--no-snapshot`, or wait for --follow, and repeat the command. For the earlier flush, say --to {}",

@@ -53,15 +53,7 @@ class PickReading {
   ShardReplay* state() const { return replay_.get(); }
 
  private:
-  // One shard's snapshot must not keep the others from being restored.
-  Result<void> tolerate(const Error& damage) {
-    if (!options_.is_partial)
-      return Error{damage.message +
-                   "; choose an earlier time (--to), or say --partial to take what can be read"};
-    sink_.warn(
-        fmt::format("keys of shard '{}' are missing: {}", pick_.span->snapshot->shard_name, damage.message));
-    return {};
-  }
+  Result<void> tolerate(const Error& damage) { return options_.on_damaged_snapshot(*pick_.span, damage); }
 
   // Reading for a replay is the first half of its work, yielding the second.
   void on_bytes(std::uint64_t bytes) {

@@ -2,6 +2,8 @@
 // the cut is read straight from its snapshot; any other is replayed in memory.
 #pragma once
 
+#include <functional>
+
 #include "transfer/archive/coverage.h"
 #include "transfer/base/records.h"
 
@@ -9,7 +11,9 @@ namespace ringhold::transfer {
 
 struct PickOptions {
   DatabaseSet databases;    // that are wanted
-  bool is_partial = false;  // a snapshot or log that is damaged ends where it can be read
+  bool is_partial = false;  // a log that is damaged ends where it can be read
+  // Unless this returns an error, the snapshot ends where it can be read.
+  std::function<Result<void>(const Span& span, const Error& damage)> on_damaged_snapshot;
 };
 
 // Within a task.

@@ -8,27 +8,13 @@
 
 #include "transfer/archive/archive_check.h"
 #include "transfer/archive/archiver.h"
-#include "transfer/base/limits.h"
+#include "transfer/archive/flushes.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
 
 namespace ringhold::transfer {
 
 namespace {
-
-// The parts of a flush on several shards become one, with the time of the first.
-std::vector<Flush> joined_flushes(const std::vector<Flush>& parts) {
-  std::vector<Flush> flushes;
-  for (const Flush& part : parts) {
-    if (flushes.empty() ||
-        std::chrono::milliseconds(part.time - flushes.back().time) > limits::kSameFlushTime) {
-      flushes.push_back(part);
-    } else {
-      flushes.back().databases.add(part.databases);
-    }
-  }
-  return flushes;
-}
 
 struct Listing {
   void add(const Catalog& catalog, const Id128& cluster) {
@@ -44,7 +30,7 @@ struct Listing {
                                  : fmt::format("  from {} to {}", since, format_time(to)));
       periods.push_back(JsonObject().text("cluster", id).time("from", from).time("to", to));
     }
-    for (const Flush& flush : joined_flushes(catalog.flushes(cluster))) {
+    for (const Flush& flush : join_flushes(catalog.flushes(cluster))) {
       const UnixMs time = catalog.clock_at_time(cluster, flush.time);
       const std::string databases = describe(flush.databases);
       lines.push_back(fmt::format("  flush of {} at {}", databases, format_time(time)));

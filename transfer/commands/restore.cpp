@@ -1,6 +1,7 @@
 // ringhold restore: from an archive, or from the files of data servers.
 #include <fmt/core.h>
 
+#include <set>
 #include <utility>
 
 #include "common/base/text.h"
@@ -30,15 +31,16 @@ bool is_same_cluster(const Target& target, const Id128& cluster) {
                                            : target.shards.front().info.shard == cluster;
 }
 
-Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target,
-                              UnixMs moment) {
+Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
+                              std::set<std::string>& damaged) {
   CutRequest cut = context.cut();
   cut.time = moment;
+  cut.damaged = &damaged;
   auto source = ArchiveSource::open(context.tasks, store, context.progress, cut);
   if (!source) return source.error();
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
-                      .moves_with_time = is_relative_time(cut.to)};
+                      .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment};
   Selection selection = context.request.load.selection;
   // To undo a FLUSHDB must not take back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster())) {
@@ -68,9 +70,15 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
-  return load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-    return open_cut(context, **store, target, moment);
-  });
+  // Each further attempt has one snapshot less to choose from.
+  for (std::set<std::string> damaged;;) {
+    const std::size_t known = damaged.size();
+    Result<Report> report =
+        load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
+          return open_cut(context, **store, target, moment, damaged);
+        });
+    if (damaged.size() == known) return report;
+  }
 }
 
 Result<Report> restore_server_files(const Context& context) {

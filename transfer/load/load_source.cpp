@@ -113,6 +113,11 @@ class SourceLoad {
     return {};
   }
 
+  bool is_same_load(const LoadNote& earlier) const {
+    if (opened_.same_if == SameLoad::kByMoment) return earlier.moment == note_.moment;
+    return opened_.same_if == SameLoad::kAlways || earlier.fingerprint == note_.fingerprint;
+  }
+
   // Clients may have written since, and a script that repeats the command after a kill must not undo that.
   const LoadJob* completed_job() const {
     if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
@@ -120,7 +125,7 @@ class SourceLoad {
     for (const TargetShard& shard : target_.shards) {
       const std::optional<LoadJob>& job = shard.status.job;
       if (job && job->phase == LoadPhase::kDone && job->spec.name == options_.spec.name &&
-          (opened_.moves_with_time || LoadNote::of(*job).fingerprint == note_.fingerprint))
+          is_same_load(LoadNote::of(*job)))
         return &*job;
     }
     return nullptr;

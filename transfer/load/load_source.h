@@ -32,6 +32,13 @@ struct LoadRequest {
   std::uint64_t name() const;
 };
 
+// When a command counts as a repetition of a completed one with the same words.
+enum class SameLoad : std::uint8_t {
+  kByFingerprint,
+  kByMoment,  // an archive may have got other objects for the same moment
+  kAlways,    // --to '5 minutes ago'
+};
+
 struct OpenedSource {
   std::unique_ptr<Source> source;
   // The moment that it shows, if that is known. A repeated command gets it back, and must open the same.
@@ -40,8 +47,7 @@ struct OpenedSource {
   bool is_foreign = false;     // see FitCheck::Options::builds_values
   // The source changes while it is read, so a repeated command cannot go on where the last one was.
   bool is_live = false;
-  // A repeated command that opens another moment still counts as the same: --to '5 minutes ago'.
-  bool moves_with_time = false;
+  SameLoad same_if = SameLoad::kByFingerprint;
   // These are replaced even if the source has no key in them, and so are all functions unless the selection
   // is partial.
   std::optional<DatabaseSet> complete;

@@ -199,7 +199,7 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
                             .moment = redis.moment(),
                             .moment_by_clock = redis.moment(),
                             .is_live = true,
-                            .moves_with_time = true,
+                            .same_if = SameLoad::kAlways,
                             .complete = redis.source().targets(request.selection)};
       });
   if (report && request.is_dry_run) report_unfollowed_commands(redis.source(), progress, *report);
