@@ -41,6 +41,22 @@ TEST_CASE("stream: bytes go both ways, and both ends know who the other is") {
   CHECK(c.client.stream->unsent() == 0);
 }
 
+TEST_CASE("stream: bytes that leave at once keep their place, also when the peer is slow") {
+  Connection c;
+  std::string sent;
+  for (std::size_t i = 0; i < 200; ++i) {
+    const std::string head = std::to_string(i);
+    const std::string body(limits::kSendAtOnceBytesMin - 2 + i * 331, static_cast<char>('a' + i % 26));
+    c.client.stream->output().append(head);
+    c.client.stream->send(body);
+    sent += head + body;
+    if (i == 1) CHECK(c.client.stream->output().empty());
+  }
+  REQUIRE(c.run_until([&] { return c.far().received.size() >= sent.size(); }));
+  const bool is_same = c.far().received == sent;
+  CHECK(is_same);
+}
+
 TEST_CASE("stream: what one turn has appended leaves together") {
   Connection c;
   for (int i = 0; i < 100; ++i) c.client.send("0123456789");
