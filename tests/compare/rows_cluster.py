@@ -28,8 +28,8 @@ def cache_groups():
     medium = [Load(command, 16, 1024, divisor=2) for command in COMMANDS]
     large = [Load(command, 1, 100 * 1024, divisor=5) for command in COMMANDS]
     made = [group(CACHES, loads[0], [cache_row(load) for load in loads]) for loads in (small, medium, large)]
-    made[0].rows += [paced_row("cluster", CACHED, load) for load in small if load.depth == 1]
-    return made
+    # With servers of their own: load.cpp checks the values that it reads, and redis-benchmark writes others.
+    return [*made, group(CACHES, WRITE, [paced_row("cluster", CACHED, load) for load in small if load.depth == 1])]
 
 
 def cache_row(load):
