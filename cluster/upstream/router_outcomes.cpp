@@ -170,7 +170,13 @@ std::vector<UpstreamRequest*> Router::split_run(UpstreamRequest& request) {
     parts.push_back(part);
     deadlines.push_back({part->deadline, part, part->id});
   }
-  deadlines_.insert(first_deadline_after(request.deadline), deadlines.begin(), deadlines.end());
+  // They take the run's place among equal deadlines: a command that is held behind them must not expire
+  // first.
+  auto place = first_deadline_after(request.deadline);
+  while (place != deadlines_.begin() && std::prev(place)->at == request.deadline &&
+         std::prev(place)->id != request.id)
+    --place;
+  deadlines_.insert(place, deadlines.begin(), deadlines.end());
   request.pipeline->on_done(request);
   request.stamps = nullptr;
   request.upstream = nullptr;

@@ -3,8 +3,26 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "dataserver/backup/restorer.h"
+#include "dataserver/store/stream_value.h"
 
 namespace ringhold {
+
+namespace {
+
+// A stream's reader copies all groups and consumers, and keeps destroyed groups from being freed.
+bool suits_a_reader_per_batch(const Entry& entry) {
+  constexpr std::size_t kNamesMax = 256;
+  if (entry.type() != ValueType::kStream) return true;
+  const auto& stream = static_cast<const StreamValue&>(*entry.collection());
+  std::size_t names = 0;
+  for (const auto& [name, group] : stream.groups()) {
+    names += 1 + group->consumers().size();
+    if (names > kNamesMax) return false;
+  }
+  return !stream.has_removed_groups();
+}
+
+}  // namespace
 
 void BatchUndo::begin(UnixMs log_time) {
   // Kept replies are copied for each batch, so there must be few. Earlier levels have more state:
@@ -32,7 +50,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   // The reader of a list or a stream notes each chunk. Other readers cost nothing until the value changes.
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
-  is_complete_ = has_room(is_free ? 0 : entry->bytes());
+  is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && suits_a_reader_per_batch(*entry);
   if (entry == nullptr || !is_complete_) return;
   Before& before = place->second;
   before.type = entry->type();
@@ -94,7 +112,10 @@ void BatchUndo::end() {
   for (const auto& [name, before] : keys_) {
     if (before.copy != nullptr) Entry::destroy(heap_, before.copy);
   }
+  const bool had_keys = !keys_.empty();
   keys_.clear();
+  // Deleted values that only these readers kept count as the store's again, and later writes free them.
+  if (had_keys) store_.free_slice(0);
   held_ = 0;
 }
 

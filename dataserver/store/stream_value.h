@@ -56,6 +56,8 @@ class StreamValue final : public Collection {
 
   const Groups& groups() const { return groups_; }
   StreamGroup* group(std::string_view name) const;
+  // They are freed by the next change that finds no reader.
+  bool has_removed_groups() const { return !removed_.empty(); }
 
   // Changes: all of them, those of groups too, within change(heap, [&] { ... }).
   template <typename Change>

@@ -91,6 +91,21 @@ TEST_CASE("undo: a list that many batches have set aside still comes back") {
   CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
 }
 
+TEST_CASE("undo: what committed batches have deleted is counted, and does not pile up") {
+  TwoReplicas shard;
+  fill_all_types(shard, 2000);
+  const Store& store = shard.leader->store;
+  const std::uint64_t before = store.used_bytes();
+  for (int round = 0; round < 40; ++round) {
+    shard.run_ahead({{"XGROUP", "CREATE", "x", "brief", "0"},
+                     {"XREADGROUP", "GROUP", "brief", "c", "STREAMS", "x", ">"},
+                     {"XGROUP", "DESTROY", "x", "brief"}});
+  }
+  CHECK(store.used_bytes() < before + 200'000);
+  shard.run_ahead({{"DEL", "h"}});
+  CHECK(store.freeing_bytes() > 0);
+}
+
 TEST_CASE("undo: what was not set aside has the state rebuilt") {
   TwoReplicas shard;
   shard.apply({{"SET", "k", "v"}});
@@ -103,6 +118,11 @@ TEST_CASE("undo: what was not set aside has the state rebuilt") {
   }
   SUBCASE("too many keys") {
     shard.run_uncommitted({script("for i = 1, 70000 do redis.call('incr', i) end")});
+  }
+  SUBCASE("a stream with many consumers") {
+    shard.run_ahead({{"XGROUP", "CREATE", "x", "g", "0", "MKSTREAM"},
+                     script("for i = 1, 300 do redis.call('xgroup', 'createconsumer', 'x', 'g', i) end")});
+    shard.run_uncommitted({{"XADD", "x", "1", "f", "v"}});
   }
   SUBCASE("the end of all watches") {
     shard.apply({{"WATCH", "k"}});

@@ -109,6 +109,16 @@ TEST_CASE("runs: a command for all shards, and a message, wait for a write insid
   CHECK(w.received() == "abc");
 }
 
+TEST_CASE("runs: a command that is held behind a run does not time out before it") {
+  const auto replies_at = [](ReleaseLevel level) {
+    RunWorld w(/*is_durable=*/true, level);
+    w.send({{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}});
+    w.pass(seconds(3));
+    return w.replies.text.at(2);
+  };
+  CHECK(replies_at(kLevelOfRuns) == replies_at(kLevelOfRuns - 1));
+}
+
 TEST_CASE("runs: each command ends as it would by itself") {
   RunWorld w(/*is_durable=*/false);
   w.send({{"INCR", "a"}, {"GET", "b"}, {"INCR", "c"}, {"GET", "d"}});
