@@ -33,7 +33,6 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
   std::unique_ptr<ArchiveSource> source(new ArchiveSource(tasks, store, std::move(*catalog), request));
   if (const Result<void> chosen = source->choose_cluster(progress); !chosen) return chosen.error();
   source->warn_of_shortcomings(progress);
-  if (equals_ignore_case(request.to, kBeforeFlush)) source->warn_of_close_flushes(progress);
   return source;
 }
 
@@ -108,14 +107,13 @@ Result<UnixMs> ArchiveSource::time_before_flush() const {
   return flushes.back().time - 1;
 }
 
-// They may be parts of the same mistake. But to go back before them would lose the writes in between.
-void ArchiveSource::warn_of_close_flushes(Progress& progress) const {
+std::vector<Flush> ArchiveSource::flushes_just_before() const {
+  std::vector<Flush> found;
   for (const Flush& flush : wanted_flushes()) {
-    if (flush.time > cut_.time || !are_close(flush, {cut_.time, {}})) continue;
-    progress.warn(fmt::format("an earlier flush of {} is not undone; the moment before it is --to {}",
-                              describe(flush.databases),
-                              format_time(catalog_.clock_at_time(cluster_, flush.time - 1))));
+    if (flush.time <= cut_.time && are_close(flush, {cut_.time, {}}))
+      found.push_back({catalog_.clock_at_time(cluster_, flush.time), flush.databases});
   }
+  return found;
 }
 
 DatabaseSet ArchiveSource::flushed() const {

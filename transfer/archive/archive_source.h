@@ -41,6 +41,8 @@ class ArchiveSource final : public Source {
   UnixMs time_by_clock() const;
   // The wanted databases that a flush has cleared right after the cut.
   DatabaseSet flushed() const;
+  // The flushes of wanted databases shortly before the cut, with their times by the clock.
+  std::vector<Flush> flushes_just_before() const;
   // Keys of other databases need not be read, nor be whole.
   void want_only(DatabaseSet databases) { request_.databases = databases; }
 
@@ -52,7 +54,6 @@ class ArchiveSource final : public Source {
   Result<void> choose_time(const Id128& cluster);
   std::vector<Flush> wanted_flushes() const;
   Result<UnixMs> time_before_flush() const;
-  void warn_of_close_flushes(Progress& progress) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   Error not_covered(UnixMs time) const;
   void warn_of_shortcomings(Progress& progress) const;

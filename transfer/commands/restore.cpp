@@ -31,6 +31,13 @@ bool is_same_cluster(const Target& target, const Id128& cluster) {
                                            : target.shards.front().info.shard == cluster;
 }
 
+// They may be parts of the same mistake. But to go back before them would lose the writes in between.
+void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
+  for (const Flush& flush : source.flushes_just_before())
+    progress.warn(fmt::format("an earlier flush of {} is not undone; the moment before it is --to {}",
+                              describe(flush.databases), format_time(flush.time - 1)));
+}
+
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
                               std::set<std::string>& damaged) {
   CutRequest cut = context.cut();
@@ -42,6 +49,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
                       .moment_by_clock = (*source)->time_by_clock(),
                       .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment};
   Selection selection = context.request.load.selection;
+  if (equals_ignore_case(cut.to, kBeforeFlush)) warn_of_earlier_flushes(**source, context.progress);
   // To undo a FLUSHDB must not take back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster())) {
     const Result<void> newest = moment != 0 ? Result<void>()
