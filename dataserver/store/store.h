@@ -508,13 +508,17 @@ bool Store::backup_slice(std::size_t count, Visit&& visit) {
 // which may have to be computed, is looked at only where the slice may end.
 template <typename Visit>
 void Store::walk_some(std::size_t count, Visit&& visit) {
+  // Waiting for the entries one by one would be a quarter of a backup's time.
+  constexpr std::ptrdiff_t kBucketsAhead = 12;
   std::size_t visited = 0;
   for (; walk_.slot < slots_.size(); walk_ = {walk_.slot + 1, 0}) {
     const EntryTable& table = slots_[walk_.slot].table;
     const Database database = database_of(Slot{static_cast<std::uint16_t>(walk_.slot)});
     const std::uint64_t seed = seed_of(walk_.slot);
-    for (auto* bucket = table.first_from({walk_.order}, seed); bucket != nullptr;
-         bucket = table.next(bucket)) {
+    auto* bucket = table.first_from({walk_.order}, seed);
+    for (auto* ahead = bucket; bucket != nullptr; bucket = table.next(bucket)) {
+      for (; ahead != nullptr && ahead - bucket < kBucketsAhead; ahead = table.next(ahead))
+        __builtin_prefetch(EntryTable::entry_of(*ahead));
       if (visited >= count) {
         const std::uint64_t order = EntryTable::order_of(*bucket, seed).value;
         if (std::exchange(walk_.order, order) != order) return;
