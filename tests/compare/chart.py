@@ -21,8 +21,8 @@ PANELS = (
     ("GET, the same", "direct.get.d16.v64", "cpu_us"),
     ("SET, 64 commands in flight per connection", "direct.set.d64.v64", "cpu_us"),
     ("GET, the same", "direct.get.d64.v64", "cpu_us"),
-    ("SET through a proxy to two shards, one at a time", "proxied.set.d1.v64", "cpu_us"),
-    ("SET through a proxy to two shards, 16 in flight", "proxied.set.d16.v64", "cpu_us"),
+    ("GET through a proxy to three shards, one at a time; the others alone", "cluster.get.d1.v64", "cpu_us"),
+    ("The same, 64 in flight", "cluster.get.d64.v64", "cpu_us"),
     ("Memory: 16-byte key, 64-byte value", "memory.string", "rss_per_key"),
     ("Memory: a hash of 8 small fields", "memory.hash", "rss_per_key"),
 )
