@@ -31,7 +31,7 @@ LABELS = {
     "floor": "TLS and kernel alone",
     "valkey": "Valkey",
     "redis": "Redis",
-    "haproxy+nutcracker+valkey": "haproxy + nutcracker + Valkey",
+    "memcached": "memcached",
 }
 STYLE = """
   .card { fill: #ffffff; stroke: #d0d7de; }
@@ -121,8 +121,8 @@ def label(name):
 
 def footer(document, y):
     programs = {}
-    for system in document["systems"].values():
-        programs.update({program["name"]: program["version"] for program in system["programs"]})
+    for name in LABELS:
+        programs.update({program["name"]: program["version"] for program in document["systems"].get(name, {}).get("programs", [])})
     peers = ", ".join(f"{name} {version}" for name, version in programs.items() if name not in (OURS, "floor"))
     rounds = document["settings"]["rounds"]
     first = f"Median of {rounds} alternating rounds; thin line: min to max; ×: theirs / Ringhold's, median over the rounds."
