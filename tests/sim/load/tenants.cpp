@@ -27,6 +27,10 @@ constexpr std::array kLeases = {
 constexpr std::size_t kRooms = 4;
 constexpr const char* kDiary = "diary";
 constexpr const char* kErrands = "errands";
+// Every other call creates the second key.
+constexpr const char* kVisitScript =
+    "if redis.call('incr', KEYS[2]) > 1 then redis.call('del', KEYS[2]) end "
+    "return redis.call('hincrby', KEYS[1], ARGV[1], 1)";
 // So many keys that a snapshot pauses among them, and those behind them change meanwhile.
 constexpr int kFurnishedDatabase = 2;
 const std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
@@ -69,6 +73,11 @@ class Tenants::Tenant final : public Talker {
     is_idle_ = house_.is_paused_;
     if (is_idle_) return;
     if (std::exchange(wants_furniture_, false)) return furnish();
+    if (house_.options_.has_pipelines_and_scripts && !lease_.is_direct && !rng().one_in(4)) {
+      const std::size_t room = rng().below(kRooms);
+      if (rng().one_in(10)) return look_next_door(room);
+      return rng().one_in(2) ? visit_twice(room) : visit(room, /*by_script=*/lease_.database != 0);
+    }
     const std::uint64_t roll = rng().below(100);
     if (roll < 2 && lease_.flushes) return flush();
     if (roll < 25 && !lease_.flushes) return write_diary();
@@ -93,13 +102,45 @@ class Tenants::Tenant final : public Talker {
     send(mset, [](const ReplyValue& /*reply*/) {});
   }
 
-  void visit(std::size_t room) {
+  void visit(std::size_t room, bool by_script = false) {
     ++rooms_[room].open;
-    send({"HINCRBY", room_name(room), database_, "1"}, [this, room](const ReplyValue& reply) {
+    const Command command = by_script
+                                ? Command{"EVAL", kVisitScript, "2", room_name(room), "doormat", database_}
+                                : Command{"HINCRBY", room_name(room), database_, "1"};
+    send(command, [this, room](const ReplyValue& reply) {
       --rooms_[room].open;
       ++rooms_[room].sure;
       check_visits(room, reply.integer);
     });
+  }
+
+  // The read between the two must not see the second, even if all three are sent again.
+  void visit_twice(std::size_t room) {
+    rooms_[room].open += 2;
+    const Command write = {"HINCRBY", room_name(room), database_, "1"};
+    ask({write, {"HGET", room_name(room), database_}, write}, [this, room](const Replies& replies) {
+      if (replies[0].is_error() || replies[1].is_error() || replies[2].is_error()) return give_up();
+      rooms_[room].open -= 2;
+      rooms_[room].sure += 2;
+      check_visits(room, replies[2].integer);
+      const std::int64_t read = parse_int64(replies[1].text).value_or(0);
+      if (open_flushes_ == 0 && (read < replies[0].integer || read >= replies[2].integer))
+        complain(
+            fmt::format("reads {} between visits {} and {}", read, replies[0].integer, replies[2].integer));
+      rest(200, 10000);
+    });
+  }
+
+  // One pipeline, two databases.
+  void look_next_door(std::size_t room) {
+    const Command has_mine = {"HEXISTS", room_name(room), database_};
+    const std::string other = fmt::format("{}", lease_.database + rng().between(1, 4));
+    ask({has_mine, {"SELECT", other}, has_mine, {"SELECT", database_}},
+        [this, other](const Replies& replies) {
+          if (replies[1].is_error() || replies[2].is_error() || replies[3].is_error()) return give_up();
+          if (replies[2].integer != 0) complain("finds his own visits in database " + other);
+          rest(200, 10000);
+        });
   }
 
   void look(std::size_t room) {

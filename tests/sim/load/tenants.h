@@ -19,6 +19,7 @@ struct TenantsOptions {
   std::vector<Address> proxies;
   std::vector<Address> servers;
   std::function<void(const std::string&)> complain;
+  bool has_pipelines_and_scripts = false;
 };
 
 class Tenants {

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "dataserver/replica/replicated_store.h"
+
 namespace ringhold::sim {
 
 using std::chrono::milliseconds;
@@ -29,6 +31,7 @@ Chaos::Chaos(SimWorld& world, SimCluster& cluster, FileEditor& editor, std::vect
 
 void Chaos::start() {
   if (mix_.at_edits) cluster_.after_turn = [this](SimServer& server) { watch(server); };
+  if (mix_.at_scripts) cluster_.after_turn = [this](SimServer& server) { depose_if_ahead(server); };
   if (mix_.total() > 0) next();
 }
 
@@ -106,6 +109,25 @@ void Chaos::pause_leader() {
     const raft::Core* core = server.program ? server.program->replica().core : nullptr;
     if (core != nullptr && core->is_leader() && claimed_.empty()) return pause_one(server);
   }
+}
+
+void Chaos::depose_if_ahead(const SimServer& leader) {
+  const ReplicatedStore* state = leader.program ? leader.program->replica().state : nullptr;
+  if (state == nullptr || !state->is_ahead() || world_.now() < quiet_until_ || !rng_.one_in(10)) return;
+  if (!claim(*leader.process)) return;
+  quiet_until_ = world_.now() + kTimeToLead;
+  std::vector<SimProcess*> followers;
+  for (const SimServer& other : cluster_.servers()) {
+    if (other.shard == leader.shard && &other != &leader) followers.push_back(other.process);
+  }
+  for (SimProcess* follower : followers) world_.fabric().stall(*leader.process, *follower);
+  const std::size_t fault = log_.begin(world_.now(), leader.name + " loses its followers after a script",
+                                       {leader.name}, kAftermath);
+  mend_later(500, 1000, [this, fault, followers, &leader] {
+    for (SimProcess* follower : followers) world_.fabric().unstall(*leader.process, *follower);
+    claimed_.erase(leader.name);
+    log_.end(fault, world_.now());
+  });
 }
 
 // Two days: further than any key lives.

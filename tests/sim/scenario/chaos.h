@@ -39,6 +39,7 @@ class Chaos {
   void pause_server();
   void pause_one(SimServer& server);
   void pause_leader();
+  void depose_if_ahead(const SimServer& leader);
   void turn_clock();
   void fill_disk();
   void slow_disk();

@@ -35,6 +35,8 @@ struct FaultMix {
   bool one_at_a_time = false;
   // Also crashes and slow disks at the worst moments of edits that take slots (chaos_edits.cpp).
   bool at_edits = false;
+  // Instead, leaders lose their followers just after they have run a script.
+  bool at_scripts = false;
 
   std::uint64_t total() const {
     return cut + stall + pause + crash + refuse + weather + clock + full_disk + slow_disk + wrong_start +
