@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <set>
 #include <utility>
 
 #include "common/base/limits.h"
@@ -73,6 +74,7 @@ class Tenants::Tenant final : public Talker {
     is_idle_ = house_.is_paused_;
     if (is_idle_) return;
     if (std::exchange(wants_furniture_, false)) return furnish();
+    if (house_.options_.has_stamped_spread && lease_.database == 0) return paint();
     if (house_.options_.has_pipelines_and_scripts && !lease_.is_direct && !rng().one_in(4)) {
       const std::size_t room = rng().below(kRooms);
       if (rng().one_in(10)) return look_next_door(room);
@@ -127,6 +129,31 @@ class Tenants::Tenant final : public Talker {
       if (open_flushes_ == 0 && (read < replies[0].integer || read >= replies[2].integer))
         complain(
             fmt::format("reads {} between visits {} and {}", read, replies[0].integer, replies[2].integer));
+      rest(200, 10000);
+    });
+  }
+
+  // One stamp for keys on all shards. A part that is sent on after a move is no repetition of another.
+  void paint() {
+    constexpr int kWalls = 16;
+    constexpr UnixMs kStampTimeMs = 60'000;
+    const std::string coat = fmt::format("{}", ++coats_);
+    const Command stamp = {"CLIENT", "STAMP", "77",
+                           coat,     coat,    fmt::format("{}", house_.loop_.wall_ms() + kStampTimeMs)};
+    Command mset = {"MSET"};
+    Command mget = {"MGET"};
+    for (int wall = 0; wall < kWalls; ++wall) {
+      mget.push_back(fmt::format("wall:{}", wall));
+      mset.insert(mset.end(), {mget.back(), coat});
+    }
+    open_coats_.insert(coat);
+    ask({stamp, mset, mget}, [this, coat](const Replies& replies) {
+      if (replies[1].is_error() || replies[2].is_error()) return give_up();
+      for (const ReplyValue& wall : replies[2].elements) {
+        if (!open_coats_.contains(wall.text))
+          return complain(fmt::format("reads '{}' after an MSET of {}", wall.text, coat));
+      }
+      open_coats_.erase(coat);
       rest(200, 10000);
     });
   }
@@ -199,7 +226,9 @@ class Tenants::Tenant final : public Talker {
   std::string database_;
   bool wants_furniture_;
   std::array<Visits, kRooms> rooms_{};
-  int open_flushes_ = 0;  // never acknowledged
+  int open_flushes_ = 0;              // never acknowledged
+  std::set<std::string> open_coats_;  // likewise
+  int coats_ = 0;
   StreamId last_id_;
   bool has_errand_ = false;
   bool is_idle_ = false;  // connected, and waits for resume()

@@ -20,6 +20,7 @@ struct TenantsOptions {
   std::vector<Address> servers;
   std::function<void(const std::string&)> complain;
   bool has_pipelines_and_scripts = false;
+  bool has_stamped_spread = false;  // database 0 gets stamped writes over all shards
 };
 
 class Tenants {

@@ -23,10 +23,9 @@ void Applications::open_lines(const std::string& key, bool is_sheltered) {
 
 void Applications::start() {
   open_lines("early line", plan_.faults.one_at_a_time);
-  // These seeds have the faults that matter for them: see make_applications_plan.
-  const bool has_pipelines_and_scripts = loop_.sim().seed() % 5 == 0;
   tenants_ = std::make_unique<Tenants>(
-      loop_, TenantsOptions{proxies_, servers_, complain_, has_pipelines_and_scripts});
+      loop_, TenantsOptions{proxies_, servers_, complain_, plan_.has_pipelines_and_scripts,
+                            plan_.has_stamped_spread});
   radio_ = std::make_unique<Radio>(loop_, RadioOptions{proxies_, servers_, complain_});
   world_.run_on(loop_, [this] {
     tenants_->start();

@@ -157,13 +157,14 @@ void FileEditor::place_databases() {
 bool FileEditor::change_wanted() {
   const std::uint64_t kind = plan_.mixed_clients > 0 ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
-  if (kind == 2 || plan_.has_applications) {
+  if (kind == 2 || (plan_.has_applications && !plan_.has_stamped_spread)) {
     place_databases();
     return true;
   }
   if (plan_.replicas > 0 && !plan_.moves_slots) return change_replicas();
   std::vector<ShardSpec>& list = wanted_.servers;
-  const std::uint64_t roll = rng_.below(10);
+  constexpr std::uint64_t kRollOfWeight = 7;
+  const std::uint64_t roll = plan_.has_stamped_spread ? kRollOfWeight : rng_.below(10);
   if (roll < 4) {
     std::vector<ShardSpec> absent;
     for (const SimServer& server : cluster_.servers()) {
@@ -175,7 +176,7 @@ bool FileEditor::change_wanted() {
     if (absent.empty()) return false;
     list.push_back(rng_.pick(absent));
     note("add " + list.back().name);
-  } else if (roll < 7) {
+  } else if (roll < kRollOfWeight) {
     if (list.size() < 2) return false;
     const std::size_t at = rng_.below(list.size());
     // A file that lists only servers which know of no cluster is that of a new one.

@@ -276,7 +276,9 @@ Plan make_applications_plan(std::uint64_t seed) {
   plan.client.rude_percent = plan.client.sleepy_percent = plan.client.keys.big_percent = 0;
   plan.faults = {.cut = 2, .stall = 2, .pause = 3, .crash = 6, .interval_ms = rng.between(100, 400)};
   if (rng.one_in(2)) plan.faults = {.pause = 2, .crash = 6, .interval_ms = 200, .one_at_a_time = true};
-  if (seed % 5 == 0) plan.faults = {.cut = 1, .interval_ms = 30, .at_scripts = true};
+  plan.has_stamped_spread = seed % 10 == 7;
+  plan.has_pipelines_and_scripts = seed % 5 == 0;
+  if (plan.has_pipelines_and_scripts) plan.faults = {.cut = 1, .interval_ms = 30, .at_scripts = true};
   // It takes hundreds of cuts to hit the moment between a message and the reply to its sender.
   if (seed % 50 == 0) plan.faults = {.cut = 1, .interval_ms = 3};
   return plan;

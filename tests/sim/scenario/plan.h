@@ -75,6 +75,9 @@ struct Plan {
   bool upgrades = false;        // a data server that starts again is of the next release
   // Clients of several databases, of lines and of long subscriptions; edits place the databases.
   bool has_applications = false;
+  // Of these: see TenantsOptions. With the second, edits change weights instead of moving databases.
+  bool has_pipelines_and_scripts = false;
+  bool has_stamped_spread = false;
   // The scenario `everything`: so many clients of it, and edits of all kinds.
   std::uint32_t mixed_clients = 0;
   std::uint64_t large_bytes = 0;  // of some of their values
