@@ -199,6 +199,13 @@ Plan make_clocks_plan(std::uint64_t seed) {
   plan.faults = {.pause = 1, .crash = 1, .slow_disk = 3, .interval_ms = 200, .one_at_a_time = true};
   // A clock alone is always right.
   if (plan.replicas > 1) plan.faults.clock = plan.faults.wrong_start = 3;
+  // A lock can end early only where a batch has waited for a slow disk, and the disk is quick again.
+  if (seed % 10 == 0) {
+    plan.replicas = 1;
+    plan.clients = 8;
+    plan.client.think_us_max = 300'000;
+    plan.faults = {.slow_disk = 1, .interval_ms = 300};
+  }
   return plan;
 }
 
@@ -281,6 +288,13 @@ Plan make_applications_plan(std::uint64_t seed) {
   if (plan.has_pipelines_and_scripts) plan.faults = {.cut = 1, .interval_ms = 30, .at_scripts = true};
   // It takes hundreds of cuts to hit the moment between a message and the reply to its sender.
   if (seed % 50 == 0) plan.faults = {.cut = 1, .interval_ms = 3};
+  // A client that has waited for seconds is served, and that reply is lost.
+  if (seed % 20 == 13) {
+    plan.replicas = plan.proxies = 1;
+    plan.edit_interval_ms = 0;
+    plan.duration_ms = 15'000;
+    plan.faults = {.stall = 1, .interval_ms = 250};
+  }
   return plan;
 }
 
