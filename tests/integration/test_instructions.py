@@ -13,10 +13,11 @@ from harness import workspace
 from harness.case import SANITIZED, Skip, case, expect_limit, note
 from harness.cluster import Cluster, dataserver
 from harness.instructions import VALGRIND, Counted, instructions_per_command
-from harness.replicas import ReplicatedCluster
 
 FIGURES = Path(__file__).with_name("instructions.json")
 MORE_AT_MOST = 1.05
+# Proxies and replicas also work while they are idle, which must remain a small share.
+BATCHES_BESIDE_TIMERS = 1000
 VALUE = "x" * 64
 FILLED = [("SET", f"key:{number}", VALUE) for number in range(100)]
 COMMANDS = {
@@ -51,17 +52,19 @@ def count_proxied():
     figures = {}
     with cluster:
         for name in ("GET", "SET"):
-            numbers = instructions_per_command(cluster.proxy, counted.values(), *COMMANDS[name])
+            numbers = instructions_per_command(cluster.proxy, counted.values(), *COMMANDS[name], batches=BATCHES_BESIDE_TIMERS)
             figures |= {f"{name} through a proxy: {process}": number for process, number in zip(counted, numbers)}
     return figures
 
 
 def count_durable():
-    """The leader has no followers: the number of messages to them would depend on their speed."""
-    cluster = ReplicatedCluster(1)
-    counted = Counted(cluster["a1"])
-    with cluster:
-        return {"SET on a durable leader": instructions_per_command(counted.server, [counted], *COMMANDS["SET"])[0]}
+    """The leader has no followers: the number of messages to them would depend on their speed. Nor has it a proxy, whose
+    handshakes can time out again and again on a busy machine."""
+    counted = Counted(dataserver("alone", "--data-dir", workspace.new_folder("data"), shard=False))
+    server = counted.server.start()
+    [number] = instructions_per_command(server, [counted], *COMMANDS["SET"], batches=BATCHES_BESIDE_TIMERS)
+    server.stop()
+    return {"SET on a durable leader": number}
 
 
 PATHS = {"direct": count_direct, "proxied": count_proxied, "durable": count_durable}
