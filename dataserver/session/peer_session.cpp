@@ -26,6 +26,15 @@ Stamp stamp_of(const CommandMessage& message) {
   return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
 }
 
+// Whether the store has exactly the slots that this topology gives the shard. An entry of the log drops or
+// adopts keys a moment before its topology is in use.
+bool has_keys_of(LocalShard& shard, TopologyVersion version) {
+  const Placement& placement = shard.placement();
+  const TopologyPtr& applied = shard.state().moves().topology();
+  return placement.ownership().covers(version) &&
+         (applied == nullptr || applied->version <= placement.topology().version());
+}
+
 }  // namespace
 
 std::array<HeldRequests*, 3> RequestHolders::all() const {
@@ -305,8 +314,8 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   const Ownership& ownership = placement_.ownership();
   const Slot home{static_cast<std::uint16_t>(first_slot(message.database))};
   if (is_of_one_shard(row, message.database) && !ownership.owns(home)) return false;
-  const bool is_covered =
-      message.version.is_none() || ownership.covers(message.version) || broken(Bug::kScanOverTwoTopologies);
+  const bool is_covered = message.version.is_none() || has_keys_of(shard_, message.version) ||
+                          broken(Bug::kScanOverTwoTopologies);
   return is_covered && !(changes_what_moves(row) && backpressure_.awaits_hand_over());
 }
 
@@ -334,7 +343,7 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
   if (end != CommandEnd::kDone) {
     write_reply(request, end == CommandEnd::kTooLate ? ReplyStatus::kTooLate : ReplyStatus::kNotLeader);
   } else if (row.routing == Routing::kScatter && row.is_read_only() && !command.version.is_none() &&
-             !placement_.ownership().covers(command.version)) {
+             !has_keys_of(shard_, command.version)) {
     write_reply(request, ReplyStatus::kNotOwner);
   } else if (is_merged_by_keys(row)) {
     // The log has ordered the command after its client's writes, but has given the reply for a client.
