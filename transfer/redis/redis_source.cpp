@@ -187,6 +187,8 @@ Result<void> RedisSource::learn_from(const Address& address) {
     if (view->masters[master].epoch >= shape_.masters[master].epoch)
       shape_.masters[master] = view->masters[master];
   }
+  // Each node lists them in an order of its own, with which look_for_failover could skip one for ever.
+  std::sort(view->nodes.begin(), view->nodes.end());
   if (!view->nodes.empty()) shape_.nodes = std::move(view->nodes);
   return {};
 }
