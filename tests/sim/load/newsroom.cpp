@@ -54,7 +54,9 @@ class Newsroom::Reader final : public Talker {
     const std::uint64_t heard = std::exchange(heard_, 0);
     ask({{"GET", kPaper}}, [this, heard](const Replies& replies) {
       if (replies.front().is_error()) return give_up();
-      if (number_of(replies.front()) < heard) room_.missed_.insert(heard);
+      // A write that was never acknowledged may take effect after those of a later connection.
+      const std::uint64_t read = number_of(replies.front());
+      if (read < heard && (read == 0 || room_.written_.contains(read))) room_.missed_.insert(heard);
       room_.check_paper(heard);
       rest(1, 1000);
     });
