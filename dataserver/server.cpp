@@ -302,7 +302,7 @@ class DataServer::Impl final : private AcceptHandler,
                         },
                         [this](ReleaseLevel level) { return control_.older_peer(level); }}};
   SlotMigrator migrator_{world_, shard_, authority_, load_};
-  SlotImporter importer_{shard_};
+  SlotImporter importer_{world_.clock, shard_};
   BlockedClients blocked_{world_, shard_, dispatcher_};
   ReplicaAcks acks_{world_.scheduler, shard_};
   ChannelRegistry channels_{world_, shard_};

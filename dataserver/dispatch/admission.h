@@ -42,6 +42,7 @@ struct AdmissionFacts {
   ReleaseLevel level = kOwnLevel;
   bool has_room = true;  // in memory; or it needs none, because it was executed before
   bool has_directory = true;
+  bool has_voters = true;
 };
 
 // Whether a replica of that level could not decode the command from the log.

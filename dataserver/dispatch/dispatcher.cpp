@@ -55,6 +55,7 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   facts.level = state.level();
   facts.has_room = has_room(call) || is_repeated();
   facts.has_directory = !shard_.has_lost_directory() || is_repeated();
+  facts.has_voters = !shard_.lacks_voters() || is_repeated();
   Verdict verdict = ringhold::admit(call, facts);
   const bool adds_functions = row.id == CommandId::kFunctionLoad || row.id == CommandId::kFunctionRestore;
   if (adds_functions && verdict.action == Action::kLog && !is_repeated()) {

@@ -7,10 +7,26 @@
 
 #include "common/base/limits.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/shard/formation.h"
+#include "dataserver/shard/limits.h"
 
 namespace ringhold {
 
-std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
+// With two voters of three the keys are safe, but unavailable if either fails. So a move waits a little for
+// all of them before it begins.
+bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
+                                  const Shard& listed) {
+  if (members.voters() >= listed.replicas.size()) {
+    waits_since_.reset();
+    return true;
+  }
+  if (!has_listed_quorum(members, listed)) return false;
+  if (arrival.step != Arrival::Step::kOpen) return true;
+  if (!waits_since_) waits_since_ = clock_.turn_time();
+  return clock_.turn_time() - *waits_since_ >= limits::kVotersPatience;
+}
+
+std::string SlotImporter::why_not_ready(const Arrival& arrival) {
   const std::string self = shard_.placement().self().text();
   if (shard_.serving_term() == 0) return fmt::format("{} does not lead its shard, or not yet", self);
   if (shard_.state().level() < kLevelOfMoves)
@@ -24,6 +40,12 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) const {
         "{} is a cache, and cannot take over keys that are kept on disk: start it with --data-dir", self);
   }
   if (shard_.has_lost_directory()) return fmt::format("the data directory of {} was deleted", self);
+  const Shard* own = topology->find_shard(shard_.served_shard());
+  const raft::Membership* members = shard_.members();
+  if (own != nullptr && members != nullptr && !has_voters_for(arrival, *members, *own)) {
+    return fmt::format("only {} of the {} replicas of shard '{}' can vote yet", members->voters(),
+                       own->replicas.size(), own->name);
+  }
   if (arrival.step != Arrival::Step::kKeys) return {};
   const std::uint64_t bytes = shard_.store().live_bytes() + shard_.state().moves().hidden_bytes();
   const MemoryLimit& memory = shard_.memory();

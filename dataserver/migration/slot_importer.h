@@ -13,7 +13,7 @@ namespace ringhold {
 
 class SlotImporter {
  public:
-  explicit SlotImporter(LocalShard& shard) : shard_(shard) {}
+  SlotImporter(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
   // Imports one step (EditAsk::kArrival). kApplied: the step has taken effect, now or before; kRefused: this
   // shard knows nothing of the attempt, which has to begin again; kNotReady: not yet, and the message says
@@ -30,11 +30,14 @@ class SlotImporter {
   };
 
   // Empty if the step can be taken.
-  std::string why_not_ready(const Arrival& arrival) const;
+  std::string why_not_ready(const Arrival& arrival);
+  bool has_voters_for(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
   // How far this shard's log time is ahead of the sender's; nothing if the message may just have taken long.
   std::optional<UnixMs> time_ahead(const Arrival& open);
 
+  Clock& clock_;
   LocalShard& shard_;
+  std::optional<MonoTime> waits_since_;      // for more voters
   std::map<Id128, Comparison> comparisons_;  // by the shard that hands over
 };
 

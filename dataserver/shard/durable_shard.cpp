@@ -58,6 +58,7 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
   explicit Owner(DurableShard& shard) : shard_(shard), observers_(shard.observers_) {}
 
   void on_leadership() override {
+    shard_.update_formation();
     observers_.notify(&ShardObserver::on_election);
     observers_.notify(&ShardObserver::on_leader_changed);
   }
@@ -69,6 +70,7 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
     defer([this, newer] { shard_.placement_.topology().offer(newer); });
   }
   void on_slots() override {
+    shard_.update_formation();
     shard_.placement_.update_ownership();
     observers_.notify(&ShardObserver::on_moves_changed);
     defer([this] { observers_.notify(&ShardObserver::on_capacity); });
@@ -155,6 +157,17 @@ std::uint64_t DurableShard::copies_of(raft::LogIndex index) const {
   return copies;
 }
 
+// By the log's topology, which is the one that gives the shard its slots. A shard without any takes no keys
+// from clients, and SlotImporter judges those that move in.
+void DurableShard::update_formation() {
+  const TopologyPtr& topology = state_.moves().topology();
+  if (formation_.is_complete() || core() == nullptr || !replica_->leads_with_all() || topology == nullptr)
+    return;
+  const Shard* listed = topology->find_shard(served_shard());
+  if (listed != nullptr && topology->units_of(listed).any())
+    formation_.update(*core(), *listed, store_.size() > 0);
+}
+
 // --- commands ---
 
 // Only reads come this way. They use the time by which needs_log() has judged their keys.
@@ -210,7 +223,7 @@ bool DurableShard::is_overdrawn() const {
 bool DurableShard::stalls(const CommandRow& row, Database database) {
   if (is_overdrawn() && row.has(kDenyOom)) return true;
   if (replica_ == nullptr) return false;
-  if (row.is_write() && replica_->must_wait()) return true;
+  if (row.is_write() && ((formation_.holds_writes() && leads()) || replica_->must_wait())) return true;
   if (!row.is_for_shards()) return false;
   if (awaits_slots()) return true;
   // The rest wait for a level that the log will have in a moment.
@@ -223,7 +236,7 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
 }
 
 bool DurableShard::may_stall() {
-  return is_overdrawn() || awaits_slots() ||
+  return is_overdrawn() || awaits_slots() || formation_.holds_writes() ||
          (replica_ != nullptr && (replica_->is_loaded() || replica_->coming_level() > log_level()));
 }
 

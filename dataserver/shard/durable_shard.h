@@ -3,6 +3,7 @@
 #pragma once
 
 #include "dataserver/replica/logged_eviction.h"
+#include "dataserver/shard/formation.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
@@ -44,6 +45,10 @@ class DurableShard final : public LocalShard {
   const raft::Membership* members() const override {
     return core() != nullptr ? &core()->membership() : &no_members_;
   }
+  bool lacks_voters() override {
+    if (!formation_.is_complete()) update_formation();
+    return formation_.lacks_voters();
+  }
   ReleaseLevel log_level() const override { return state_.level(); }
 
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
@@ -83,10 +88,16 @@ class DurableShard final : public LocalShard {
   // Whether it leads, but does not know yet which slots it serves.
   bool awaits_slots() const;
   bool is_overdrawn() const;
+  void update_formation();
 
   Id128 replica_id_;
   const raft::Membership no_members_{};
   LoggedEviction eviction_{store_};
+  // Writes that cannot be taken are refused before their deadline, which would leave their outcome uncertain.
+  Formation formation_{world_, options_.deadline * 3 / 4, [this] {
+                         update_formation();
+                         if (!formation_.holds_writes()) observers_.notify(&ShardObserver::on_capacity);
+                       }};
   std::unique_ptr<Owner> owner_;
   std::unique_ptr<Replica> replica_;
 };

@@ -9,4 +9,8 @@ namespace ringhold::limits {
 // read from the disk. The log on the disk is never shorter than that.
 inline constinit Knob kLogMemoryBytes = 32 * kMiB;
 
+// How long slots wait for all listed replicas of a new shard, which need about a second to become voters.
+// After that, a majority is enough.
+inline constexpr auto kVotersPatience = std::chrono::seconds(3);
+
 }  // namespace ringhold::limits

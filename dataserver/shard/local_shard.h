@@ -84,6 +84,8 @@ class LocalShard {
   virtual Id128 served_shard() const = 0;
   // The replicas by the log; null if only a topology can list others.
   virtual const raft::Membership* members() const { return nullptr; }
+  // Whether it is new, and too few of its replicas vote for it to take writes: see Formation.
+  virtual bool lacks_voters() { return false; }
   // The level that all replicas support, as reported to others.
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 

@@ -34,7 +34,6 @@ def resize(cluster, *names):
 
 
 def restart_leader(cluster, shard, bank):
-    cluster.wait_whole()  # a new shard may get its slots before its followers have joined
     leader = cluster.leader(shard)
     leader.kill()
     bank.flows()

@@ -118,6 +118,21 @@ def three_shards_to_four_to_two(replicas):
         note(f"longest wait for three requests: {max(load.slowest, other.slowest) * 1000:.0f} ms; {scanning.scans} scans")
 
 
+@case(timeout=120)
+def slots_wait_for_a_majority_of_the_new_shard():
+    """Its founder alone would have their keys on one disk."""
+    with ReplicatedCluster(3, 1, spare_shards=1) as cluster:
+        pairs = cluster.fill(2_000)
+        cluster["b2"].stop()
+        cluster["b3"].stop()
+        edit(cluster, "ab", 3)
+        eventually(lambda: "only 1 of the 3 replicas of shard 'b' can vote" in json.dumps(cluster.status()), "the move waits", 20 * SLOWER)
+        assert cluster.slots()["a"] == 16384
+        cluster["b2"].start()
+        wait_resized(cluster, "ab")
+        check_keys(cluster, pairs)
+
+
 @case(timeout=300)
 def servers_are_killed_during_a_resize():
     """One at a time, whoever it is, again and again: the resize goes on, and nobody's counter is wrong."""

@@ -88,6 +88,7 @@ void SimCluster::start(SimServer& server) {
     if (!server.program) return;
     ownership_.observe_server(server.name, server.program->topology());
     compare_state(server);
+    check_first_keys(server);
     if (check_turn) check_turn(server);
     if (after_turn) after_turn(server);
   };
@@ -178,6 +179,24 @@ void SimCluster::compare_state(SimServer& server) {
                                                         : "moves";
   world_.violation(fmt::format("{} holds something else than another replica of shard {} after entry {}: {}",
                                server.name, server.shard, server.compared, what));
+}
+
+// A shard's founder begins as its only voter. Its first key must not be on fewer disks than the file
+// promises.
+void SimCluster::check_first_keys(const SimServer& server) {
+  const DataServer::ReplicaView view = server.program->replica();
+  if (view.core == nullptr || !view.core->is_leader()) return;
+  const Id128 id = server.program->shard_id();
+  if (formed_shards_.contains(id)) return;
+  const TopologyPtr topology = server.program->topology();
+  const Shard* listed = topology == nullptr ? nullptr : topology->find_shard(id);
+  const std::size_t copies = view.core->membership().quorum();
+  if (listed == nullptr ? view.store->size() > 0 : 2 * copies > listed->replicas.size()) {
+    formed_shards_.insert(id);
+  } else if (view.store->size() > 0) {
+    world_.violation(fmt::format("{} has keys that only {} of the {} replicas of its new shard need to have",
+                                 server.name, copies, listed->replicas.size()));
+  }
 }
 
 std::string SimCluster::incomplete_shard(const std::vector<ShardSpec>& wanted) const {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -102,11 +103,13 @@ class SimCluster {
   void observe(SimProxy& proxy);
   void check_nothing_left(const SimProcess& process);
   void compare_state(SimServer& server);
+  void check_first_keys(const SimServer& server);
   void restart_later(SimServer& server, std::uint32_t life);
 
   SimWorld& world_;
   const Plan& plan_;
   OwnershipLog& ownership_;
+  std::set<Id128> formed_shards_;  // those that have had enough voters
   std::vector<SimServer> servers_;
   std::vector<SimProxy> proxies_;
   // Of replicas: what each shard's state was after an entry, as the first one had it.

@@ -70,6 +70,37 @@ TEST_CASE(
   CHECK(w.sim.violations().empty());
 }
 
+TEST_CASE("regression: a new shard takes no write while its founder is the only voter") {
+  ByHand w;
+  w.start(0, {});
+  w.start(1, {});
+  w.start_proxy();
+  REQUIRE(w.sim.run_until([&] { return w.leads(0); }, seconds(5)));
+  w.cluster.crash(w.server(1), CrashMode::kReset);
+  REQUIRE(w.sim.run_until([&] { return w.server(0).program->topology() != nullptr; }, seconds(5)));
+  SUBCASE("at once") {}
+  SUBCASE("after a restart") {
+    w.cluster.crash(w.server(0), CrashMode::kReset);
+    w.start(0, {});
+    REQUIRE(w.sim.run_until([&] { return w.leads(0); }, seconds(5)));
+  }
+  RespClient& client = w.connect();
+  CHECK(w.ask(client, {"SET", "key", "early"}).starts_with("-CLUSTERDOWN this shard is new"));
+  CHECK(w.ask(client, {"GET", "key"}) == "$-1\r\n");
+  w.start(1, {});
+  REQUIRE(w.is_complete_within(seconds(10)));
+  CHECK(w.ask(client, {"SET", "key", "value"}) == "+OK\r\n");
+}
+
+TEST_CASE("regression: a write to a new shard waits for the other replicas") {
+  ByHand w;
+  w.start(0, {});
+  w.start(1, {});
+  w.start_proxy();
+  CHECK(w.ask(w.connect(), {"SET", "key", "value"}) == "+OK\r\n");
+  CHECK(w.server(0).program->replica().core->membership().voters() == 2);
+}
+
 TEST_CASE("regression: a cluster is founded by the leader of its first shard, wherever that is listed") {
   ByHand w;
   w.bootstrap(1);

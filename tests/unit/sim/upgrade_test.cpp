@@ -110,6 +110,7 @@ TEST_CASE("regression: a shard that has just been founded asks for no upgrade") 
     } else {
       CHECK(first_answer(w, client, {{"SELECT", "1"}, {"SET", "key", "value"}}) == "+OK\r\n");
     }
+    for (const auto& violation : w.sim.violations()) FAIL_CHECK(violation);
   }
 }
 

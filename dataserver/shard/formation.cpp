@@ -1,0 +1,20 @@
+#include "dataserver/shard/formation.h"
+
+namespace ringhold {
+
+void Formation::update(const raft::Core& core, const Shard& listed, bool has_keys) {
+  constexpr std::chrono::milliseconds kLookInterval{20};
+  const raft::Membership& members = core.membership();
+  // An entry has removed the others: --force-new-group, for example.
+  const bool is_survivor =
+      members.members().size() == 1 && core.log().membership_index() > core.log().snapshot().position.index;
+  if (has_listed_quorum(members, listed) || has_keys || is_survivor) {
+    state_ = State::kComplete;
+    return timer_->stop();
+  }
+  if (state_ == State::kUnknown) overdue_at_ = clock_.turn_time() + patience_;
+  state_ = clock_.turn_time() < overdue_at_ ? State::kWaiting : State::kOverdue;
+  timer_->start(kLookInterval);
+}
+
+}  // namespace ringhold
