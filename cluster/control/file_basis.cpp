@@ -100,11 +100,11 @@ void FileBasis::on_topology(const Topology& running) {
   unapplied_.erase(unapplied_.begin(), own + 1);
 }
 
-void FileBasis::on_saved(const ServersFile& file) {
+void FileBasis::on_saved(const ServersFile& file, bool has_request) {
   if (say_the_same(file.servers, lists_.back().specs)) {
     if (has_missed_edits(file)) catch_up(file);
     if (broken(Bug::kUpdateHidesStaleEdit)) catch_up({});
-    unapplied_.clear();
+    if (!has_request) unapplied_.clear();
     return;
   }
   if (!unapplied_.empty() && unapplied_.back().servers == file.servers) unapplied_.pop_back();

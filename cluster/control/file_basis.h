@@ -30,7 +30,8 @@ class FileBasis {
 
   // Precondition of all that follows: begin() was called.
   void on_topology(const Topology& running);
-  void on_saved(const ServersFile& file);
+  // `has_request`: the authority may still make what the file has said before.
+  void on_saved(const ServersFile& file, bool has_request);
   // The author of this file has seen the running topology. A file that is based on an earlier list stays
   // behind: it may be open in somebody else's editor.
   void catch_up(const ServersFile& file);

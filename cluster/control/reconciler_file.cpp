@@ -28,7 +28,7 @@ void Reconciler::tell_basis_of_wanted() {
   const std::optional<ServersFile> file = resolved_file();
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
   if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
-  basis_.on_saved(*file);
+  basis_.on_saved(*file, under_way_.has_value());
 }
 
 bool Reconciler::is_wanted_an_edit() {

@@ -8,6 +8,7 @@
 
 #include "cluster/raft_io/log_recovery.h"
 #include "cluster/raft_io/snapshot_files.h"
+#include "common/base/text.h"
 #include "dataserver/replica/replicated_store.h"
 #include "tests/sim/raft/state_hash.h"
 
@@ -81,6 +82,14 @@ bool have_same_bytes(std::string_view a, std::string_view b) {
   return surplus == decltype(surplus){};
 }
 
+std::string first_difference(std::string_view a, std::string_view b) {
+  constexpr std::size_t kShown = 100;
+  const auto at =
+      static_cast<std::size_t>(std::mismatch(a.begin(), a.end(), b.begin(), b.end()).first - a.begin());
+  const std::size_t from = at - std::min(at, kShown);
+  return printable(b.substr(from), 2 * kShown) + " instead of " + printable(a.substr(from), 2 * kShown);
+}
+
 std::uint64_t hash_of_arriving_keys(const SlotMoves& moves) {
   const Store* hidden = moves.hidden_keys();
   return hidden == nullptr || hidden->size() == 0 ? 0 : hash_of_state(*hidden, 0);
@@ -94,7 +103,8 @@ std::string differing_part(const ReplicatedStore& a, const Store& a_keys, const 
   if (a.shard().records().size() != b.shard().records().size() ||
       (!plan.keeps_layout_replies &&
        !have_same_bytes(bytes_of(a.shard().records()), bytes_of(b.shard().records()))))
-    return "kept replies";
+    return "kept replies (" + first_difference(bytes_of(a.shard().records()), bytes_of(b.shard().records())) +
+           ")";
   if (a.shard().functions().all() != b.shard().functions().all()) return "functions";
   if (a.shard().changed_keys().is_idle() != b.shard().changed_keys().is_idle() ||
       (!a.shard().changed_keys().is_idle() &&

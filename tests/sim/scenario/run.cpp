@@ -253,7 +253,12 @@ class Run {
     if (applications_ && going()) applications_->finish();
     if (everything_ && going()) everything_->finish();
     world_.run_for(seconds(1));
-    const auto half_open = world_.fabric().half_open();
+    auto half_open = world_.fabric().half_open();
+    // One may have been closed just now.
+    if (!half_open.empty()) world_.run_for(milliseconds(50));
+    std::erase_if(half_open, [still = world_.fabric().half_open()](const std::string& link) {
+      return std::find(still.begin(), still.end(), link) == still.end();
+    });
     if (!half_open.empty())
       world_.violation("one end of a connection is open long after the other has gone: " + half_open.front());
   }

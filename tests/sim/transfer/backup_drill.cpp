@@ -213,7 +213,10 @@ class BackupDrill {
       site_.insist({folio.select(), {flushes_all ? "FLUSHALL" : "FLUSHDB"}});
       cuts_.push_back({"before-flush", all, flushes_all ? std::nullopt : std::optional(folio.database)});
     } else {
-      cuts_.push_back({time_argument(load_slowly()), all, Database{}, /*is_in_load=*/true});
+      const UnixMs middle = load_slowly();
+      // The load may be more than replicas keep for the archive, which then says that it has a gap.
+      if (plan_.archive_log_bytes_max == limits::kArchiveLogBytesMax)
+        cuts_.push_back({time_argument(middle), all, Database{}, /*is_in_load=*/true});
     }
     wait_until_covered(site_.now() + slack_ms_);
   }

@@ -170,12 +170,19 @@ std::string Site::unlogged_topology() const {
   return {};
 }
 
+// A proxy that has crashed does not know which edits were its own, so it may refuse a file that takes one
+// back. Then the operator looks at the cluster, and edits once more.
 void Site::settle() {
+  const auto& proxies = cluster_.proxies();
+  bool may_insist =
+      plan_.edit_interval_ms > 0 && std::any_of(proxies.begin(), proxies.end(),
+                                                [](const SimProxy& one) { return one.process->life() > 0; });
   for (const MonoTime end = world_.now() + kSiteSettleBound; going(); run_for_ms(1, 20)) {
     std::string problem = cluster_.disagreement(editor_.wanted());
     if (problem.empty()) problem = cluster_.incomplete_shard(editor_.wanted());
     if (problem.empty()) problem = unlogged_topology();
     if (problem.empty()) return;
+    if (world_.now() > end - kSiteSettleBound / 2 && std::exchange(may_insist, false)) editor_.end();
     if (world_.now() > end) fail("the cluster does not settle: " + problem);
   }
 }
