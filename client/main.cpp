@@ -7,6 +7,7 @@
 #include "client/modes/interactive_mode.h"
 #include "client/modes/latency_mode.h"
 #include "client/modes/options.h"
+#include "client/modes/revoke_mode.h"
 #include "client/modes/scan_mode.h"
 #include "client/modes/session.h"
 #include "client/modes/stat_mode.h"
@@ -93,6 +94,7 @@ int run(int argc, char** argv) {
   if (options.scan) return run_scan(*session, scan_options(options), options.interval);
   if (options.bigkeys) return run_bigkeys(*session, options.interval);
   if (options.stat) return run_stat(*session, {options.count, options.interval});
+  if (is_revocation(options.command)) return run_revocation(*session, options.command);
   if (!options.command.empty()) return run_command(*session, options);
   // Into a file, there is nobody to edit lines for.
   if (isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1) return run_interactive(*session);

@@ -107,6 +107,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.connections_per_address_max = flags.connections_per_address_max;
   options.deadline = flags.deadline;
   options.build_id = RINGHOLD_VERSION;
+  options.acl_file = flags.acl_file;
   options.authenticator = std::move(authenticator);
   options.probe = make_system_process_probe(std::move(certificates), data_folder(flags));
   return options;

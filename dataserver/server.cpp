@@ -52,6 +52,11 @@ class DataServer::Impl final : private AcceptHandler,
     facts.clients_max = options_.connections_max;
     if (!options_.name.empty()) identity_.mode = "cluster";
     add_parameters(process_, options_, shard_, notifications_);
+    process_.config.add(process_.acl_log.length_parameter());
+    shard_.scripts().on_denial = [this](const acl::User& user, const acl::Denial& denial) {
+      process_.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},
+                              client_info_line({.user = user.name()}, {}), world_.clock.wall_ms());
+    };
 
     // Peers learn of a change before their held requests are returned, and waiting commands resume last.
     std::vector<ShardObserver*>& observers = shard_.observers().all;
@@ -69,6 +74,7 @@ class DataServer::Impl final : private AcceptHandler,
       const Result<void> restored = backups_->restore([this] { return process_.stats.traffic().commands; });
       if (!restored) return restored.error();
     }
+    if (const Result<void> started = users_.start(); !started) return started.error();
     const ListenOptions listen{options_.connections_max, options_.connections_per_address_max};
     Result<std::unique_ptr<Listener>> listener = world_.network.listen(options_.addr, listen, *this);
     if (!listener) return listener.error();
@@ -106,12 +112,18 @@ class DataServer::Impl final : private AcceptHandler,
   // --- events ---
 
   void adopt_topology(const TopologyPtr& before) {
+    users_.on_topology_changed();
     shard_.adopt_topology(before);
     identity_.mode = "cluster";
     update_role();
     control_.announce_topology(before);
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
     if (joiner_ != nullptr) joiner_->follow_topology();
+  }
+
+  void adopt_users(const acl::UserSetPtr& users, bool are_first) {
+    process_.users.replace(users, are_first);
+    for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
   }
 
   void on_leader_changed() override {
@@ -165,8 +177,8 @@ class DataServer::Impl final : private AcceptHandler,
   void accept_client(std::unique_ptr<Stream> stream, const HttpPages& pages) {
     const std::uint64_t id = next_id_++;
     const SessionEnvironment environment{
-        world_,         *options_.authenticator, identity_,           process_.stats, process_.slowlog,
-        process_.turns, process_.audit,          process_.key_sample, *this,          pages};
+        world_,         process_.users, identity_,           process_.stats, process_.slowlog,
+        process_.turns, process_.audit, process_.key_sample, *this,          pages};
     DataSessionHost& host = *this;
     const auto& session = sessions_[id] = std::make_unique<DataSession>(
         id, process_.facts.addr, std::move(stream), environment, options_.reads, shard_, dispatcher_,
@@ -220,6 +232,8 @@ class DataServer::Impl final : private AcceptHandler,
   void request_shutdown() override {
     if (shutdown_) shutdown_();
   }
+
+  UserKeeper& user_keeper() override { return users_; }
 
   void invite(const Address& invitee, Invitation::Done done) override {
     joiner_->members().invite(invitee, std::move(done));
@@ -287,7 +301,14 @@ class DataServer::Impl final : private AcceptHandler,
   LocalShard& shard_ = durable_ != nullptr ? static_cast<LocalShard&>(*durable_) : *cache_;
   CacheBackups* const backups_ = cache_ != nullptr ? cache_->backups() : nullptr;
   TopologyHolder& topology_ = shard_.placement().topology();
-  ProcessState process_{world_};
+  ProcessState process_{world_, *options_.authenticator};
+  UserKeeper users_{
+      world_,
+      topology_,
+      {.file = options_.acl_file,
+       .last_users = options_.is_durable() ? options_.data_dir + "/users" : "",
+       .is_standalone = [this] { return shard_.placement().ownership().count() > 0; },
+       .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); }}};
   LoadGauge load_{process_.stats, shard_.store()};
   Housekeeping housekeeping_{world_, shard_, load_};
   Forwarder forwarder_{world_, options_, shard_};

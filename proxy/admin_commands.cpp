@@ -289,8 +289,8 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
     return answer(asked, out.view());
   }
   const auto arg_views = views(asked.args);
-  ServerCommandContext context{
-      asked.row, arg_views, writer, client_, process, worker_.config(), *worker_.options().authenticator};
+  ServerCommandContext context{asked.row, arg_views,        writer,         client_,
+                               process,   worker_.config(), worker_.users()};
   execute_server_command(context);
   if (context.effects.reset_stats) worker_.host().reset_cluster_figures();
   const auto effects = std::make_shared<const ServerEffects>(context.effects);  // read by every worker

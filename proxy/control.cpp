@@ -24,6 +24,13 @@ Control::Control(World world, ControlOptions options)
       options_(std::move(options)),
       file_(world_, options_.servers_file,
             [this](const Result<ServersFile>& file, control::Origin origin) { on_file(file, origin); }),
+      users_(world_, topology_,
+             {.file = options_.acl_file,
+              .is_standalone = [] { return false; },
+              .on_users =
+                  [this](const acl::UserSetPtr& users, bool are_first) {
+                    if (on_users) on_users(users, are_first);
+                  }}),
       reconciler_(world_.rng, file_.basis()),
       spread_timer_(world_.scheduler.make_timer([this] { spread_leaders(); })),
       update_timer_(world_.scheduler.make_timer([this] { update_file(); })),
@@ -49,6 +56,7 @@ Result<void> Control::start() {
   });
   Result<ServersFile> file = file_.start();
   if (!file) return file.error();
+  if (Result<void> started = users_.start(); !started) return started;
   take(control::FileRead{std::move(*file), control::Origin::kStart});
   return {};
 }
@@ -105,6 +113,7 @@ void Control::on_topology_changed() {
   take(control::TopologyTaken{topology});
   if (!spread_timer_->active()) spread_timer_->start(limits::kSpreadInterval);
   if (on_topology) on_topology(topology);
+  users_.on_topology_changed();
   // From a link's callback: an edit may be sent on that very link, but only after this message has been
   // handled.
   world_.scheduler.defer([this] { take(control::Tick{}); });
@@ -216,12 +225,17 @@ void Control::take(const control::Event& event) {
 
 void Control::send(const control::EditRequest& request) {
   PeerLink& link = *servers_.at(request.to).link;
+  const auto knows_users = [](const auto& server) {
+    return server.second.link->peer_level() >= kLevelOfUsers;
+  };
+  const bool founds_with_users =
+      request.expected.is_none() && std::all_of(servers_.begin(), servers_.end(), knows_users);
   write_message(link.output(),
                 EditMessage{request.number, request.expected, request.takeover,
                             format_servers_file({.servers = request.specs, .revision = request.revision}),
                             request.founders, request.ask,
                             /*payload=*/{}, request.caches, request.change.forgotten, request.change.pace,
-                            request.know_databases});
+                            request.know_databases, founds_with_users ? users_.first_users() : ""});
   link.flush();
 }
 

@@ -19,6 +19,7 @@
 #include "cluster/control/reconciler.h"
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/peer_link.h"
+#include "cluster/users/user_keeper.h"
 #include "common/process/server_commands.h"
 #include "common/reactor/world.h"
 #include "proxy/cluster_change.h"
@@ -30,6 +31,7 @@ namespace ringhold {
 struct ControlOptions {
   std::string servers_file;
   std::string caller;  // this process's name in the servers' logs
+  std::string acl_file = {};
 };
 
 class Control final : private PeerLinkHandler {
@@ -48,10 +50,13 @@ class Control final : private PeerLinkHandler {
   // request to the authority. `done` may be called later.
   using ChangeDone = std::function<void(const Result<std::string>&)>;
   void change(const ClusterChange& change, ChangeDone done);
+  UserKeeper& users() { return users_; }
   const TopologyPtr& topology() const { return topology_.current(); }
 
   // Called when a data server has reported its figures, with the totals of all shards.
   std::function<void(const StoreFigures&)> on_figures;
+  // See UserKeeper. Called after on_topology.
+  std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
   // Called for each new topology.
   std::function<void(const TopologyPtr&)> on_topology;
 
@@ -126,6 +131,7 @@ class Control final : private PeerLinkHandler {
   ControlOptions options_;
   ServersFileKeeper file_;
   TopologyHolder topology_;
+  UserKeeper users_;
   control::Reconciler reconciler_;
   std::map<Address, Server> servers_;
   control::LeaderPlan leader_plan_;

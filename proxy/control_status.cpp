@@ -132,6 +132,7 @@ ClusterStatus Control::status() const {
   }
   if (std::string behind = reconciler_.behind(); !behind.empty())
     status.behind = PendingEdit{options_.servers_file, "", std::move(behind)};
+  status.users_warning = users_.warning();
   status.left = left_;
   status.given_up = given_up_;
   if (topology == nullptr) return status;

@@ -61,6 +61,7 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
   options.deadline = flags.deadline;
   options.connections_max = flags.connections_max;
   options.connections_per_address_max = flags.connections_per_address_max;
+  options.acl_file = flags.acl_file;
   options.authenticator = std::move(authenticator);
   options.probe = make_system_process_probe(std::move(certificates));
   options.pages = {dashboard_page(), manual_reader(), manual_file};

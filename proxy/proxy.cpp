@@ -19,7 +19,8 @@ class Proxy::Impl final : private WorkerHost {
   Impl(World control_world, std::vector<World> worker_worlds, ProxyOptions options)
       : world_(control_world),
         options_(std::move(options)),
-        control_(world_, ControlOptions{options_.servers_file, "proxy " + options_.addr.text()}) {
+        control_(world_,
+                 ControlOptions{options_.servers_file, "proxy " + options_.addr.text(), options_.acl_file}) {
     INVARIANT(!worker_worlds.empty());
     WorkerHost& host = *this;
     const auto count = static_cast<std::uint32_t>(worker_worlds.size());
@@ -33,6 +34,10 @@ class Proxy::Impl final : private WorkerHost {
     control_.on_figures = [this](const StoreFigures& figures) {
       const std::scoped_lock lock(figures_mutex_);
       figures_ = figures;
+    };
+    control_.on_users = [this](const acl::UserSetPtr& users, bool are_first) {
+      for (const auto& worker : workers_)
+        worker->post([&worker = *worker, users, are_first] { worker.adopt(users, are_first); });
     };
     control_.on_topology = [this](const TopologyPtr& topology) {
       for (const auto& worker : workers_) {
@@ -90,6 +95,12 @@ class Proxy::Impl final : private WorkerHost {
     return address;
   }
 
+  // Runs `task` when the workers from `first` on have handled what was posted to them before.
+  void after_workers(std::size_t first, const std::function<void()>& task) {
+    if (first == workers_.size()) return task();
+    workers_[first]->post([this, first, task] { after_workers(first + 1, task); });
+  }
+
   void stop_workers() {
     stopping_ = workers_.size();
     for (const auto& worker : workers_) {
@@ -123,6 +134,14 @@ class Proxy::Impl final : private WorkerHost {
       });
     });
   }
+  void post_users_change(Worker& asker, CommandId id, std::vector<std::string> args,
+                         std::function<void(const std::string& reply)> answer) override {
+    const auto done = [this, &asker, answer = std::move(answer)](const std::string& reply) {
+      after_workers(0, [&asker, answer, reply] { asker.post([answer, reply] { answer(reply); }); });
+    };
+    world_.scheduler.post(
+        [this, id, args = std::move(args), done] { control_.users().change(id, args, done); });
+  }
   void post_shutdown_request() override {
     world_.scheduler.post([this] {
       if (on_shutdown_request_) on_shutdown_request_();
@@ -132,6 +151,7 @@ class Proxy::Impl final : private WorkerHost {
   const std::vector<std::unique_ptr<Worker>>& workers() const override { return workers_; }
   const ProcessFacts& facts() const override { return facts_; }
   ScriptTexts& scripts() override { return scripts_; }
+  AclLog& acl_log() override { return acl_log_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
     StoreFigures since_reset = figures_;
@@ -151,6 +171,7 @@ class Proxy::Impl final : private WorkerHost {
   ProcessFacts facts_;
   Control control_;
   ScriptTexts scripts_;
+  AclLog acl_log_;
   std::vector<std::unique_ptr<Worker>> workers_;
   mutable std::mutex figures_mutex_;
   StoreFigures figures_;

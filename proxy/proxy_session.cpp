@@ -38,6 +38,8 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown)
     return shut_down(args, [&host = worker_.host()] { host.post_shutdown_request(); });
+  if (changes_users(row))
+    return worker_.host().post_users_change(worker_, row.id, {args.begin(), args.end()}, reply_later());
   if (admin_ == nullptr)
     admin_ = std::make_unique<ProxyAdminCommands>(worker_, mutable_client(), replies(), cluster_);
   admin_->execute(row, args);

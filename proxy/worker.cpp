@@ -30,10 +30,16 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
     host_.post_topology(topology_.current());
   };
+  users_.await_users(options.deadline);
   add_parameters();
 }
 
 Worker::~Worker() = default;
+
+void Worker::adopt(acl::UserSetPtr users, bool are_first) {
+  users_.replace(std::move(users), are_first);
+  for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
+}
 
 Result<Address> Worker::listen(const Address& address, Database first_database) {
   const ListenOptions options{options_.connections_max, options_.connections_per_address_max,
@@ -55,6 +61,7 @@ void Worker::sample() {
 void Worker::add_parameters() {
   add_common_parameters(config_, slowlog_);
   add_shard_parameters(config_);
+  config_.add(users_.log().length_parameter());
   config_.add(config_fixed("maxclients", [this] { return std::to_string(options_.connections_max); }));
   add_memory_parameters();
   config_.add(config_memory(
@@ -104,9 +111,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Databa
   if (stream->peer().protocol == Protocol::kPeer) return;  // nobody peers with a proxy
   const std::uint64_t id = next_id_;
   next_id_ += place_.count;
-  const SessionEnvironment environment{
-      world_, *options_.authenticator, identity_, stats_, slowlog_, turns_, audit_, keys_, *this,
-      pages,  first_database};
+  const SessionEnvironment environment{world_, users_, identity_, stats_, slowlog_,      turns_,
+                                       audit_, keys_,  *this,     pages,  first_database};
   auto session = std::make_unique<ProxySession>(id, local, std::move(stream), environment, *this);
   ProxySession& made = *session;
   sessions_.emplace(id, std::move(session));

@@ -52,6 +52,9 @@ class WorkerHost {
   // See Control::change; `answer` is called on `asker`'s loop.
   virtual void post_change(Worker& asker, const ClusterChange& change,
                            std::function<void(const Result<std::string>&)> answer) = 0;
+  // See UserKeeper::change; `answer` is called on `asker`'s loop, when all workers have the new users.
+  virtual void post_users_change(Worker& asker, CommandId id, std::vector<std::string> args,
+                                 std::function<void(const std::string& reply)> answer) = 0;
   virtual void post_shutdown_request() = 0;
   virtual bool is_stopping() const = 0;
   virtual const std::vector<std::unique_ptr<Worker>>& workers() const = 0;
@@ -61,6 +64,7 @@ class WorkerHost {
   // Resets the counters in these figures (CONFIG RESETSTAT).
   virtual void reset_cluster_figures() = 0;
   virtual ScriptTexts& scripts() = 0;
+  virtual AclLog& acl_log() = 0;
 };
 
 class Worker final : private SessionOwner {
@@ -88,6 +92,7 @@ class Worker final : private SessionOwner {
 
   // --- on this worker's loop ---
   void adopt(TopologyPtr topology) { topology_.offer(std::move(topology)); }
+  void adopt(acl::UserSetPtr users, bool are_first);
   void stop(std::function<void()> done);
   WorkerReport report(const ServerNeeds& needs);
   void apply(const ServerEffects& effects);
@@ -97,6 +102,7 @@ class Worker final : private SessionOwner {
   Router& router() { return router_; }
   AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
   ConfigTable& config() { return config_; }
+  const UserDirectory& users() const { return users_; }
   const ProxyOptions& options() const { return options_; }
   const TopologyPtr& topology() const { return topology_.current(); }
 
@@ -129,6 +135,7 @@ class Worker final : private SessionOwner {
   TopologyHolder topology_;
   Router router_;
   AbandonedWaits abandoned_waits_{world_.scheduler};
+  UserDirectory users_{*options_.authenticator, host_.acl_log()};
   ServerStats stats_;
   Slowlog slowlog_;
   TurnShare turns_{world_};

@@ -8,6 +8,7 @@
 
 #include "client/editor/completion.h"
 #include "client/modes/cluster_mode.h"
+#include "client/modes/revoke_mode.h"
 #include "client/modes/settings.h"
 #include "client/modes/transfer_mode.h"
 #include "client/text/transfer_words.h"
@@ -30,6 +31,7 @@ constexpr const char* kSummary =
     "ringhold [OPTIONS] cluster show      prints the running topology as a servers.json\n"
     "ringhold [OPTIONS] cluster drain HOST, undrain HOST\n"
     "                                     moves leaders off a machine, and says when it may be stopped\n"
+    "ringhold [OPTIONS] revoke FILE.crt   shuts out a client's certificate; unrevoke lets it in again\n"
     "ringhold backup DIR|s3://BUCKET      backs the cluster up; with --follow, every write from then on\n"
     "ringhold restore DIR|s3://BUCKET     brings a backup back; with --to, as it was at a given time\n"
     "ringhold import FILE|redis://HOST    copies the keys of an RDB or AOF file, or of a running Redis\n"
@@ -220,7 +222,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   if (words.transfer && reads_only_archive(words.command)) return {};
   if (options.wants_password()) {
     drop_missing_certificate(options, settings);
-  } else if (words.transfer && !has_option(words, "--cert") && !has_option(words, "--key")) {
+  } else if ((words.transfer || is_revocation(words.command)) && !has_option(words, "--cert") &&
+             !has_option(words, "--key")) {
     if (auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file); !chosen)
       return chosen;
   }

@@ -141,6 +141,7 @@ struct ClusterStatus {
   std::optional<PendingEdit> pending;
   std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
   std::uint64_t revision = 0;
+  std::string users_warning;  // about --acl-file; empty: none
 };
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.

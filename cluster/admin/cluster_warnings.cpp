@@ -85,6 +85,7 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
   }
   if (const auto& edit = status.pending; edit && !edit->error.empty())
     out.push_back({"edit", fmt::format("{}: {}", edit->file, edit->error)});
+  if (!status.users_warning.empty()) out.push_back({"users", status.users_warning});
   if (const auto& behind = status.behind)
     out.push_back({"behind", fmt::format("{}: {}", behind->file, behind->note)});
 }

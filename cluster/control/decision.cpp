@@ -19,6 +19,7 @@ Decision found(const Decider& decider, const EditMessage& edit, const ServersFil
     return Answer{EditStatus::kRefused, std::move(twins)};
   Topology topology = found_topology(file, rng, edit.know_databases);
   name_founders(topology, edit.founders);
+  if (edit.know_databases) topology.users = edit.first_users;
   // A durable shard may have keys already, and its leader may be anywhere in the list.
   const Shard& first = topology.shards.front();
   const bool is_founder = first.is_durable() ? first.founder == decider.self.replica &&
@@ -102,12 +103,16 @@ std::optional<Answer> why_not_decided(const Decider& decider, const EditMessage&
   return std::nullopt;
 }
 
+// A cache that was restarted cannot know what it had decided before; a log does.
+bool may_have_forgotten(const Decider& decider) {
+  return !decider.has_decided && !decider.self.keeps_log;
+}
+
 Decision succeed(const Decider& decider, const EditMessage& edit, const ServersFile& file, Rng& rng) {
   const Topology& current = *decider.topology;
   if (std::string why = why_revision_refused(current, file); !why.empty())
     return Answer{EditStatus::kRefused, std::move(why)};
-  // A cache that was restarted cannot know what it had decided before; a log does.
-  const bool new_generation = edit.takeover || (!decider.has_decided && !decider.self.keeps_log);
+  const bool new_generation = edit.takeover || may_have_forgotten(decider);
   Result<Topology> edited = edit_topology(
       current, file, rng, new_generation,
       {edit.founders, edit.ask == EditAsk::kMovingEdit, edit.caches, edit.forgotten, edit.know_databases});
@@ -136,6 +141,23 @@ Decision succeed(const Decider& decider, const EditMessage& edit, const ServersF
 bool is_of_authority(const Decider& decider) {
   const Topology* topology = decider.topology.get();
   return topology != nullptr && belongs_to(decider, *topology->find_shard(topology->authority));
+}
+
+Decision decide_users(const Decider& decider, std::string_view change) {
+  if (!is_of_authority(decider))
+    return Answer{EditStatus::kNotReady, "its shard does not decide the topology"};
+  const Topology& current = *decider.topology;
+  if (current.databases.empty())
+    return Answer{EditStatus::kNotReady, "not all servers have been upgraded yet"};
+  const std::optional<std::string_view> users = users_after_change(change, current.users);
+  if (!users) return Answer{EditStatus::kConflict, "the users have changed"};
+  if (*users == current.users) return Answer{};
+  Topology next = current;
+  next.users = *users;
+  next.edited = current.edited_at();  // edits of servers.json that are under way stay valid
+  ++next.version.epoch.value;
+  if (may_have_forgotten(decider)) ++next.version.generation;
+  return Succeed{std::move(next)};
 }
 
 Decision decide(const Decider& decider, const EditMessage& edit, Rng& rng) {

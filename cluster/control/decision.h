@@ -42,6 +42,9 @@ using Decision = std::variant<Answer, Found, Succeed>;
 // `rng` is for the ids of new shards.
 Decision decide(const Decider& decider, const EditMessage& edit, Rng& rng);
 
+// For EditAsk::kUsers.
+Decision decide_users(const Decider& decider, std::string_view change);
+
 // Whether the server belongs to the authority of its topology.
 bool is_of_authority(const Decider& decider);
 

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "common/base/bug.h"
+#include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/wire/frame.h"
 
@@ -67,7 +68,8 @@ void write_topology(ByteBuffer& out, const TopologyMessage& message) {
 }
 
 bool has_payload(const EditMessage& message) {
-  return message.ask == EditAsk::kHandOver || message.ask == EditAsk::kArrival;
+  return message.ask == EditAsk::kHandOver || message.ask == EditAsk::kArrival ||
+         message.ask == EditAsk::kUsers;
 }
 
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
@@ -572,6 +574,7 @@ void write_message(ByteBuffer& out, const EditMessage& message) {
   writer.bytes(message.forgotten);
   writer.u8(static_cast<std::uint8_t>(message.pace));
   writer.u8(message.know_databases ? 1 : 0);
+  if (!message.first_users.empty()) writer.bytes(message.first_users);
 }
 
 bool read_message(std::string_view body, EditMessage& message) {
@@ -589,14 +592,15 @@ bool read_message(std::string_view body, EditMessage& message) {
     founder.replica = in.id();
   }
   // An `ask` of a later release is read as an edit. Such a message lists no servers, so it is refused.
-  if (in.left() > 0 && read_enum(in, EditAsk::kArrival, message.ask))
+  if (in.left() > 0 && read_enum(in, EditAsk::kUsers, message.ask))
     (has_payload(message) ? message.payload : message.servers) = in.bytes();
   if (message.ask != EditAsk::kMovingEdit) return in.ok();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) message.caches.emplace_back(in.bytes());
   message.forgotten = in.bytes();
   if (!read_enum(in, EditMessage::Pace::kResume, message.pace)) return false;
   if (in.left() > 0) message.know_databases = in.u8() != 0;
-  return in.ok();
+  if (in.left() > 0) message.first_users = in.bytes();
+  return in.ok() && message.first_users.size() <= limits::kUsersBytesMax;
 }
 
 void write_message(ByteBuffer& out, const EditResultMessage& message) {
@@ -615,9 +619,26 @@ bool read_message(std::string_view body, EditResultMessage& message) {
   message.request = in.varint();
   if (!read_enum(in, EditStatus::kNotReady, message.status)) return false;
   message.message = in.bytes();
-  if (in.left() > 0) read_enum(in, EditAsk::kArrival, message.ask);
+  if (in.left() > 0) read_enum(in, EditAsk::kUsers, message.ask);
   message.level = read_level(in);
   return in.ok();
+}
+
+std::string encode_users_change(std::string_view expected, std::string_view users) {
+  ByteBuffer out;
+  WireWriter writer(out);
+  writer.varint(checksum(expected));
+  writer.bytes(users);
+  return std::string(out.view());
+}
+
+// A change that is sent again finds its own result.
+std::optional<std::string_view> users_after_change(std::string_view encoded, std::string_view present) {
+  WireReader in(encoded);
+  const std::uint64_t expected = in.varint();
+  const std::string_view users = in.bytes();
+  if (!in.ok() || users.size() > limits::kUsersBytesMax) return std::nullopt;
+  return expected == checksum(present) || users == present ? std::optional(users) : std::nullopt;
 }
 
 void write_slots(WireWriter& out, const SlotSet& slots) {

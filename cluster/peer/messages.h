@@ -331,6 +331,9 @@ enum class EditAsk : std::uint8_t {
   kMovingEdit = 4,  // as kEdit; keys have to move, and all servers that the sender knows of can do that
   kHandOver = 5,    // to the shard that decides: `payload` is a HandOver
   kArrival = 6,  // to a shard that is to get slots: `payload` is an entry for its log (PayloadKind::kArrival)
+  // From kLevelOfUsers on. To the shard that decides: `payload` is from encode_users_change. Without one, any
+  // shard answers kApplied once its replicas and callers support users.
+  kUsers = 7,
 };
 
 // An operator's edit of servers.json: "if the topology is still `expected`, make it say this".
@@ -343,13 +346,14 @@ struct EditMessage {
   // The founders of new shards: servers with a data directory that the sender has chosen.
   std::vector<ShardFounder> founders;
   EditAsk ask = EditAsk::kEdit;
-  std::string_view payload = {};  // of kHandOver and kArrival, which have no servers
+  std::string_view payload = {};  // of kHandOver, kArrival and kUsers, which have no servers
   // For kMovingEdit: as in ShardNews, and whether slots are to go on moving.
   std::vector<std::string> caches = {};
   std::string forgotten = {};
   enum class Pace : std::uint8_t { kAsBefore = 0, kPause = 1, kResume = 2 };
   Pace pace = Pace::kAsBefore;
-  bool know_databases = false;  // as in ShardNews
+  bool know_databases = false;   // as in ShardNews
+  std::string first_users = {};  // of a cluster that is founded
 };
 
 enum class EditStatus : std::uint8_t {
@@ -434,6 +438,11 @@ TopologyVersion read_version(WireReader& in);
 std::string encode_hand_over(const HandOver& hand_over);
 // Nullopt if the bytes are malformed.
 std::optional<HandOver> decode_hand_over(std::string_view encoded);
+
+// "If the users are still `expected`, make them these."
+std::string encode_users_change(std::string_view expected, std::string_view users);
+// The users after that change; nullopt if `present` are not the expected ones, or the bytes are malformed.
+std::optional<std::string_view> users_after_change(std::string_view encoded, std::string_view present);
 
 // A command's arguments: a count, then each with its length.
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args);

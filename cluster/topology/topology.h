@@ -76,6 +76,8 @@ struct Topology {
   bool paused = false;  // no further slot starts moving until CLUSTER RESUME
   // The highest "revision" of a servers.json that was applied; 0: none. It needs `databases`.
   std::uint64_t revision = 0;
+  // acl::UserSet::encode; empty if no user was ever defined. It needs `databases`.
+  std::string users = {};
 
   // The number of units that have an owner: all slots and, unless `databases` is empty, the whole databases.
   std::uint32_t units() const { return kSlotCount + static_cast<std::uint32_t>(databases.size()); }

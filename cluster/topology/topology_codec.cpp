@@ -99,6 +99,9 @@ class PayloadWriter {
     run(topology.databases.data(), topology.databases.size());
     run(topology.wanted.data() + slots, topology.wanted.size() - slots);
     if (format_ >= 5) number(topology.revision);
+    if (format_ < 6) return;
+    number(static_cast<std::uint32_t>(topology.users.size()));
+    run(topology.users.data(), topology.users.size());
   }
 
  private:
@@ -181,6 +184,10 @@ class PayloadReader {
       }
     }
     if (format_ >= 5) topology.revision = number<std::uint64_t>();
+    if (format_ >= 6) {
+      topology.users.resize(bounded(number<std::uint32_t>(), limits::kUsersBytesMax, "too many users"));
+      run(topology.users.data(), topology.users.size());
+    }
     if (stream_.peek() != std::istringstream::traits_type::eof()) {
       throw cereal::Exception("bytes after the end");
     }
@@ -231,7 +238,8 @@ std::string seal_topology_payload(std::string_view payload, std::uint32_t format
 }
 
 std::string encode_topology(const Topology& topology) {
-  const std::uint32_t format = topology.revision != 0        ? kTopologyFormat
+  const std::uint32_t format = !topology.users.empty()       ? kTopologyFormat
+                               : topology.revision != 0      ? kTopologyFormatNoUsers
                                : !topology.databases.empty() ? kTopologyFormatNoRevision
                                : topology.is_at_rest()       ? kTopologyFormatAtRest
                                                              : kTopologyFormatOneDatabase;

@@ -15,6 +15,7 @@
 //             | from format 4 on: the owners of the databases 1 to 16, u16 each
 //             | with flag 1: the shards that they move to, u16 each
 //             | from format 5 on: revision u64
+//             | from format 6 on: the users, length u32 | bytes (common/acl/README.md)
 //
 //   shard: name text | id 16 bytes | weight u32 | replicas u32 | for each: host text, port u16
 //          | from format 2 on: founder 16 bytes (zeros: a cache)
@@ -24,8 +25,8 @@
 //   text: length u16 | bytes
 //
 // A topology is written in the oldest format that can express it: format 3 only once slots have moved with
-// their keys, format 4 once databases have owners, format 5 once it has a revision. A format newer than
-// kTopologyFormat is refused with advice to update.
+// their keys, format 4 once databases have owners, format 5 once it has a revision, format 6 once it has
+// users. A format newer than kTopologyFormat is refused with advice to update.
 #pragma once
 
 #include <cstdint>
@@ -34,8 +35,9 @@
 
 namespace ringhold {
 
-inline constexpr std::uint32_t kTopologyFormat = 5;             // and those before it, which are read
-inline constexpr std::uint32_t kTopologyFormatNoRevision = 4;   // of one without a revision
+inline constexpr std::uint32_t kTopologyFormat = 6;             // and those before it, which are read
+inline constexpr std::uint32_t kTopologyFormatNoUsers = 5;      // of one without users
+inline constexpr std::uint32_t kTopologyFormatNoRevision = 4;   // ... and without a revision
 inline constexpr std::uint32_t kTopologyFormatOneDatabase = 3;  // ... whose databases have no owners
 inline constexpr std::uint32_t kTopologyFormatAtRest = 2;       // ... and whose slots never moved
 

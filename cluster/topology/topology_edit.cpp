@@ -256,6 +256,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   next.edited = number;
   next.paused = current.paused;
   next.revision = revision;
+  next.users = current.users;
   for (const ShardSpec& spec : file.servers) {
     const Shard* same = current.find_shard(spec.name);
     next.shards.push_back({spec.name, same == nullptr ? draw_id(rng) : same->id, spec.weight, spec.replicas,

@@ -217,6 +217,16 @@ constexpr std::array kBugs = {
            "a deposed leader keeps the keys that its script has created"},
     BugRow{Bug::kUndoKeepsReplies, "undo-keeps-replies",
            "a deposed leader keeps the replies of the writes that it takes back"},
+    BugRow{Bug::kSlotsBeforeVoters, "slots-before-voters",
+           "slots move to a shard whose founder is its only voter"},
+    BugRow{Bug::kAdmittedBeforeTopology, "admitted-before-topology",
+           "a proxy checks commands before it knows the users"},
+    BugRow{Bug::kOldFileApplied, "old-file-applied", "an edit of an older file undoes changes of users"},
+    BugRow{Bug::kScriptUnchecked, "script-unchecked", "a script's calls are not checked"},
+    BugRow{Bug::kExecByOldRules, "exec-by-old-rules", "EXEC does not check its queue again"},
+    BugRow{Bug::kDeletedUserStays, "deleted-user-stays", "the connections of a deleted user go on"},
+    BugRow{Bug::kUsersForgottenAtRestart, "users-forgotten-at-restart",
+           "a replica begins with the users of its snapshot"},
 };
 }  // namespace
 

@@ -140,6 +140,15 @@ enum class Bug {
   // Taking back a batch that ran ahead: dataserver/replica
   kUndoKeepsNewKeys,  // keys that the batch has created stay
   kUndoKeepsReplies,  // the batch's writes still count as executed
+  // New shards: dataserver/migration
+  kSlotsBeforeVoters,  // slots move to a shard whose founder is its only voter
+  // Users: common/acl
+  kAdmittedBeforeTopology,   // a proxy checks commands before it knows the users
+  kOldFileApplied,           // an edit of an older file undoes changes of users
+  kScriptUnchecked,          // a script's calls are not checked
+  kExecByOldRules,           // EXEC does not check its queue again
+  kDeletedUserStays,         // the connections of a deleted user go on
+  kUsersForgottenAtRestart,  // a replica begins with the users of its snapshot
 };
 
 struct BugRow {

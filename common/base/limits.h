@@ -307,6 +307,8 @@ inline constexpr std::uint32_t kRingPointsPerUnit = 160;
 inline constexpr std::uint32_t kRingPointsMax = 16000;
 inline constexpr std::uint32_t kWeightMax = 1000000;
 inline constexpr std::size_t kTopologyBytesMax = 8 * kMiB;
+// The users are a part of each topology: about 1,500 with a password and a few rules.
+inline constexpr std::size_t kUsersBytesMax = 256 * kKiB;
 // Editors write in several steps; a file is read once it has been quiet for this long.
 inline constexpr auto kFileDebounce = std::chrono::milliseconds(100);
 // ... or once it has been changing for this long, so that continuous writing cannot delay it for ever.

@@ -18,6 +18,7 @@
 //      RESTORE of streams, and of the payloads of Redis 7.2 and later
 //   9  revisions: topologies of format 5; the messages Transfer and Drain; a takeover from a durable
 //      authority; the messages Run and Replies; stamps in the log that follow the one before
+//  10  users: topologies of format 6; the rules of a script's caller
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -56,7 +57,8 @@ inline constexpr ReleaseLevel kLevelOfRevisions = 9;
 inline constexpr ReleaseLevel kLevelOfTransfers = 9;
 inline constexpr ReleaseLevel kLevelOfLostAuthority = 9;
 inline constexpr ReleaseLevel kLevelOfRuns = 9;
+inline constexpr ReleaseLevel kLevelOfUsers = 10;
 
-inline constexpr ReleaseLevel kOwnLevel = 9;
+inline constexpr ReleaseLevel kOwnLevel = 10;
 
 }  // namespace ringhold

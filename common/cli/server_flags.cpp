@@ -26,6 +26,8 @@ void declare(CommandLine& line, ServerFlags& flags) {
               "Whether clients must show a certificate; without one they have to AUTH");
   line.text("password-file", flags.password_file,
             "Passwords for AUTH: lines user:role:password, mode 0600 or 0640; it is watched");
+  line.text("acl-file", flags.acl_file,
+            "The users of the whole cluster, in the format of Redis's aclfile; it is watched");
   line.number("connections-max", flags.connections_max, {1, kConnectionsLimitMax},
               "The most connections in total");
   line.number("connections-per-address-max", flags.connections_per_address_max, {1, kConnectionsLimitMax},

@@ -19,6 +19,7 @@ struct ServerFlags {
   std::optional<Address> advertise;
   std::optional<Address> health_addr;
   TlsOptions tls{"certs/server.crt", "certs/server.key", "certs/ca.crt", ClientAuth::kRequired};
+  std::string acl_file;
   std::string password_file;
   std::uint32_t connections_max = limits::kConnectionsMax;
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;

@@ -15,9 +15,6 @@ struct Absent {
 // A container stands for all its subcommands.
 constexpr Absent kAbsent[] = {
     {"Ringhold has no commands to test its HyperLogLogs", "pfdebug pfselftest"},
-    {"users are defined in the password file, and roles in certificates",
-     "acl|cat acl|deluser acl|dryrun acl|genpass acl|getuser acl|load acl|log acl|save acl|setuser "
-     "acl|users"},
     {"servers.json says which replicas a shard has", "replicaof slaveof failover sync psync replconf"},
     {"databases may be on different shards", "move swapdb"},
     {"DUMP and RESTORE carry keys to another server", "migrate"},

@@ -113,6 +113,33 @@ Result<void> key_positions(const CommandRow& row, std::span<const std::string_vi
   return {};
 }
 
+std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_view> args,
+                           std::size_t number) {
+  const auto says = [args](std::size_t from, std::string_view one, std::string_view other) {
+    const auto options = args.subspan(from);
+    return std::any_of(options.begin(), options.end(), [=](std::string_view word) {
+      return equals_ignore_case(word, one) || equals_ignore_case(word, other);
+    });
+  };
+  constexpr std::uint16_t kBlindWrite = kKeyOw | kKeyUpdate;
+  if (row.id == CommandId::kSet && !says(3, "get", "ifeq")) return kBlindWrite;
+  if (row.id == CommandId::kRestPut && !says(4, "match", "nomatch")) return kBlindWrite;
+  if (row.id == CommandId::kBitfield && !says(2, "set", "incrby")) return kKeyRo | kKeyAccess;
+  const KeySpec& keys = row.keys;
+  if (number == 1 && keys.store_flags != 0) return keys.store_flags;
+  if (number >= 1 && keys.second_flags != 0) return keys.second_flags;
+  return keys.flags & static_cast<std::uint16_t>(~kKeyVariableFlags);
+}
+
+CommandLookup find_full_command(std::span<const std::string_view>& args,
+                                std::vector<std::string_view>& rewritten) {
+  CommandLookup found = find_command(args);
+  if (found.row == nullptr || !found.row->is_short_form()) return found;
+  rewrite_short_form(*found.row, args, rewritten);
+  args = rewritten;
+  return find_command(args);
+}
+
 void rewrite_short_form(const CommandRow& row, std::span<const std::string_view> args,
                         std::vector<std::string_view>& rewritten) {
   rewritten.clear();

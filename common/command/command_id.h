@@ -386,11 +386,26 @@ enum class CommandId : std::uint16_t {
   kSunsubscribe,
   kUnsubscribe,
 
-  // what clients look for (rows_watching.h)
+  // users (rows_acl.h)
   kAcl,
+  kAclCat,
+  kAclDeluser,
+  kAclDryrun,
+  kAclGenpass,
+  kAclGetuser,
   kAclHelp,
   kAclList,
+  kAclLoad,
+  kAclLog,
+  kAclRevoke,
+  kAclRevoked,
+  kAclSave,
+  kAclSetuser,
+  kAclUnrevoke,
+  kAclUsers,
   kAclWhoami,
+
+  // what clients look for (rows_watching.h)
   kLatency,
   kLatencyDoctor,
   kLatencyHelp,

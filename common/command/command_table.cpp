@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/command/lookup_error.h"
 #include "common/command/name_index.h"
+#include "common/command/rows_acl.h"
 #include "common/command/rows_bitmap.h"
 #include "common/command/rows_cluster.h"
 #include "common/command/rows_connection.h"
@@ -40,8 +41,8 @@ constexpr std::array<CommandRow, kCommandCount> assemble() {
       rows::kListRows,        rows::kGeoRows,       rows::kSortedSetRows,     rows::kHashRows,
       rows::kSetRows,         rows::kServerRows,    rows::kIntrospectionRows, rows::kClusterRows,
       rows::kHttpRows,        rows::kScriptingRows, rows::kWaitingRows,       rows::kStreamRows,
-      rows::kHyperLogLogRows, rows::kPubSubRows,    rows::kWatchingRows,      rows::kTransactionRows,
-      rows::kTransferRows,    rows::kShortRows,
+      rows::kHyperLogLogRows, rows::kPubSubRows,    rows::kAclRows,           rows::kWatchingRows,
+      rows::kTransactionRows, rows::kTransferRows,  rows::kShortRows,
   };
   for (const std::span<const CommandRow> group : groups) {
     for (const CommandRow& row : group) all[count++] = row;

@@ -82,6 +82,7 @@ enum class Audit : std::uint8_t {
   kDefault,    // its name if it is for administrators alone, else nothing
   kName,       // who sent it, and its name
   kArguments,  // ... and its arguments, which never hold data or secrets
+  kFirst,      // ... and its first argument
   kSettings,   // ... and every second argument: the names of settings, without their values
   kNever,      // nothing: it is one of thousands, between two commands that are recorded
 };
@@ -202,6 +203,11 @@ inline bool is_message(const CommandRow& row) {
   return row.id == CommandId::kPublish || row.id == CommandId::kSpublish;
 }
 
+// ACL SETUSER and the like.
+inline bool changes_users(const CommandRow& row) {
+  return row.is_for_process() && row.name.starts_with("acl|");
+}
+
 // The subcommands of ARCHIVE that a shard's leader answers from its files, without the log.
 inline bool is_archive_request(const CommandRow& row) {
   return row.routing == Routing::kShard && row.has(kNotOnKeys);
@@ -242,10 +248,17 @@ const CommandRow* find_row(std::string_view name);
 void rewrite_short_form(const CommandRow& row, std::span<const std::string_view> args,
                         std::vector<std::string_view>& rewritten);
 
+// find_command, and for a short form its full command: then `args` are changed to a view of `rewritten`.
+CommandLookup find_full_command(std::span<const std::string_view>& args,
+                                std::vector<std::string_view>& rewritten);
+
 // The positions of the keys in `args`, ascending. An error where numkeys makes no sense (Redis's text).
 // Clears `positions` first; reuses its memory.
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,
                            std::vector<std::uint32_t>& positions);
+
+// What the command does to its key number `number` (from 0), as KeyFlags.
+std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_view> args, std::size_t number);
 
 // An error of XREAD and XREADGROUP.
 inline constexpr std::string_view kUnbalancedStreams =

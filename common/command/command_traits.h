@@ -23,8 +23,7 @@ constexpr bool is_monitoring(CommandId id) {
 Names command_flag_names(const CommandRow& row);
 // "RO", "access", ... in Redis's order.
 Names key_flag_names(std::uint16_t flags);
-// "@string", "@fast", ... in Redis's order. Ringhold has no ACLs; clients and COMMAND LIST FILTERBY ACLCAT
-// ask.
+// "@string", "@fast", ... in Redis's order.
 Names acl_categories(const CommandRow& row);
 // "request_policy:multi_shard", "nondeterministic_output", ...
 Names command_tips(const CommandRow& row);

@@ -31,6 +31,18 @@ inline constexpr const char* kNoLibraryName =
     "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one "
     "character long";
 
+// The parts of CALL_SCRIPT key [as_user caller] command...
+struct ScriptCall {
+  explicit ScriptCall(std::span<const std::string_view> args) : command(args.subspan(2)) {
+    if (command.size() <= 2 || command[0] != kAsUser) return;
+    caller = command[1];
+    command = command.subspan(2);
+  }
+
+  std::span<const std::string_view> command;
+  std::string_view caller;
+};
+
 // Calls visit(row, args) for EVAL and its kin, as the client has written them. Precondition:
 // runs_scripts(row).
 template <typename Visit>
@@ -39,7 +51,7 @@ void for_each_script(const CommandRow& row, std::span<const std::string_view> ar
     const CommandRow* called = find_command(command).row;
     if (called != nullptr && is_script(*called)) visit(*called, command);
   };
-  if (row.id != CommandId::kTransactScripts) return look(args.subspan(2));
+  if (row.id != CommandId::kTransactScripts) return look(ScriptCall(args).command);
   TransactArguments commands(args);
   for (std::span<const std::string_view> command; commands.next(command);) look(command);
 }

@@ -7,6 +7,7 @@ namespace ringhold {
 TransactArguments::TransactArguments(Args args) : rest_(args.subspan(1)) {
   take_counted(1);  // the keys: the session that made it knows them
   watched_ = take_counted(2);
+  if (ok_ && rest_.size() >= 3 && rest_[1] == kAsUser && rest_[0] == "2") caller_ = take_counted(1)[1];
 }
 
 TransactArguments::Args TransactArguments::take_counted(std::size_t factor) {

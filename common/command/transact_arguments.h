@@ -7,6 +7,10 @@
 
 namespace ringhold {
 
+// Stands, with acl::User::caller_text, before the script of CALL_SCRIPT and as the first command of a
+// transaction with scripts, if the caller has restrictions. No command has this name.
+inline constexpr std::string_view kAsUser = "as_user";
+
 class TransactArguments {
  public:
   using Args = std::span<const std::string_view>;
@@ -15,6 +19,8 @@ class TransactArguments {
   explicit TransactArguments(Args args);
   // A watched key and its state, in turn.
   Args watched() const { return watched_; }
+  // Empty if there is no kAsUser.
+  std::string_view caller() const { return caller_; }
   // The next command. False at the end, and where the arguments make no sense: then ok() is false too.
   bool next(Args& command);
   bool ok() const { return ok_; }
@@ -25,6 +31,7 @@ class TransactArguments {
 
   Args rest_;
   Args watched_;
+  std::string_view caller_;
   bool ok_ = true;
 };
 

@@ -48,6 +48,8 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   void abort() override { outer_->abort(); }
 
   void set_body_bytes_max(std::size_t bytes_max) { options_.body_bytes_max = bytes_max; }
+  // The next request logs in anew, even if it has the credentials of the last one.
+  void doubt_credentials() { is_login_stale_ = true; }
   // Schedules the processing of bytes that have already arrived, for later in this turn.
   void start();
 
@@ -108,7 +110,8 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   ReplyTranslator translator_;
   HttpPlan plan_;
   State state_ = State::kHead;
-  std::string authorization_;              // the session's present credentials; empty: only the certificate
+  std::string authorization_;  // the session's present credentials; empty: only the certificate
+  bool is_login_stale_ = false;
   std::string asked_;                      // credentials that the session is checking
   std::uint8_t database_ = 0;              // that the session has selected
   std::optional<std::uint8_t> selecting_;  // the database that the session is selecting

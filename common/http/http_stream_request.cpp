@@ -83,11 +83,12 @@ void HttpStream::refuse_and_skip(const HttpAnswer& what) {
 // The answer, if this client may not go on.
 std::optional<HttpAnswer> HttpStream::authenticate() {
   asked_ = parser_.request().field("authorization");
-  if (asked_ != authorization_) {
+  if (asked_ != authorization_ || is_login_stale_) {
     auto command = asked_.empty() ? std::vector<std::string>{"RESET"} : auth_command(asked_);
     if (!command)
       return refusal(401,
                      "the Authorization header must be Basic, with user:password, and at most 16 KB long");
+    is_login_stale_ = false;
     append_command(input(), *command);
     state_ = State::kPreparing;
     give_to_session();
@@ -108,13 +109,15 @@ bool HttpStream::translate_preparation() {
   const std::string text(reply.substr(0, end));
   output().consume(end + 2);
   const bool is_refused = text.starts_with('-');
+  const int status = text.starts_with("-NOPERM ") ? 403 : text.starts_with("-CLUSTERDOWN ") ? 503 : 401;
   if (const auto selected = std::exchange(selecting_, std::nullopt)) {
     if (!is_refused) database_ = *selected;
-    is_refused ? refuse_and_skip(refusal(503, std::string_view(text).substr(1))) : carry_out();
+    is_refused ? refuse_and_skip(refusal(status, std::string_view(text).substr(1))) : carry_out();
     return true;
   }
   if (is_refused) {
-    refuse_and_skip(refusal(401, std::string_view(text).substr(1)));
+    is_login_stale_ = true;
+    refuse_and_skip(refusal(status, std::string_view(text).substr(1)));
     return true;
   }
   authorization_ = asked_;

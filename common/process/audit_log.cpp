@@ -36,8 +36,9 @@ std::string describe_caller(const ClientState& client, const PeerInfo& peer) {
 
 std::string describe_call(const CommandRow& row, std::span<const std::string_view> args) {
   std::string text = spoken_name(row);
-  if (row.audit != Audit::kArguments && row.audit != Audit::kSettings) return text;
   const std::size_t first = row.is_subcommand() ? 2 : 1;
+  if (row.audit == Audit::kFirst) return text + " " + printable(args[first]);
+  if (row.audit != Audit::kArguments && row.audit != Audit::kSettings) return text;
   const std::size_t step = row.audit == Audit::kSettings ? 2 : 1;
   // Names and values are confused if one is missing.
   if ((args.size() - first) % step != 0) return text;
@@ -61,10 +62,11 @@ void AuditLog::record(const CommandRow& row, std::span<const std::string_view> a
                                         queued ? " (queued by MULTI)" : "", describe_caller(client, peer)));
 }
 
-void AuditLog::record_refusal(const CommandRow& row, const ClientState& client, const PeerInfo& peer) {
+void AuditLog::record_refusal(const CommandRow& row, std::string_view why, const ClientState& client,
+                              const PeerInfo& peer) {
   if (!admit({row.id, true})) return;
-  write_(log::Level::kWarn, fmt::format("audit: refused {}, which needs the role {}; {}", spoken_name(row),
-                                        role_name(row.role), describe_caller(client, peer)));
+  write_(log::Level::kWarn,
+         fmt::format("audit: refused {}, {}; {}", spoken_name(row), why, describe_caller(client, peer)));
 }
 
 void AuditLog::tick(MonoTime now) {

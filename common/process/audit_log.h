@@ -39,8 +39,9 @@ class AuditLog {
   // Precondition: row.is_audited(). `queued`: after MULTI, so EXEC or DISCARD decides about it.
   void record(const CommandRow& row, std::span<const std::string_view> args, const ClientState& client,
               const PeerInfo& peer, bool queued);
-  // The client's role does not suffice.
-  void record_refusal(const CommandRow& row, const ClientState& client, const PeerInfo& peer);
+  // `why` continues the sentence "refused SET, ".
+  void record_refusal(const CommandRow& row, std::string_view why, const ClientState& client,
+                      const PeerInfo& peer);
   // Call it at intervals, from a timer: says how many lines were left out, when their period is over.
   void tick(MonoTime now);
 

@@ -4,6 +4,8 @@
 
 #include <chrono>
 
+#include "common/acl/user.h"
+
 namespace ringhold {
 
 namespace {
@@ -26,6 +28,10 @@ std::int64_t seconds_between(MonoTime from, MonoTime to) {
 }
 
 }  // namespace
+
+std::string_view ClientState::caller_text() const {
+  return rules != nullptr ? rules->caller_text() : std::string_view();
+}
 
 // Fields of features that do not exist here hold what Redis shows for a client that does not use them.
 std::string client_info_line(const ClientState& client, MonoTime now) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "common/base/database.h"
@@ -14,6 +15,20 @@
 
 namespace ringhold {
 
+namespace acl {
+class User;
+}
+
+// How a client has got its rights.
+enum class Login : std::uint8_t {
+  kRole,         // by the role of its certificate alone, or not at all
+  kDefault,      // as the default user, who needs no password
+  kCertificate,  // as the user that its certificate names
+  kPassword,
+  kLocal,  // as a user of --password-file
+  kHealthPort,
+};
+
 enum class ReplyMode : std::uint8_t { kOn, kOff, kSkipNext, kSkipThis };  // CLIENT REPLY
 
 struct ClientState {
@@ -24,6 +39,11 @@ struct ClientState {
   std::string lib_name;   // CLIENT SETINFO
   std::string lib_version;
   std::string user = "default";
+  std::shared_ptr<const acl::User> rules;  // null: it may do all that its role allows
+  std::uint64_t user_created = 0;          // see acl::UserSet::Entry
+  std::string certificate_name;
+  std::string certificate_key;  // PeerInfo::key_hash
+  Login login = Login::kRole;
   Role certificate_role = Role::kNone;  // what its certificate gives; RESET falls back to it
   Role role = Role::kNone;              // kNone: must authenticate first
   RespVersion version = RespVersion::k2;
@@ -52,8 +72,11 @@ struct ClientState {
   std::size_t output_bytes = 0;
   std::int64_t queued = -1;  // commands between MULTI and EXEC; -1: there was no MULTI
 
-  // The selected database's number, as the client sees it.
-  int database_number() const { return database == first_database ? 0 : database.number; }
+  // A database's number, as the client sees it; and that of the selected one.
+  int number_of(Database which) const { return which == first_database ? 0 : which.number; }
+  int database_number() const { return number_of(database); }
+  // acl::User::caller_text; empty if it has no restrictions.
+  std::string_view caller_text() const;
   // The database in which a command is executed. FLUSHALL clears more than the selected one.
   Database database_of(const CommandRow& row) const {
     // Channels are the same for all databases.

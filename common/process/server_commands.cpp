@@ -217,7 +217,7 @@ void client_kill(ServerCommandContext& context) {
     return;
   }
   const std::optional<std::string>& user = kill->filter.user;
-  if (user && *user != ClientState().user && !context.authenticator.has_user(*user)) {
+  if (user && !context.users.has_user(*user)) {
     context.reply.error(fmt::format("ERR No such user '{}'", *user));
     return;
   }

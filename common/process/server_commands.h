@@ -22,7 +22,6 @@
 #include <vector>
 
 #include "common/command/command_table.h"
-#include "common/process/authenticator.h"
 #include "common/process/backup_state.h"
 #include "common/process/client_state.h"
 #include "common/process/config_table.h"
@@ -30,6 +29,7 @@
 #include "common/process/process_probe.h"
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
+#include "common/process/user_directory.h"
 #include "common/reactor/network.h"
 #include "common/resp/reply_writer.h"
 
@@ -167,7 +167,7 @@ struct ServerCommandContext {
   ClientState& client;  // the calling client
   const ProcessSnapshot& process;
   ConfigTable& config;  // of the loop that the call is made on
-  const Authenticator& authenticator;
+  const UserDirectory& users;
   ServerEffects effects = {};
 };
 

@@ -8,6 +8,7 @@
 
 #include "common/base/channel_kind.h"
 #include "common/base/text.h"
+#include "common/command/script_names.h"
 
 namespace ringhold {
 namespace {
@@ -28,6 +29,8 @@ std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
   switch (executed->id) {
     case CommandId::kCallScript:
     case CommandId::kCallScriptRo:
+      if (args.size() > 2) said.assign(ScriptCall(args).command.begin(), args.end());
+      break;
     case CommandId::kTakeTurn:
       if (args.size() > 2) said.erase(said.begin(), said.begin() + 2);
       break;
@@ -96,6 +99,8 @@ void Slowlog::record(const CommandRow& row, std::span<const std::string_view> ar
   if (row.has(kSkipSlowlog) || length_max_ == 0) return;
   std::vector<std::string_view> said = as_said(args);
   if (row.id == CommandId::kAuth) std::fill(said.begin() + 1, said.end(), kRedacted);
+  if ((row.id == CommandId::kAclSetuser || row.id == CommandId::kAclDryrun) && said.size() > 2)
+    std::fill(said.begin() + 2, said.end(), kRedacted);
   if (row.id == CommandId::kHello) redact_hello(said);
   if (row.id == CommandId::kConfigSet) redact_config_set(said, is_parameter_);
   entries_.push_front({.id = next_id_,

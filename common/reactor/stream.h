@@ -33,8 +33,10 @@ struct PeerInfo {
   Protocol protocol = Protocol::kRedis;
   bool protocol_chosen = false;  // by ALPN; else the first bytes may show that it is HTTP
   bool has_certificate = false;
-  Role role = Role::kNone;  // from the subject's OU; kNone without a certificate
-  std::string common_name;  // the subject's CN, printable
+  Role role = Role::kNone;      // from the subject's OU; kNone without a certificate
+  std::string common_name;      // the subject's CN, printable
+  std::string exact_name = {};  // the same, as it is
+  std::string key_hash = {};    // of the public key, by which it is revoked
 };
 
 class StreamHandler {

@@ -1,5 +1,6 @@
 ringhold_library(rh_session
   SOURCES
+    access.cpp acl_commands.cpp
     blocked_command.cpp client_commands.cpp command_docs.cpp command_info.cpp command_keys.cpp command_timer.cpp
     connection_commands.cpp handshake_commands.cpp help_text.cpp reply_queue.cpp reply_stream.cpp
     request_runner.cpp resp_session.cpp shutdown_arguments.cpp subscriber.cpp transaction.cpp

@@ -1,16 +1,45 @@
-// Whether a client may use a command at all.
+// ClientAccess: whether one client may use a command, by its role and its user's rules. It records refusals.
+// Owned by the client's RequestRunner.
 #pragma once
 
-#include "common/command/command_table.h"
-#include "common/process/client_state.h"
+#include <string>
+
+#include "common/session/reply_stream.h"
+#include "common/session/session_environment.h"
 
 namespace ringhold {
 
-enum class Access : std::uint8_t { kAllowed, kNotAuthenticated, kNotPermitted };
+class ClientAccess {
+ public:
+  ClientAccess(const SessionEnvironment& environment, ClientState& client, ReplyStream& replies)
+      : environment_(environment),
+        client_(client),
+        replies_(replies),
+        awaits_users_(environment.users.patience().has_value()) {}
 
-inline Access check_access(const ClientState& client, const CommandRow& row) {
-  if ((client.role != Role::kNone && client.role >= row.role) || row.has(kNoAuth)) return Access::kAllowed;
-  return client.role == Role::kNone ? Access::kNotAuthenticated : Access::kNotPermitted;
-}
+  // For a command on keys in its full form. If this is false, why_refused() decides.
+  bool is_plainly_allowed(const CommandRow& row, Args args) const {
+    if (client_.role < row.role || awaits_users_) return false;
+    return client_.rules == nullptr || (row.group != CommandGroup::kHttp &&
+                                        !client_.rules->check({row, args, client_.database_number()}));
+  }
+  // The error for a command in its full form; empty if it is allowed.
+  std::string why_refused(const CommandRow& row, Args args, Database database, bool is_in_transaction);
+
+  // Whether the command waits for the process's first users. The session is resumed when it has waited too
+  // long; then why_refused() has an error for it, and for the commands that have come behind it.
+  bool must_wait(const CommandRow& row, Args args);
+  void on_users_changed();
+
+ private:
+  bool lacks_users_for(const CommandRow& row, Args args) const;
+
+  const SessionEnvironment& environment_;
+  ClientState& client_;
+  ReplyStream& replies_;
+  bool awaits_users_;
+  bool is_overdue_ = false;
+  std::unique_ptr<Timer> timer_;  // null until a command has waited
+};
 
 }  // namespace ringhold

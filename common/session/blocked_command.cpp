@@ -1,5 +1,6 @@
 #include "common/session/blocked_command.h"
 
+#include "common/acl/user.h"
 #include "common/command/wait_time.h"
 
 namespace ringhold {
@@ -7,14 +8,21 @@ namespace ringhold {
 void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
   is_finishing_ = is_finishing;
   with_error_ = false;
+  row_ = client_.last_command;
   replies_.set_filter(this);
   backend_.execute(row, args);
   replies_.set_filter(nullptr);
   if (!is_active_) return;
+  args_.assign(args.begin(), args.end());
   const auto timeout = wait_time(row, args);
   if (!timeout || *timeout == std::chrono::milliseconds(0)) return;  // the shard reports an invalid one
   timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
   timer_->start(*timeout);
+}
+
+bool BlockedCommand::is_allowed_by(const acl::User& user) const {
+  const std::vector<std::string_view> args(args_.begin(), args_.end());
+  return !user.check({*row_, args, client_.database_number()});
 }
 
 void BlockedCommand::on_deferred(Ticket ticket) {
@@ -43,6 +51,7 @@ void BlockedCommand::leave(const std::function<void()>& done) {
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
+  args_.clear();
   is_active_ = client_.is_waiting = false;
   replies_.release(/*resume=*/false);
   if (!is_nothing(reply)) return reply;

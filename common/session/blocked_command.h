@@ -17,6 +17,7 @@ class BlockedCommand final : private ReplyFilter {
   void execute(const CommandRow& row, Args args, bool is_finishing);
 
   // The rest requires is_active().
+  bool is_allowed_by(const acl::User& user) const;
   // Answers now, with nil or an error unless an element has come (CLIENT UNBLOCK).
   void unblock(bool with_error);
   // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
@@ -33,6 +34,8 @@ class BlockedCommand final : private ReplyFilter {
   ClientState& client_;
   ReplyStream& replies_;
   SessionBackend& backend_;
+  const CommandRow* row_ = nullptr;  // as the client has sent it
+  std::vector<std::string> args_;
   Ticket ticket_{};
   std::unique_ptr<Timer> timer_;  // null: no timeout
   bool is_active_ = false;

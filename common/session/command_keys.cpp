@@ -1,9 +1,7 @@
 // COMMAND GETKEYS and GETKEYSANDFLAGS: for clients that ask the server where a command's keys are.
-#include <algorithm>
 #include <string>
 #include <vector>
 
-#include "common/base/text.h"
 #include "common/command/command_traits.h"
 #include "common/session/connection_handlers.h"
 
@@ -16,20 +14,6 @@ const CommandRow* row_of(std::span<const std::string_view> command) {
   if (row == nullptr || row->is_subcommand()) return nullptr;
   if (command.size() == 1 || subcommands_of(*row).empty()) return row;
   return find_row(std::string(row->name).append("|").append(command[1]));
-}
-
-// What the command does to its key number `number` (from 0).
-std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_view> command,
-                           std::size_t number) {
-  if (row.id == CommandId::kSet) {
-    // Only with GET does SET look at what was there.
-    const auto is_get = [](std::string_view word) { return equals_ignore_case(word, "GET"); };
-    const bool get = std::any_of(command.begin() + 3, command.end(), is_get);
-    return get ? kKeyRw | kKeyAccess | kKeyUpdate : kKeyOw | kKeyUpdate;
-  }
-  const KeySpec& keys = row.keys;
-  if (number == 1 && keys.store_flags != 0) return keys.store_flags;
-  return number >= 1 && keys.second_flags != 0 ? keys.second_flags : keys.flags;
 }
 
 }  // namespace

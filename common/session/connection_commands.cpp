@@ -46,21 +46,6 @@ void handle_cluster_mode(ConnectionContext& context) {
   context.reply.ok();
 }
 
-// Commands of an administrator are all of them.
-void handle_acl_list(ConnectionContext& context) {
-  const auto line = [](std::string_view name, std::string_view secret, Role role) {
-    return fmt::format("user {} on {} sanitize-payload ~* &* +@all{}", name, secret,
-                       role == Role::kAdmin ? "" : " -@admin");
-  };
-  const std::vector<std::pair<std::string, Role>> users = context.authenticator.users();
-  if (users.empty()) {
-    context.reply.array(1);
-    return context.reply.bulk(line(ClientState().user, "nopass", context.client.certificate_role));
-  }
-  context.reply.array(users.size());
-  for (const auto& [name, role] : users) context.reply.bulk(line(name, "#...", role));
-}
-
 void handle_client_getname(ConnectionContext& context) {
   if (context.client.name.empty()) {
     context.reply.null();
@@ -136,10 +121,6 @@ void execute_connection_command(ConnectionContext& context) {
       return handle_help(context);
     case CommandId::kLolwut:
       return handle_lolwut(context);
-    case CommandId::kAclList:
-      return handle_acl_list(context);
-    case CommandId::kAclWhoami:
-      return context.reply.bulk(context.client.user);
     case CommandId::kLatencyDoctor:
       return context.reply.verbatim(
           "Ringhold records no latency events. SLOWLOG GET lists slow commands, and /metrics has the "
@@ -157,6 +138,7 @@ void execute_connection_command(ConnectionContext& context) {
     default:
       break;
   }
+  if (context.row.name.starts_with("acl|")) return handle_acl(context);
   if (context.row.name.ends_with("|help")) return handle_container_help(context);
   // A row was given this routing without a handler; a test goes over all of them.
   context.reply.error("ERR this command is not implemented");

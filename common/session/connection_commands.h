@@ -7,8 +7,9 @@
 #include <string_view>
 
 #include "common/command/command_table.h"
-#include "common/process/authenticator.h"
 #include "common/process/client_state.h"
+#include "common/process/user_directory.h"
+#include "common/reactor/world.h"
 #include "common/resp/reply_writer.h"
 
 namespace ringhold {
@@ -25,10 +26,11 @@ struct ConnectionContext {
   std::span<const std::string_view> args;
   ReplyWriter& reply;
   ClientState& client;
-  const Authenticator& authenticator;
+  const UserDirectory& users;
   const ServerIdentity& identity;
   MonoTime now;
   UnixMs wall_ms;  // SessionBackend::key_time
+  const World& world;
 };
 
 // Precondition: row.routing == Routing::kConnection, arity and role were checked. Writes exactly one reply.

@@ -14,6 +14,9 @@ void handle_auth(ConnectionContext& context);
 void handle_hello(ConnectionContext& context);
 void handle_reset(ConnectionContext& context);
 
+// acl_commands.cpp: any subcommand
+void handle_acl(ConnectionContext& context);
+
 // client_commands.cpp
 void handle_client_reply(ConnectionContext& context);
 void handle_client_setinfo(ConnectionContext& context);

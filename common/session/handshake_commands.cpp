@@ -9,7 +9,6 @@
 namespace ringhold {
 namespace {
 
-constexpr std::string_view kDefaultUser = "default";
 constexpr std::string_view kWrongPassword = "WRONGPASS invalid username-password pair or user is disabled.";
 constexpr std::string_view kNoPassword =
     "ERR AUTH <password> called without any password configured for the default user. Are you sure your "
@@ -20,28 +19,15 @@ constexpr std::string_view kHelloNeedsAuth =
     "<pass> option "
     "can be used to authenticate the client and select the RESP protocol version at the same time";
 
-// Where there are no passwords, the default user has any, as in Redis: many clients have one left over in
-// their settings. It gives what the certificate has given already, so nothing to one without a role.
-std::optional<Role> role_of(const ConnectionContext& context, std::string_view user,
-                            std::string_view password) {
-  const Role by_certificate = context.client.certificate_role;
-  if (!context.authenticator.has_passwords() && user == kDefaultUser && by_certificate != Role::kNone) {
-    return by_certificate;
-  }
-  return context.authenticator.check(user, password);
-}
-
 // False: the password was wrong, and nothing has changed.
 bool authenticate(ConnectionContext& context, std::string_view user, std::string_view password) {
-  const std::optional<Role> role = role_of(context, user, password);
-  if (!role) {
-    log::warn("client {} id={}: authentication failed for user '{}'", context.client.address.text(),
-              context.client.id, printable(user));
-    return false;
-  }
-  context.client.role = *role;
-  context.client.user = user;
-  return true;
+  ClientState& client = context.client;
+  if (context.users.log_in(client, user, password)) return true;
+  log::warn("client {} id={}: authentication failed for user '{}'", client.address.text(), client.id,
+            printable(user));
+  context.users.log().record({"auth", "toplevel", context.args.front(), user},
+                             client_info_line(client, context.now), context.world.clock.wall_ms());
+  return false;
 }
 
 struct HelloOptions {
@@ -101,8 +87,8 @@ void write_hello(const ConnectionContext& context) {
 void handle_auth(ConnectionContext& context) {
   const std::size_t args = context.args.size();
   if (args > 3) return context.reply.error(kSyntaxError);
-  if (args == 2 && !context.authenticator.has_passwords()) return context.reply.error(kNoPassword);
-  const std::string_view user = args == 3 ? context.args[1] : kDefaultUser;
+  if (args == 2 && context.users.has_no_default_password()) return context.reply.error(kNoPassword);
+  const std::string_view user = args == 3 ? context.args[1] : acl::kDefaultUser;
   if (!authenticate(context, user, context.args.back())) return context.reply.error(kWrongPassword);
   context.reply.ok();
 }
@@ -124,8 +110,7 @@ void handle_hello(ConnectionContext& context) {
 void handle_reset(ConnectionContext& context) {
   ClientState& client = context.client;
   client.name.clear();
-  client.user = kDefaultUser;
-  client.role = client.certificate_role;
+  context.users.log_in(client);
   client.version = RespVersion::k2;
   if (client.reply_mode != ReplyMode::kSkipThis) client.reply_mode = ReplyMode::kOn;
   client.no_evict = false;

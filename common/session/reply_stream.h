@@ -144,6 +144,7 @@ class ReplyStream {
   // From now on, deferred replies and messages are dropped.
   void close() { closed_ = true; }
   bool is_closed() const { return closed_; }
+  void resume() { owner_.resume(); }
   void kill() { owner_.kill(); }
   void clear();
 

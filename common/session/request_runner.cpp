@@ -5,11 +5,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/slot.h"
 #include "common/command/command_traits.h"
 #include "common/command/lookup_error.h"
+#include "common/command/script_names.h"
 #include "common/command/wait_time.h"
-#include "common/session/access.h"
 
 namespace ringhold {
 
@@ -68,7 +69,9 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   environment_.stats.record_reply(shown.id, written);
   if (monitors_) environment_.stats.record_monitoring_reply(written.size());
   if (environment_.slowlog.is_slow(usec)) {
-    const Args shown_args = &row == &shown ? args : is_script(shown) ? args.subspan(2) : Args(&shown.name, 1);
+    const Args shown_args = &row == &shown     ? args
+                            : is_script(shown) ? ScriptCall(args).command
+                                               : Args(&shown.name, 1);
     environment_.slowlog.record(shown, shown_args, usec, environment_.world.clock.wall_ms(), client_);
   }
   replies_.settle();
@@ -79,8 +82,7 @@ bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
   if (row == nullptr || !is_plain(*row) ||
       (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
-      row->is_short_form() || row->is_audited() || check_access(client_, *row) != Access::kAllowed ||
-      only_listens())
+      row->is_short_form() || row->is_audited() || !access_.is_plainly_allowed(*row, args) || only_listens())
     return run_other(args);
   if (backend_.must_wait(*row)) return false;
   begin_request();
@@ -95,7 +97,7 @@ bool RequestRunner::run(Args args) {
 }
 
 bool RequestRunner::run_other(Args args) {
-  CommandLookup found = find_command(args);
+  CommandLookup found = find_full_command(args, rewritten_);
   if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
   const CommandRow* row = found.row;
   if (row != nullptr && must_wait(*row, args)) return false;
@@ -106,26 +108,52 @@ bool RequestRunner::run_other(Args args) {
     refuse(row, fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
                             "QUIT / RESET are allowed in this context",
                             row->name));
-  } else if (const Access access = check_access(client_, *row); access == Access::kNotAuthenticated) {
-    refuse(row, "NOAUTH Authentication required.");
-  } else if (access == Access::kNotPermitted) {
-    environment_.audit.record_refusal(*row, client_, replies_.stream().peer());
-    refuse(row, fmt::format("NOPERM '{}' needs the role {}; this connection has the role {}", row->name,
-                            role_name(row->role), role_name(client_.role)));
-  } else if (row->rewrite.empty()) {
-    accept(*row, args);
+  } else if (const std::string why = why_refused(*row, args); !why.empty()) {
+    refuse(row, why);
   } else {
-    rewrite_short_form(*row, args, rewritten_);
-    const CommandLookup full = find_command(rewritten_);
-    INVARIANT(full.row != nullptr);
-    accept(*full.row, rewritten_);
+    std::string types;
+    accept(*row, with_hidden_types(*row, args, types));
   }
   end_request();
   return true;
 }
 
+std::string RequestRunner::why_refused(const CommandRow& row, Args args) {
+  std::string why = access_.why_refused(row, args, next_database(), is_in_transaction());
+  if (!is_in_transaction()) has_new_rules_ = false;
+  if (!why.empty() || row.id != CommandId::kExec || !has_new_rules_ || broken(Bug::kExecByOldRules))
+    return why;
+  return transactions_->first_refusal([this](const CommandRow& queued, Args words, Database database) {
+    const bool hides = client_.rules != nullptr &&
+                       !client_.rules->hidden_types({queued, words, client_.number_of(database)}).empty();
+    return hides ? "NOPERM the rules have changed"
+                 : access_.why_refused(queued, words, database, /*is_in_transaction=*/true);
+  });
+}
+
+// The option comes first, where no word of the client can make it the value of another.
+Args RequestRunner::with_hidden_types(const CommandRow& row, Args args, std::string& types) {
+  if (client_.rules != nullptr)
+    types = client_.rules->hidden_types({row, args, client_.number_of(next_database())});
+  if (types.empty()) return args;
+  rewritten_.assign(args.begin(), args.end());
+  rewritten_.insert(rewritten_.begin() + 3, {"hide", types});
+  return rewritten_;
+}
+
+bool RequestRunner::on_users_changed() {
+  access_.on_users_changed();
+  has_new_rules_ = true;
+  set_bulk_bytes_max(bulk_bytes_max_);
+  if (client_.role == Role::kNone) return client_.subscriptions() == 0 && blocked() == nullptr;
+  if (client_.rules == nullptr) return true;
+  return (subscriber_ == nullptr || subscriber_->is_allowed_by(*client_.rules)) &&
+         (blocked() == nullptr || blocked_->is_allowed_by(*client_.rules));
+}
+
 // The backend is asked about the row that it will execute.
 bool RequestRunner::must_wait(const CommandRow& row, Args args) {
+  if (access_.must_wait(row, args)) return true;
   if (is_in_transaction() && transactions_->queues(row)) return false;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
@@ -176,9 +204,11 @@ void RequestRunner::call_script(const CommandRow& row, Args args) {
   if (!is_one_slot && backend_.is_sharded(client_.database)) return refuse(&row, kCrossSlot);
   const CommandRow& executed = script_call_row(row);
   rewritten_.assign({executed.name, key});
+  const std::string_view caller = client_.caller_text();
+  if (!caller.empty()) rewritten_.insert(rewritten_.end(), {kAsUser, caller});
   rewritten_.insert(rewritten_.end(), args.begin(), args.end());
   // The command has its key twice now, and must still fit into a frame.
-  if (key.size() + parser_.consumed() > limits::kRequestBytesMax)
+  if (key.size() + caller.size() + parser_.consumed() > limits::kRequestBytesMax)
     return refuse(&row, "ERR the script's arguments are too large");
   dispatch(executed, rewritten_, row);
 }
@@ -237,10 +267,11 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
                             args,
                             writer,
                             client_,
-                            environment_.authenticator,
+                            environment_.users,
                             environment_.identity,
                             now,
-                            backend_.key_time()};
+                            backend_.key_time(),
+                            environment_.world};
   execute_connection_command(context);
   if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
   if (row.id != CommandId::kReset) return;
@@ -254,6 +285,11 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
 
 TransactionRunner& RequestRunner::transactions() {
   const auto run_accepted = [this](const CommandRow& row, Args args, const CommandRow& shown) {
+    // The steps of an EXEC take time, and the client may lose rights meanwhile.
+    if (has_new_rules_ && !row.has(kInternal) && !broken(Bug::kExecByOldRules)) {
+      const std::string why = access_.why_refused(row, args, client_.database, /*is_in_transaction=*/true);
+      if (!why.empty()) return replies_.error(why);
+    }
     is_message(row) ? publish(row, args) : dispatch(row, args, shown);
   };
   if (transactions_ == nullptr)
@@ -267,10 +303,11 @@ void RequestRunner::refuse(const CommandRow* row, std::string_view error) {
   // The stamp was meant for this command. On the next one it could pass for a repetition.
   client_.stamp = {};
   std::string aborted;
-  if (constexpr std::string_view kCode = "ERR ";
-      row != nullptr && row->id == CommandId::kExec && error.starts_with(kCode)) {
+  if (row != nullptr && row->id == CommandId::kExec && !error.starts_with("NOAUTH ")) {
+    if (constexpr std::string_view kCode = "ERR "; error.starts_with(kCode))
+      error.remove_prefix(kCode.size());
     if (transactions_ != nullptr) transactions_->end();
-    aborted = fmt::format("EXECABORT Transaction discarded because of: {}", error.substr(kCode.size()));
+    aborted = fmt::format("EXECABORT Transaction discarded because of: {}", error);
     error = aborted;
   } else if (is_in_transaction()) {
     transactions_->abort();

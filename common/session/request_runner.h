@@ -4,6 +4,7 @@
 #pragma once
 
 #include "common/resp/request_parser.h"
+#include "common/session/access.h"
 #include "common/session/blocked_command.h"
 #include "common/session/session_environment.h"
 #include "common/session/subscriber.h"
@@ -34,6 +35,8 @@ class RequestRunner {
   BlockedCommand* blocked() const {
     return blocked_ != nullptr && blocked_->is_active() ? blocked_.get() : nullptr;
   }
+  // The client has got other rules. False if they do not allow what it listens to, or waits for.
+  bool on_users_changed();
   // The session is ending: see BlockedCommand::finish.
   void finish();
   std::size_t held_bytes() const { return transactions_ != nullptr ? transactions_->held_bytes() : 0; }
@@ -51,6 +54,14 @@ class RequestRunner {
   bool must_wait(const CommandRow& row, Args args);
   void begin_request();
   void end_request();
+  // The error for a command that the client may not use; for EXEC, also for one in its queue. Else empty.
+  std::string why_refused(const CommandRow& row, Args args);
+  // For REST GET and HEAD: adds the types that the client may not read.
+  Args with_hidden_types(const CommandRow& row, Args args, std::string& types);
+  // The selected database, or the one that the open transaction has selected.
+  Database next_database() const {
+    return is_in_transaction() ? transactions_->next_database() : client_.database;
+  }
   // Executes or queues a command that is in its full form.
   void accept(const CommandRow& row, Args args);
   void wait_for_entries(const CommandRow& row, Args args);
@@ -75,13 +86,15 @@ class RequestRunner {
   CommandTimer& timer_;
   ReplyStream& replies_;
   SessionBackend& backend_;
+  ClientAccess access_{environment_, client_, replies_};
   // These three are created on first use.
   std::unique_ptr<TransactionRunner> transactions_;
   std::unique_ptr<BlockedCommand> blocked_;
   std::unique_ptr<Subscriber> subscriber_;
   std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
-  bool monitors_ = false;  // the last command was a monitoring one; or HTTP, and none yet
+  bool monitors_ = false;       // the last command was a monitoring one; or HTTP, and none yet
+  bool has_new_rules_ = false;  // since MULTI
   bool is_finishing_ = false;
 };
 

@@ -21,13 +21,19 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   client_.address = peer.address;
   client_.local_address = local;
   client_.certificate_role = peer.role;
-  client_.role = peer.role;
+  client_.certificate_name = peer.exact_name;
+  client_.certificate_key = peer.key_hash;
+  environment_.users.log_in(client_);
   client_.database = client_.first_database = environment_.first_database;
   client_.connected_at = client_.last_active_at = world().clock.turn_time();
   environment_.stats.record_connection();
   set_bulk_bytes_max(limits::kBulkBytesMax);
   // Only the few commands that HttpStream makes of its paths reach this session.
-  if (environment_.pages.is_health_only) client_.role = Role::kClient;
+  if (environment_.pages.is_health_only) {
+    client_.login = Login::kHealthPort;
+    client_.role = Role::kClient;
+    client_.rules = nullptr;
+  }
   if (peer.protocol == Protocol::kHttp || environment_.pages.is_health_only) {
     speak_http();
   } else {
@@ -48,6 +54,16 @@ ClientState RespSession::snapshot() {
 void RespSession::set_bulk_bytes_max(std::size_t bytes_max) {
   if (http_ != nullptr) http_->set_body_bytes_max(bytes_max);
   runner_.set_bulk_bytes_max(bytes_max);
+}
+
+void RespSession::on_users_changed(bool are_first) {
+  if (replies_.is_closed()) return;
+  const bool stays = environment_.users.renew(client_, are_first);
+  if (!runner_.on_users_changed()) return kill();
+  if (http_ != nullptr) http_->doubt_credentials();
+  // Commands that are under way are still answered.
+  if (!stays) client_.close_after_reply = true;
+  if (!stays || waiting_) world().scheduler.defer(guard_.wrap([this] { resume(); }));
 }
 
 void RespSession::finish() {
@@ -294,6 +310,14 @@ void RespSession::sleep(Args args) {
     replies_.release();
   });
   sleep_timer_->start(*duration);
+}
+
+std::function<void(const std::string& reply)> RespSession::reply_later() {
+  replies_.hold();
+  return guard_.wrap([this, ticket = replies_.defer()](const std::string& reply) {
+    replies_.complete(ticket, reply);
+    replies_.release();
+  });
 }
 
 // As in Redis there is no reply: the connection closes when the process has stopped.

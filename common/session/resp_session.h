@@ -43,6 +43,8 @@ class RespSession : public SessionBackend,
   // Reports to the stream how much memory is kept for it, for instance by a large reply. Call it at
   // intervals.
   void report_held();
+  // Gives the client its new rules, or disconnects it. `are_first`: see UserKeeper.
+  void on_users_changed(bool are_first);
   // Changed by CONFIG SET at run time.
   void set_bulk_bytes_max(std::size_t bytes_max);
 
@@ -74,6 +76,9 @@ class RespSession : public SessionBackend,
   // Within execute(): DEBUG SLEEP and SHUTDOWN, for both kinds of process.
   void sleep(Args args);
   void shut_down(Args args, const std::function<void()>& on_request);
+
+  // Within execute(): defers the reply, and holds later commands until the returned function gets it.
+  std::function<void(const std::string& reply)> reply_later();
 
   ReplyStream& replies() { return replies_; }
   ClientState& mutable_client() { return client_; }

@@ -22,7 +22,7 @@ class SessionOwner {
 
 struct SessionEnvironment {
   World& world;
-  const Authenticator& authenticator;
+  const UserDirectory& users;
   const ServerIdentity& identity;
   ServerStats& stats;
   Slowlog& slowlog;

@@ -1,9 +1,12 @@
 #include "common/session/subscriber.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "common/acl/user.h"
 #include "common/base/bug.h"
 #include "common/base/log.h"
+#include "common/base/text.h"
 
 namespace ringhold {
 
@@ -22,6 +25,14 @@ std::string with_prefix(ChannelKind kind, std::string_view word) {
       .append(word);
 }
 
+// Whether the channel has the key events of a database that the user may not use.
+bool is_hidden_from(const acl::User& user, std::string_view channel) {
+  if (!channel.starts_with("__keyspace@") && !channel.starts_with("__keyevent@")) return false;
+  channel.remove_prefix(channel.find('@') + 1);
+  const auto database = parse_int64(channel.substr(0, channel.find('_')));
+  return database && !user.allows_database(*database);
+}
+
 }  // namespace
 
 ChannelKind channel_kind(const CommandRow& row) {
@@ -34,6 +45,12 @@ ChannelKind channel_kind(const CommandRow& row) {
 bool changes_subscriptions(const CommandRow& row) {
   return subscribes(row) || row.id == CommandId::kUnsubscribe || row.id == CommandId::kPunsubscribe ||
          row.id == CommandId::kSunsubscribe;
+}
+
+bool Subscriber::is_allowed_by(const acl::User& user) const {
+  return std::all_of(ids_.begin(), ids_.end(), [&user](const auto& one) {
+    return user.allows_channel(one.first.text, one.first.kind == ChannelKind::kPattern);
+  });
 }
 
 void Subscriber::execute(const CommandRow& row, Args args) {
@@ -142,6 +159,7 @@ void Subscriber::end_change() {
 void Subscriber::on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) {
   const auto found = names_.find(id);
   if (replies_.is_closed() || found == names_.end()) return;
+  if (client_.rules != nullptr && is_hidden_from(*client_.rules, channel)) return;
   const ChannelName& name = *found->second;
   const bool is_early = change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation);
   ByteBuffer& out = is_early ? change_->messages : replies_.message_buffer();

@@ -25,6 +25,7 @@ class Subscriber final : private SubscriptionHandler {
       : clock_(clock), stats_(stats), client_(client), replies_(replies), upstream_(upstream) {}
 
   bool has_subscriptions() const { return !ids_.empty(); }
+  bool is_allowed_by(const acl::User& user) const;
   // Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.

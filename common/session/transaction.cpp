@@ -7,6 +7,7 @@
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 #include "common/command/lookup_error.h"
+#include "common/command/transact_arguments.h"
 
 namespace ringhold {
 
@@ -174,7 +175,7 @@ void Transaction::add_keys(Database database) {
   if (all_.size() == 2) all_.emplace_back();  // any key will do
 }
 
-Transaction::Args Transaction::arguments(Database database) {
+Transaction::Args Transaction::arguments(Database database, std::string_view caller) {
   all_.clear();
   numbers_.clear();
   all_.push_back(row().name);
@@ -186,6 +187,7 @@ Transaction::Args Transaction::arguments(Database database) {
     all_.push_back(key);
     all_.push_back(state);
   }
+  if (has_scripts_ && !caller.empty()) all_.insert(all_.end(), {"2", kAsUser, caller});
   for (const Command& command : commands_) {
     if (command.place == Place::kSession) continue;
     all_.push_back(text_of(command.count));

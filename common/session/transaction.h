@@ -61,7 +61,8 @@ class Transaction {
   // --- EXEC ---
   // The row and the arguments of the combined command; valid until the next change.
   const CommandRow& row() const;
-  Args arguments(Database database);
+  // `caller`: see kAsUser.
+  Args arguments(Database database, std::string_view caller = {});
   // The database of the combined command; none if it has no keys.
   std::optional<Database> database() const { return watches() ? watched_in_ : used_; }
   // Whether some shard has to execute something.

@@ -18,7 +18,7 @@ bool TransactionRunner::queues(const CommandRow& row) const {
 
 std::string TransactionRunner::queue(const CommandRow& row, Args args) {
   if (const std::string_view why = backend_.why_not_queued(row, args); !why.empty()) return std::string(why);
-  const Database database = transaction_.selected().value_or(client_.database);
+  const Database database = next_database();
   if (std::string why = transaction_.add(row, args, database, backend_.is_sharded(database)); !why.empty())
     return why;
   if (row.id == CommandId::kSelect) {
@@ -30,6 +30,20 @@ std::string TransactionRunner::queue(const CommandRow& row, Args args) {
   client_.queued = static_cast<std::int64_t>(transaction_.commands());
   replies_.write().simple("QUEUED");
   replies_.settle();
+  return {};
+}
+
+std::string TransactionRunner::first_refusal(
+    const std::function<std::string(const CommandRow&, Args, Database)>& check) {
+  Database database = client_.database;
+  for (std::size_t i = 0; i < transaction_.commands(); ++i) {
+    const Args args = transaction_.command(i);
+    const CommandRow& row = *find_command_row(args);
+    if (std::string why = check(row, args, database); !why.empty()) return why;
+    if (row.id != CommandId::kSelect) continue;
+    if (const Result<Database> selected = database_named(args[1], client_.first_database))
+      database = *selected;
+  }
   return {};
 }
 
@@ -117,7 +131,7 @@ bool TransactionRunner::exec(const CommandRow& row) {
   }
   to_record_ = transaction_.ids_for_shard();
   replies_.set_filter(this);
-  dispatch_(transaction_.row(), transaction_.arguments(client_.database), row);
+  dispatch_(transaction_.row(), transaction_.arguments(client_.database, client_.caller_text()), row);
   replies_.set_filter(nullptr);
   if (replies_.has_written()) record_executed(std::exchange(to_record_, {}), replies_.written());
   end();
@@ -157,7 +171,8 @@ void TransactionRunner::begin_steps(const CommandRow& exec) {
   Transaction& transaction = steps_->transaction;
   if (!transaction.needs_shard()) return continue_steps();
   client_.database = transaction.database().value_or(client_.database);
-  if (execute_step(transaction.row(), transaction.arguments(client_.database))) end_shard_step();
+  if (execute_step(transaction.row(), transaction.arguments(client_.database, client_.caller_text())))
+    end_shard_step();
 }
 
 bool TransactionRunner::execute_step(const CommandRow& row, Args args) {

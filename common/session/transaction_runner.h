@@ -36,6 +36,10 @@ class TransactionRunner final : private ReplyFilter {
   bool queues(const CommandRow& row) const;
   // Queues a command and replies; or returns the error to refuse it with.
   std::string queue(const CommandRow& row, Args args);
+  // The database of the next command that is queued.
+  Database next_database() const { return transaction_.selected().value_or(client_.database); }
+  // The first error that `check` has for a queued command; empty if it has none.
+  std::string first_refusal(const std::function<std::string(const CommandRow&, Args, Database)>& check);
   // A command was refused: EXEC will execute nothing.
   void abort() { transaction_.abort(); }
   // Discards the transaction, and stops watching keys.

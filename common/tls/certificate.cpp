@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <ctime>
 
+#include "common/base/sha256.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -25,11 +26,11 @@ std::string text_of(const X509_NAME_ENTRY* entry) {
 
 std::string common_name(const X509_NAME* name) {
   const int at = X509_NAME_get_index_by_NID(name, NID_commonName, -1);
-  return at < 0 ? std::string() : printable(text_of(X509_NAME_get_entry(name, at)));
+  return at < 0 ? std::string() : text_of(X509_NAME_get_entry(name, at));
 }
 
 std::string text_of(const X509_NAME* name) {
-  if (const std::string common = common_name(name); !common.empty()) return "CN=" + common;
+  if (const std::string common = common_name(name); !common.empty()) return "CN=" + printable(common);
   const BioPtr bio(BIO_new(BIO_s_mem()));
   X509_NAME_print_ex(bio.get(), name, 0, XN_FLAG_RFC2253);
   char* text = nullptr;
@@ -67,7 +68,21 @@ Role certificate_role(const X509* certificate) {
 }
 
 std::string certificate_common_name(const X509* certificate) {
+  return printable(certificate_exact_name(certificate));
+}
+
+std::string certificate_exact_name(const X509* certificate) {
   return common_name(X509_get_subject_name(certificate));
+}
+
+std::string certificate_key_hash(const X509* certificate) {
+  unsigned char* der = nullptr;
+  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+  INVARIANT(size > 0);
+  std::string hash =
+      "sha256:" + sha256_hex({reinterpret_cast<const char*>(der), static_cast<std::size_t>(size)});
+  OPENSSL_free(der);
+  return hash;
 }
 
 std::string subject_text(const X509* certificate) {

@@ -17,6 +17,10 @@ namespace ringhold {
 Role certificate_role(const X509* certificate);
 // The subject's CN, printable; empty if there is none.
 std::string certificate_common_name(const X509* certificate);
+// The same, as it is.
+std::string certificate_exact_name(const X509* certificate);
+// "sha256:" and the hash of its SubjectPublicKeyInfo. Unlike a fingerprint, its holder cannot change that.
+std::string certificate_key_hash(const X509* certificate);
 // For messages: "CN=server", or the whole name if there is no CN.
 std::string subject_text(const X509* certificate);
 std::string issuer_text(const X509* certificate);

@@ -266,6 +266,8 @@ PeerInfo TlsSession::peer() const {
   if (const X509* certificate = SSL_get0_peer_certificate(ssl_.get())) {
     info.has_certificate = true;
     info.role = certificate_role(certificate);
+    info.exact_name = certificate_exact_name(certificate);
+    info.key_hash = certificate_key_hash(certificate);
     info.common_name = certificate_common_name(certificate);
   }
   return info;

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "common/command/script_names.h"
 #include "common/command/transact_arguments.h"
 
 namespace ringhold {
@@ -37,7 +38,7 @@ void visit_pushed_keys(const CommandRow& row, Words args, const Visit& visit) {
       return visit(args[1], (args.size() - 2) / 2);
     case CommandId::kTakeTurn:
     case CommandId::kCallScript: {
-      const Words own = args.subspan(2);
+      const Words own = row.id == CommandId::kCallScript ? ScriptCall(args).command : args.subspan(2);
       if (const CommandRow* inner = find_command(own).row; inner != nullptr && !inner->has(kInternal))
         visit_pushed_keys(*inner, own, visit);
       return;

@@ -55,6 +55,8 @@ struct CommandContext {
   ChangedKeys* changed = nullptr;
   // Runs scripts; null: none can run here.
   ScriptRunner* scripts = nullptr;
+  // For scripts: acl::User::caller_text. Null or empty: their calls need no check.
+  const std::string_view* caller = nullptr;
   // The shard's; null: there can be none here.
   FunctionLibraries* functions = nullptr;
   // Collects the writes of scripts and of other commands in their transaction; null: not needed.

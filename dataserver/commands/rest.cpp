@@ -45,6 +45,7 @@ struct RestOptions {
   std::optional<std::string_view> seconds;
   std::optional<std::string_view> range;    // of a string: this part of it
   std::optional<std::string_view> ifrange;  // ... if one of these tags matches, else the whole
+  std::optional<std::string_view> hide;  // types that the client's user may not read; its session adds them
 };
 
 // The options that each command takes.
@@ -72,11 +73,13 @@ std::optional<std::string_view>* option_named(RestOptions& options, std::string_
 }
 
 // "REST" is dropped, so that what follows stands where the other commands have it: the key is args[1].
-std::optional<RestOptions> parse(CommandContext& context, std::size_t first, Takes takes) {
+std::optional<RestOptions> parse(CommandContext& context, std::size_t first, Takes takes,
+                                 bool is_read = false) {
   context.args = context.args.subspan(1);
   RestOptions options;
   for (std::size_t i = first; i < context.args.size(); i += 2) {
     std::optional<std::string_view>* option = option_named(options, context.args[i], takes);
+    if (is_read && context.args[i] == "hide") option = &options.hide;
     if (option == nullptr || option->has_value() || i + 1 == context.args.size())
       return refuse(context, errors::kSyntax);
     *option = context.args[i + 1];
@@ -159,7 +162,7 @@ bool has_http_body(ValueType type) {
 
 // What REST GET and REST HEAD have in common: everything but the value. Empty: the reply is complete.
 std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
-  const auto options = parse(context, 2, takes);
+  const auto options = parse(context, 2, takes, /*is_read=*/true);
   if (!options) return std::nullopt;
   const Place place = find(context, context.args[1], Use::kRead);
   if (!place) {
@@ -169,6 +172,8 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   // Before the conditions: they do not count where there would be an error without them (RFC 9110, 13.2.1).
   const ValueType type = place.entry->type();
   if (!has_http_body(type)) return refuse(context, errors::kWrongType);
+  if (options->hide && options->hide->find(type_row(type).name) != std::string_view::npos)
+    return refuse(context, "NOPERM No permissions to read a value of this type");
   Subject subject = subject_of(place, true);
   if (options->match && !matches(subject, *options->match)) {
     may_write(context, subject, {.match = options->match});

@@ -21,10 +21,13 @@ void eval(CommandContext& context) {
 
 void call_script(CommandContext& context) {
   const auto args = context.args;
-  context.args = args.subspan(2);
+  const ScriptCall call(args);
+  context.args = call.command;
+  context.caller = &call.caller;
   const CommandRow* row = find_command(context.args).row;
   row != nullptr&& is_script(*row) ? eval(context) : context.reply.error(kNoScripts);
   context.args = args;
+  context.caller = nullptr;
 }
 
 void script_exists(CommandContext& context) {

@@ -91,6 +91,7 @@ void transact(CommandContext& context) {
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   context.reply.array(commands.size());
   const Database database = context.store.database();
+  const std::string_view caller = arguments.caller();
   ReplyAllowance allowance(context.store);
   for (const Queued& queued : commands) {
     CommandContext one{.args = queued.args,
@@ -100,6 +101,7 @@ void transact(CommandContext& context) {
                        .seed = context.seed.split(),
                        .clustered = context.clustered,
                        .scripts = context.scripts,
+                       .caller = &caller,
                        .functions = context.functions,
                        .writes = context.writes,
                        .messages = context.messages,

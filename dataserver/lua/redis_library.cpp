@@ -87,17 +87,6 @@ int set_repl(lua_State* lua) {
   return 0;
 }
 
-// Roles stand in certificates, and a script has its client's.
-int acl_check_cmd(lua_State* lua) {
-  if (lua_gettop(lua) == 0)
-    return raise(lua, "ERR Please specify at least one argument for this redis lib call");
-  const char* name = lua_tostring(lua, 1);
-  if (name == nullptr || find_row(name) == nullptr)
-    return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
-  lua_pushboolean(lua, 1);
-  return 1;
-}
-
 int breakpoint(lua_State* lua) {
   lua_pushboolean(lua, 0);
   return 1;
@@ -141,8 +130,7 @@ void RedisLibrary::add(lua_State* lua, const char* name) {
 
 void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
   budget_ = &budget;
-  constexpr luaL_Reg kFunctions[] = {{"acl_check_cmd", acl_check_cmd},
-                                     {"error_reply", error_reply},
+  constexpr luaL_Reg kFunctions[] = {{"error_reply", error_reply},
                                      {"status_reply", status_reply},
                                      {"log", log_text},
                                      {"replicate_commands", replicate_commands},
@@ -154,6 +142,7 @@ void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
     lua_pushcfunction(lua, one.func);
     lua_setfield(lua, -2, one.name);
   }
+  add<&RedisLibrary::check_command>(lua, "acl_check_cmd");
   add<&RedisLibrary::call>(lua, "call");
   add<&RedisLibrary::call_protected>(lua, "pcall");
   add<&RedisLibrary::set_resp>(lua, "setresp");
@@ -182,14 +171,25 @@ int RedisLibrary::call_protected(lua_State* lua) {
   return 1;
 }
 
-bool RedisLibrary::execute(lua_State* lua) {
+int RedisLibrary::check_command(lua_State* lua) {
+  if (!take_arguments(lua)) return lua_error(lua);
+  if (find_row(args_.front()) == nullptr)
+    return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
+  const bool is_allowed = host_->may_call(args_);
+  lua_settop(lua, 0);
+  lua_pushboolean(lua, is_allowed ? 1 : 0);
+  spend_all(*budget_, kStepsPerCommand);
+  budget_->look_at_clock();
+  return 1;
+}
+
+bool RedisLibrary::take_arguments(lua_State* lua) {
   const int count = lua_gettop(lua);
   if (count == 0) {
     push_error(lua, "ERR Please specify at least one argument for this redis lib call");
     return false;
   }
   args_.clear();
-  std::size_t bytes = 0;
   for (int i = 1; i <= count; ++i) {
     const int type = lua_type(lua, i);
     if (type == LUA_TNUMBER) {
@@ -203,8 +203,14 @@ bool RedisLibrary::execute(lua_State* lua) {
       return false;
     }
     args_.push_back(text_at(lua, i));
-    bytes += args_.back().size();
   }
+  return true;
+}
+
+bool RedisLibrary::execute(lua_State* lua) {
+  if (!take_arguments(lua)) return false;
+  std::size_t bytes = 0;
+  for (const std::string_view argument : args_) bytes += argument.size();
   reply_.clear();
   ReplyWriter writer(reply_, resp_);
   host_->call(args_, writer);

@@ -19,6 +19,8 @@ class ScriptHost {
   virtual ~ScriptHost() = default;
   // Executes a command; writes one reply, which may be an error. `args` has one at least.
   virtual void call(std::span<const std::string_view> args, ReplyWriter& reply) = 0;
+  // Whether the rules of the script's caller allow the command.
+  virtual bool may_call(std::span<const std::string_view> /*args*/) { return true; }
 };
 
 class RedisLibrary {
@@ -38,6 +40,9 @@ class RedisLibrary {
 
   int call(lua_State* lua);
   int call_protected(lua_State* lua);
+  int check_command(lua_State* lua);
+  // Fills args_. False: it has pushed an error.
+  bool take_arguments(lua_State* lua);
   // Pushes the reply; false: it is an error.
   bool execute(lua_State* lua);
   int set_resp(lua_State* lua);

@@ -76,6 +76,10 @@ void Authority::handle(const EditMessage& message, const Done& done) {
     case EditAsk::kMovingEdit:
       edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
+    case EditAsk::kUsers:
+      if (message.payload.empty()) return report_support_of_users(reply);
+      edits_.push_back({message, std::string(message.payload), reply});
+      return decide_next();
     case EditAsk::kPromise:
     case EditAsk::kArrival:
       return reply(EditStatus::kRefused, {});
@@ -94,7 +98,7 @@ void Authority::decide_next() {
   while (!is_deciding_ && !edits_.empty()) {
     Edit edit = std::move(edits_.front());
     edits_.pop_front();
-    decide_edit(std::move(edit));
+    edit.message.ask == EditAsk::kUsers ? decide_users(edit) : decide_edit(std::move(edit));
   }
   if (is_deciding_ || hand_overs_.empty()) return;
   const std::chrono::microseconds wait = until_settling();
@@ -104,7 +108,7 @@ void Authority::decide_next() {
 // --- edits ---
 
 void Authority::decide_edit(Edit edit) {
-  edit.message.servers = edit.servers;
+  edit.message.servers = edit.text;
   // Every proxy and server that is connected is sent the topology, so all of them must understand it.
   edit.message.know_databases = edit.message.know_databases && hooks_.older_caller(kLevelOfDatabases).empty();
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
@@ -145,6 +149,26 @@ void Authority::bootstrap(const Topology& topology, const Reply& reply) {
   topology_.offer(std::make_shared<const Topology>(topology));
   log::info("created cluster {} with {} shards", topology_.cluster().hex(), topology.shards.size());
   reply(EditStatus::kApplied, {});
+}
+
+// --- users ---
+
+void Authority::decide_users(const Edit& edit) {
+  const control::Decision decision = control::decide_users(decider(), edit.text);
+  if (const auto* answer = std::get_if<control::Answer>(&decision))
+    return edit.reply(answer->status, answer->message);
+  commit(std::get<control::Succeed>(decision).next,
+         [reply = edit.reply](EditStatus status, const std::string& text) {
+           reply(status == EditStatus::kApplied ? status : EditStatus::kNotReady, text);
+         });
+}
+
+void Authority::report_support_of_users(const Reply& reply) const {
+  const std::string old =
+      shard_.state().level() < kLevelOfUsers ? "a replica of its shard" : hooks_.older_caller(kLevelOfUsers);
+  old.empty()
+      ? reply(EditStatus::kApplied, {})
+      : reply(EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old));
 }
 
 // --- slots that have moved ---

@@ -48,8 +48,8 @@ class Authority {
  private:
   using Reply = std::function<void(EditStatus status, const std::string& message)>;
   struct Edit {
-    EditMessage message;  // without its servers
-    std::string servers;
+    EditMessage message;  // without its servers or payload
+    std::string text;     // one of these
     Reply reply;
   };
 
@@ -57,6 +57,8 @@ class Authority {
   bool leads_its_log() const;
   void decide_next();
   void decide_edit(Edit edit);
+  void decide_users(const Edit& edit);
+  void report_support_of_users(const Reply& reply) const;
   void bootstrap(const Topology& topology, const Reply& reply);
   std::chrono::microseconds until_settling() const;
   void settle_hand_overs();

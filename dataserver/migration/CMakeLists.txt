@@ -1,3 +1,3 @@
 ringhold_library(rh_migration
-  SOURCES followed_values.cpp leader_client.cpp slot_copy.cpp slot_importer.cpp slot_migrator.cpp
+  SOURCES followed_values.cpp slot_copy.cpp slot_importer.cpp slot_migrator.cpp
   LINKS rh_membership)

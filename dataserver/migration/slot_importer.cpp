@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/shard/formation.h"
@@ -16,7 +17,7 @@ namespace ringhold {
 // all of them before it begins.
 bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
                                   const Shard& listed) {
-  if (members.voters() >= listed.replicas.size()) {
+  if (members.voters() >= listed.replicas.size() || broken(Bug::kSlotsBeforeVoters)) {
     waits_since_.reset();
     return true;
   }

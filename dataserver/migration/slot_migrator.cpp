@@ -6,10 +6,10 @@
 #include <chrono>
 #include <utility>
 
+#include "cluster/upstream/leader_client.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
-#include "dataserver/migration/leader_client.h"
 
 namespace ringhold {
 

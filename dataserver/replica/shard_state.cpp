@@ -26,8 +26,13 @@ bool ShardState::meets_fence(const CommandRow& row, Args args, Database database
 }
 
 void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
-  // Earlier changes of imported slots are unknown here, so every watched key counts as changed.
-  changed_keys_.end();
+  // Earlier changes of imported slots are unknown here, so every watched key counts as changed. Releases that
+  // do so at every topology cannot read one with users.
+  const TopologyPtr& before = moves_.topology();
+  const bool keeps_slots = !topology->users.empty() && before != nullptr &&
+                           before->shards == topology->shards && before->slots == topology->slots &&
+                           before->databases == topology->databases;
+  if (!keeps_slots) changed_keys_.end();
   moves_.apply_topology(std::move(topology), own, /*keys_move=*/level_ >= kLevelOfMoves);
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
@@ -38,23 +40,22 @@ bool is_not_allowed_anyway(std::string_view name) {
 
 }  // namespace
 
-ScriptCalls::ScriptCalls(CommandContext& context, const Rights& rights, const std::function<UnixMs()>& now)
-    : context_(context), rights_(rights), now_(now), database_(context.store.database()) {}
+ScriptCalls::ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now)
+    : context_(context), rights_(std::move(rights)), now_(now), database_(context.store.database()) {}
 
 void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& reply) {
-  CommandLookup found = find_command(args);
+  const CommandLookup found = find_full_command(args, rewritten_);
   if (found.row == nullptr) {
     if (is_not_allowed_anyway(args.front())) return reply.error(kNotAllowed);
     return reply.error(found.rejected != nullptr
                            ? "ERR Wrong number of args calling Redis command from script"
                            : "ERR Unknown Redis command called from script");
   }
-  if (found.row->is_short_form()) {
-    rewrite_short_form(*found.row, args, rewritten_);
-    args = rewritten_;
-    found = find_command(args);
-  }
   const CommandRow& row = *found.row;
+  if (const acl::Denial denial = check(row, args)) {
+    if (*rights_.on_denial) (*rights_.on_denial)(*rights_.user, denial);
+    return reply.error("ERR ACL failure in script: " + denial.text(printable(rights_.user->name())));
+  }
   if (row.id == CommandId::kSelect) return select(args[1], reply);
   if (const std::string_view why = refused(row, args); !why.empty()) return reply.error(why);
   has_written_ = has_written_ || row.is_write();
@@ -71,6 +72,21 @@ void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& repl
                      .messages = context_.messages,
                      .bounds = context_.bounds};
   if (!run_nested(row, one)) reply.error(kNotAllowed);
+}
+
+bool ScriptCalls::may_call(std::span<const std::string_view> args) {
+  if (rights_.user == nullptr) return true;
+  const CommandRow* row = find_full_command(args, rewritten_).row;
+  return row != nullptr && !check(*row, args);
+}
+
+acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::string_view> args) const {
+  if (rights_.user == nullptr || broken(Bug::kScriptUnchecked)) return {};
+  const acl::Request request{row, args, database_ == kOneRedis ? 0 : database_.number};
+  if (const acl::Denial denial = rights_.user->check(request)) return denial;
+  return rights_.user->hidden_types(request).empty()
+             ? acl::Denial()
+             : acl::Denial{acl::Denial::Reason::kCommand, 0, row.name};
 }
 
 // Another one may be on another shard: that is told to whoever uses its keys.

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
 
+#include "common/acl/user.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/command/command_table.h"
@@ -17,18 +19,23 @@ namespace ringhold {
 
 class ScriptCalls final : public lua::ScriptHost {
  public:
+  using OnDenial = std::function<void(const acl::User& user, const acl::Denial& denial)>;
   struct Rights {
     bool may_write = true;
     bool may_add = true;       // there is memory for it
     std::optional<Slot> slot;  // of the keys that it has named; none: it has named none
+    acl::UserPtr user;         // null: its caller may do everything
+    const OnDenial* on_denial = nullptr;
   };
   // `context`: of the command that runs the script. Keys expire by its time; `now` is what TIME tells.
-  ScriptCalls(CommandContext& context, const Rights& rights, const std::function<UnixMs()>& now);
+  ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now);
 
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
+  bool may_call(std::span<const std::string_view> args) override;
   bool has_written() const { return has_written_; }
 
  private:
+  acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;
   void select(std::string_view number, ReplyWriter& reply);
   // Why it may not be executed; empty: it may.
   std::string_view refused(const CommandRow& row, std::span<const std::string_view> args);

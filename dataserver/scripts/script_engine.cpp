@@ -11,7 +11,6 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/lookup_error.h"
-#include "dataserver/scripts/script_calls.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -177,6 +176,19 @@ std::optional<RunningFunction> ScriptEngine::running_function() const {
 
 // --- running ---
 
+acl::UserPtr ScriptEngine::caller_of(std::string_view text) {
+  if (const auto known = callers_.find(text); known != callers_.end()) return known->second;
+  std::optional<acl::User> user = acl::User::from_caller_text(text);
+  if (!user) return nullptr;
+  // Then at least half of them have outdated rules.
+  if (caller_bytes_ > 2 * limits::kUsersBytesMax) {
+    callers_.clear();
+    caller_bytes_ = 0;
+  }
+  caller_bytes_ += text.size();
+  return callers_[std::string(text)] = std::make_shared<const acl::User>(std::move(*user));
+}
+
 void ScriptEngine::run(CommandContext& context) {
   const auto args = context.args;
   const CommandRow& row = *find_command(args).row;
@@ -191,14 +203,19 @@ void ScriptEngine::run(CommandContext& context) {
   if (script == nullptr) return;
   if (script->has_flags && script->may_write && row.is_read_only())
     return context.reply.error("ERR Can not execute a script with write flag using *_ro command.");
-  ScriptCalls::Rights rights;
+  ScriptCalls::Rights rights{.on_denial = &on_denial};
+  if (context.caller != nullptr && !context.caller->empty()) {
+    rights.user = caller_of(*context.caller);
+    if (rights.user == nullptr)
+      return context.reply.error("NOPERM this user has rules of a later release: upgrade the data servers");
+  }
   rights.may_write = script->may_write && !row.is_read_only();
   const bool is_full = rights.may_write && options_.is_full();
   rights.may_add = !is_full || (script->has_flags && script->may_run_without_memory);
   if (is_full && !script->may_run_without_memory)
     return context.reply.error("OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
-  ScriptCalls calls(context, rights, options_.now);
+  ScriptCalls calls(context, std::move(rights), options_.now);
   running_ = &calls;
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;

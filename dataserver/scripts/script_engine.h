@@ -20,10 +20,9 @@
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"
+#include "dataserver/scripts/script_calls.h"
 
 namespace ringhold {
-
-class ScriptCalls;
 
 class ScriptEngine final : public ScriptRunner {
  public:
@@ -59,7 +58,12 @@ class ScriptEngine final : public ScriptRunner {
   std::size_t script_bytes() const { return known_.bytes(); }
   std::size_t memory_bytes() const { return lua_ == nullptr ? 0 : lua_->memory_bytes(); }
 
+  // Called when a script's caller may not execute one of its calls.
+  ScriptCalls::OnDenial on_denial;
+
  private:
+  // Null if the text has rules of a later release.
+  acl::UserPtr caller_of(std::string_view text);
   lua::Interpreter& interpreter();
   using Known = std::shared_ptr<const lua::Script>;  // shared with the one that is running
   Known add(lua::Script script, bool is_loaded);
@@ -73,6 +77,8 @@ class ScriptEngine final : public ScriptRunner {
   Options options_;
   ScriptCache<Known> known_;
   std::unique_ptr<lua::Interpreter> lua_;
+  std::map<std::string, acl::UserPtr, std::less<>> callers_;  // by their texts
+  std::size_t caller_bytes_ = 0;
   const ScriptCalls* running_ = nullptr;
   RunningFunction running_function_;  // without its duration
   UnixMs running_since_ = 0;

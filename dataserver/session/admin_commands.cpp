@@ -46,8 +46,8 @@ void AdminCommands::execute_about_process(const Request& request) {
       info.replication};
   ReplyWriter writer = request.replies.write();
   if (is_metrics) return writer.verbatim(metrics(process));
-  ServerCommandContext context{
-      row, request.args, writer, request.client, process, process_.config, *options_.authenticator};
+  ServerCommandContext context{row,     request.args,    writer,        request.client,
+                               process, process_.config, process_.users};
   execute_server_command(context);
   host_.apply(context.effects);
 }

@@ -108,6 +108,8 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
   if (row.id == CommandId::kWait) return cluster_.wait(args);
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown) return shut_down(args, [&host = host_] { host.request_shutdown(); });
+  if (changes_users(row))
+    return host_.user_keeper().change(row.id, {args.begin(), args.end()}, reply_later());
   admin_.execute({row, args, mutable_client(), replies(), cluster_, guard_});
 }
 

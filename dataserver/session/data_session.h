@@ -8,6 +8,7 @@
 // Commands on the whole keyspace (SCAN, DBSIZE, …) apply to this shard's keys, as at a node of Redis Cluster.
 #pragma once
 
+#include "cluster/users/user_keeper.h"
 #include "common/session/resp_session.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/session/admin_commands.h"
@@ -21,6 +22,7 @@ class DataSession;
 class DataSessionHost : public SessionOwner {
  public:
   virtual void request_shutdown() = 0;
+  virtual UserKeeper& user_keeper() = 0;
   // From now on the session needs report_held() at intervals: other clients' writes make such a reply grow.
   virtual void on_slow_reply(DataSession& session) = 0;
 };

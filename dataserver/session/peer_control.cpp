@@ -79,6 +79,8 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    topology_.cluster().hex(),
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
+  if (hello.level < kLevelOfUsers && topology_.newest() != nullptr && !topology_.newest()->users.empty())
+    return peer.refuse("this cluster has users, which the caller's release would not check: upgrade it");
   peer.has_greeted = true;
   peer.link = hello.link;
   peer.link_generation = hello.link_generation;

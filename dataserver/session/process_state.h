@@ -13,12 +13,14 @@
 namespace ringhold {
 
 struct ProcessState {
-  explicit ProcessState(World& world) : turns(world) {}
+  ProcessState(World& world, const Authenticator& local_users) : turns(world), users(local_users, acl_log) {}
 
   ServerStats stats;
   Slowlog slowlog;
   TurnShare turns;
   AuditLog audit;
+  AclLog acl_log;
+  UserDirectory users;
   KeySample key_sample;
   ConfigTable config;
   ClusterReplyCache cluster_replies;

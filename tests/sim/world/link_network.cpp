@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/sha256.h"
 #include "tests/sim/world/link.h"
 #include "tests/sim/world/process.h"
 #include "tests/sim/world/sim_loop.h"
@@ -246,7 +247,8 @@ PeerInfo Link::peer_info_of_listener() const {
 PeerInfo Link::peer_info_of_connector() const {
   const ProcessOptions& from = ends_[0].process->options();
   const Address address{from.host, static_cast<std::uint16_t>(30000 + number_ % 30000)};
-  return PeerInfo{address, protocol_, true, true, from.role, from.name};
+  return PeerInfo{address,   protocol_, true,      true,
+                  from.role, from.name, from.name, "sha256:" + sha256_hex(from.name)};
 }
 
 }  // namespace ringhold::sim

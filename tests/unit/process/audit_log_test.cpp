@@ -65,7 +65,7 @@ TEST_CASE_FIXTURE(AuditFixture, "audit: a loop fills no disk and hides no other 
   CHECK(lines.size() == limits::kAuditLinesMax);
   CHECK(said({"shutdown"}) != "");
   client.role = Role::kClient;
-  audit.record_refusal(command_row(CommandId::kClientKill), client, peer);
+  audit.record_refusal(command_row(CommandId::kClientKill), "which needs the role admin", client, peer);
   CHECK(lines.back() ==
         "audit: refused CLIENT KILL, which needs the role admin; certificate 'ops', role client, from "
         "10.0.0.7:50123");

@@ -60,7 +60,7 @@ struct ProcessFixture {
                                  .client = me,
                                  .process = process,
                                  .config = config,
-                                 .authenticator = authenticator};
+                                 .users = users};
     execute_server_command(context);
     effects = context.effects;
     std::string bytes(out.view());
@@ -103,6 +103,8 @@ struct ProcessFixture {
   Slowlog slowlog;
   ConfigTable config;
   Authenticator authenticator = Authenticator::parse("alice:client:secret").value();
+  AclLog acl_log;
+  UserDirectory users{authenticator, acl_log};
   ClientState me;
   ServerEffects effects;
 };

@@ -10,6 +10,7 @@
 
 #include "common/resp/reply_parser.h"
 #include "common/session/connection_commands.h"
+#include "tests/unit/topology/fake_world.h"
 
 namespace ringhold {
 
@@ -30,7 +31,7 @@ class Connection {
     REQUIRE(found.row->routing == Routing::kConnection);
     ByteBuffer out;
     ReplyWriter reply(out, client.version);
-    ConnectionContext context{*found.row, args, reply, client, authenticator_, identity, now, wall_ms};
+    ConnectionContext context{*found.row, args, reply, client, users_, identity, now, wall_ms, world_};
     execute_connection_command(context);
     client.last_command = found.row;
     bytes = out.view();
@@ -62,6 +63,10 @@ class Connection {
 
  private:
   Authenticator authenticator_;
+  AclLog log_;
+  UserDirectory users_{authenticator_, log_};
+  FakeWorld fake_;
+  World world_ = fake_.world();
 };
 
 // The value under `key` of a map, or of an array of keys and values as RESP2 has it; a null if there is none.

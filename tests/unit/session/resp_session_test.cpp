@@ -128,13 +128,15 @@ struct SessionFixture : SessionOwner {
     stream = made.get();
     session = std::make_unique<Session>(
         1, Address{"127.0.0.1", 9443}, std::move(made),
-        SessionEnvironment{world, authenticator, identity, stats, slowlog, turns, audit, keys, *this});
+        SessionEnvironment{world, users, identity, stats, slowlog, turns, audit, keys, *this});
   }
   void on_session_closed(RespSession& /*session*/) override {}
 
   FakeWorld fake;
   World world = fake.world();
   Authenticator authenticator;
+  AclLog acl_log;
+  UserDirectory users{authenticator, acl_log};
   ServerIdentity identity;
   ServerStats stats;
   Slowlog slowlog;

@@ -1,4 +1,4 @@
-// LeaderClient: sends requests to the leader of another shard. Each one is repeated until it is answered,
+// LeaderClient: sends requests to the leader of a shard. Each one is repeated until it is answered,
 // also to the next leader, so requests must be idempotent.
 //
 //   links to all its replicas ─▶ one of them leads ─▶ asked ─┬─▶ an answer

@@ -1,4 +1,4 @@
-#include "dataserver/migration/leader_client.h"
+#include "cluster/upstream/leader_client.h"
 
 #include <fmt/core.h>
 

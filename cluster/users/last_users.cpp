@@ -1,0 +1,44 @@
+#include "cluster/users/last_users.h"
+
+#include <fmt/core.h>
+
+#include "common/base/bug.h"
+#include "common/base/limits.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+Result<void> LastUsers::read() {
+  if (path_.empty() || !disk_.file_exists(path_) || broken(Bug::kUsersForgottenAtRestart)) return {};
+  const Result<std::string> bytes = disk_.read_file(path_, limits::kTopologyBytesMax);
+  if (!bytes) return bytes.error();
+  Result<Topology> topology = decode_topology(*bytes);
+  if (!topology)
+    return Error{fmt::format("{}: {}; delete this file, it is only a copy", path_, topology.error().message)};
+  known_ = std::make_shared<const Topology>(std::move(*topology));
+  return {};
+}
+
+const std::string& LastUsers::newest(const TopologyPtr& topology) {
+  static const std::string kNone;
+  const auto users = [this]() -> const std::string& { return known_ != nullptr ? known_->users : kNone; };
+  if (topology == nullptr || topology->users == users()) return users();
+  if (known_ == nullptr || known_->cluster != topology->cluster || known_->version < topology->version) {
+    known_ = topology;
+    if (!path_.empty() && !is_saving_) save();
+  }
+  return users();
+}
+
+void LastUsers::save() {
+  is_saving_ = true;
+  saver_.save(path_, encode_topology(*known_), [this, saving = known_](const Result<void>& saved) {
+    is_saving_ = false;
+    if (!saved)
+      log::warn("{}; after a restart, this server has older users until it has caught up",
+                saved.error().message);
+    if (saving != known_) save();
+  });
+}
+
+}  // namespace ringhold

@@ -1,0 +1,209 @@
+#include "cluster/users/user_keeper.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "common/acl/limits.h"
+#include "common/acl/users_file.h"
+#include "common/base/log.h"
+#include "common/base/text.h"
+
+namespace ringhold {
+
+namespace {
+
+// Longer than an election at the authority.
+constexpr std::chrono::seconds kChangePatience{5};
+constexpr const char* kOkReply = "+OK\r\n";
+
+std::string error_reply(std::string_view text) {
+  return fmt::format("-{}\r\n", escape_controls(text));
+}
+
+// ACL SETUSER, DELUSER, REVOKE and UNREVOKE. `words` follow the subcommand.
+Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& users) {
+  if (id == CommandId::kAclSetuser) {
+    if (const Result<void> set = users.set_user(words.front(), words.subspan(1)); !set) return set.error();
+  } else if (id == CommandId::kAclDeluser) {
+    int count = 0;
+    for (const std::string_view name : words) {
+      const Result<bool> was_there = users.delete_user(name);
+      if (!was_there) return was_there.error();
+      count += *was_there ? 1 : 0;
+    }
+    return fmt::format(":{}\r\n", count);
+  } else {
+    const Result<std::string> hash = acl::parse_key_hash(words.front());
+    if (!hash) return Error{"ERR " + hash.error().message};
+    users.revoked.erase(*hash);
+    if (id == CommandId::kAclRevoke) users.revoked.insert(*hash);
+  }
+  return std::string(kOkReply);
+}
+
+}  // namespace
+
+UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options options)
+    : world_(world),
+      topology_(topology),
+      options_(std::move(options)),
+      timer_(world.scheduler.make_timer([this] { proceed(); })) {}
+
+Result<void> UserKeeper::start() {
+  if (Result<void> read = last_users_.read(); !read) return read;
+  if (!options_.file.empty()) {
+    file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
+    if (Result<void> started = file_->start(); !started) return started;
+    adopt(file_->content());
+  }
+  on_topology_changed();
+  return {};
+}
+
+void UserKeeper::on_topology_changed() {
+  const bool is_first = topology_.current() != nullptr && !std::exchange(has_topology_, true);
+  if (const std::string& newest = last_users_.newest(topology_.newest()); newest != cluster_users_) {
+    cluster_users_ = newest;
+    adopt(acl::UserSet::decode(newest), is_first);
+  } else if (is_first) {
+    options_.on_users(users_, /*are_first=*/true);
+  }
+  if (is_first && file_ != nullptr) want_file();
+  if (!changes_.empty()) timer_->start({});
+}
+
+void UserKeeper::adopt(acl::UserSet users, bool are_first) {
+  users_ = std::make_shared<const acl::UserSet>(std::move(users));
+  log::info("users: {} defined, {} certificates revoked", users_->users.size(), users_->revoked.size());
+  if (users_->is_partial)
+    log::warn("users with rules of a later release are refused here: upgrade this process");
+  if (file_ != nullptr) file_->compare_with(*users_);
+  options_.on_users(users_, are_first);
+}
+
+// --- changes ---
+
+void UserKeeper::change(CommandId id, std::vector<std::string> args, Done done) {
+  if (changes_.size() < limits::kUserChangesMax) return enqueue({id, std::move(args), std::move(done)});
+  world_.scheduler.defer(
+      [done = std::move(done)] { done(error_reply("TRYAGAIN too many changes of users wait")); });
+}
+
+void UserKeeper::want_file() {
+  const bool is_queued = changes_.size() > 1 && !changes_.back().id;
+  if (!is_queued) enqueue({});
+}
+
+void UserKeeper::enqueue(Change change) {
+  change.deadline = world_.clock.turn_time() + kChangePatience;
+  changes_.push_back(std::move(change));
+  timer_->start({});
+}
+
+// Only the timer calls it, so no callback of a link is on the stack.
+void UserKeeper::proceed() {
+  if (is_saving_) return;
+  if (changes_.empty()) return publisher_.reset();
+  Change& change = changes_.front();
+  const MonoTime now = world_.clock.turn_time();
+  if (is_asking_ && publisher_->has_asked()) change.may_be_made = true;
+  if (now >= change.deadline) return give_up();
+  timer_->start(change.deadline - now);
+  if (publisher_ != nullptr && publisher_->is_outdated()) {
+    publisher_.reset();
+    is_asking_ = false;
+  }
+  if (!is_asking_) begin(change);
+}
+
+void UserKeeper::begin(Change& change) {
+  // The answer to an earlier attempt was lost.
+  if (!change.sent.empty() && change.sent == cluster_users_) return finish(change.reply);
+  if (file_ == nullptr && (change.id == CommandId::kAclLoad || change.id == CommandId::kAclSave))
+    return finish(
+        error_reply("ERR This instance is not configured to use an ACL file: start it with --acl-file"));
+  const bool is_local = !has_topology_ && cluster_users_.empty() && (!change.id || options_.is_standalone());
+  if (!has_topology_ && !is_local) return;
+  if (users_->is_partial)
+    return finish(
+        error_reply("ERR some users have rules of a later release: upgrade this process, or use another"));
+  if (change.id == CommandId::kAclSave) return save();
+
+  acl::UserSet next = *users_;
+  ++next.change;
+  const Result<std::string> reply = edit(change, next);
+  if (!reply) return finish(error_reply(reply.error().message));
+  if (reply->empty()) return finish(kOkReply);
+  if (const Result<void> good = next.check(); !good) {
+    if (!change.id) file_->report(good.error().message);
+    return finish(error_reply("ERR " + good.error().message));
+  }
+  change.reply = *reply;
+  if (is_local) {
+    adopt(std::move(next));
+    return finish(change.reply);
+  }
+  change.sent = next.encode();
+  is_asking_ = true;
+  if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);
+  publisher_->publish(cluster_users_, change.sent, [this](bool is_made) {
+    is_asking_ = false;
+    changes_.front().may_be_made = true;
+    is_made ? finish(changes_.front().reply) : timer_->start(std::chrono::milliseconds(1));
+  });
+}
+
+Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
+  if (change.id && change.id != CommandId::kAclLoad) {
+    const std::vector<std::string_view> words(change.args.begin() + 2, change.args.end());
+    return apply_command(*change.id, words, next);
+  }
+  const bool is_chosen = change.id.has_value();
+  Result<void> good = is_chosen ? file_->read() : Result<void>();
+  if (good) good = file_->judge(*users_, is_chosen);
+  if (!good) return Error{"ERR " + good.error().message};
+  acl::replace_by_file(next, file_->content());
+  const bool is_unpublished = has_topology_ && cluster_users_.empty() && !next.empty();
+  const bool is_news = is_unpublished || next.revision != users_->revision || users_->has_edits() ||
+                       !acl::describe_difference(next, *users_).empty();
+  return std::string(is_news || is_chosen ? kOkReply : "");
+}
+
+// Then the file counts as saved by a person: it has the changes of commands now, and later edits may undo
+// them.
+void UserKeeper::save() {
+  is_saving_ = true;
+  file_->save(*users_, [this](const Result<void>& saved) {
+    is_saving_ = false;
+    if (!saved) return finish(error_reply("ERR " + saved.error().message));
+    changes_.front().id.reset();
+    timer_->start({});
+  });
+}
+
+void UserKeeper::give_up() {
+  const Change& change = changes_.front();
+  const std::string why = is_asking_      ? publisher_->why_unanswered()
+                          : has_topology_ ? "other changes of users came first"
+                                          : "no topology is known yet";
+  publisher_.reset();
+  is_asking_ = false;
+  if (!change.id) {
+    file_->report(why + "; trying again");
+    want_file();
+  }
+  finish(error_reply(change.may_be_made
+                         ? fmt::format("UNCERTAIN {}; whether the command took effect is unknown", why)
+                         : fmt::format("CLUSTERDOWN {}; the command was not executed", why)));
+}
+
+void UserKeeper::finish(const std::string& reply) {
+  if (Done done = std::move(changes_.front().done))
+    world_.scheduler.defer(guard_.wrap([done = std::move(done), reply] { done(reply); }));
+  changes_.pop_front();
+  // The links stay for a while, since scripts make many changes in a row.
+  timer_->start(changes_.empty() ? kChangePatience : std::chrono::seconds(0));
+}
+
+}  // namespace ringhold

@@ -1,0 +1,87 @@
+// UserKeeper: knows the users that are in force in a process, and carries out changes of them: commands, and
+// edits of --acl-file. In a cluster the authority decides each change; a standalone server makes it itself.
+//
+// One per process: on the proxy's control loop, or on the data server's loop. The rules are in
+// common/acl/README.md.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/users/last_users.h"
+#include "cluster/users/users_file_keeper.h"
+#include "cluster/users/users_publisher.h"
+
+namespace ringhold {
+
+class UserKeeper {
+ public:
+  struct Options {
+    std::string file;        // --acl-file; empty: none
+    std::string last_users;  // see LastUsers
+    // Asked while there is no topology: whether none is expected either.
+    std::function<bool()> is_standalone;
+    // Gets the users that are in force from now on. `are_first`: they come with the first topology.
+    std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
+  };
+  UserKeeper(const World& world, TopologyHolder& topology, Options options);
+
+  // Errors: a file cannot be read.
+  Result<void> start();
+  void on_topology_changed();
+
+  // Executes a command of which changes_users() holds. `done` gets the reply, after on_users and never at
+  // once.
+  using Done = std::function<void(const std::string& reply)>;
+  void change(CommandId id, std::vector<std::string> args, Done done);
+
+  // The users for a cluster that this process founds.
+  std::string first_users() const { return users_->empty() ? "" : users_->encode(); }
+  // For `ringhold status`; empty if all is well.
+  std::string warning() const { return file_ != nullptr ? file_->warning() : ""; }
+
+ private:
+  struct Change {
+    std::optional<CommandId> id;  // none: the file was saved
+    std::vector<std::string> args;
+    Done done;
+    MonoTime deadline{};
+    std::string sent = {};   // the users that the authority was last asked for
+    std::string reply = {};  // if it makes them
+    bool may_be_made = false;
+  };
+
+  void adopt(acl::UserSet users, bool are_first = false);
+  void enqueue(Change change);
+  void want_file();
+  void proceed();
+  void begin(Change& change);
+  // Changes `next`, and returns the reply; an empty one if there is nothing to change.
+  Result<std::string> edit(const Change& change, acl::UserSet& next);
+  void save();
+  void give_up();
+  void finish(const std::string& reply);
+
+  World world_;
+  TopologyHolder& topology_;
+  Options options_;
+  LastUsers last_users_{world_.disk, options_.last_users};
+  std::unique_ptr<UsersFileKeeper> file_;
+  std::unique_ptr<UsersPublisher> publisher_;  // null while idle
+  std::unique_ptr<Timer> timer_;
+  // While the cluster has none, the process keeps those of its file, or those that it had when it stood
+  // alone.
+  acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
+  std::string cluster_users_;   // encoded
+  std::deque<Change> changes_;  // the first one is under way
+  bool has_topology_ = false;
+  bool is_asking_ = false;
+  bool is_saving_ = false;
+  Guard guard_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,85 @@
+#include "cluster/users/users_file_keeper.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "common/acl/limits.h"
+#include "common/acl/users_file.h"
+#include "common/base/log.h"
+
+namespace ringhold {
+
+UsersFileKeeper::UsersFileKeeper(const World& world, std::string path, std::function<void()> on_saved)
+    : world_(world),
+      path_(std::move(path)),
+      on_saved_(std::move(on_saved)),
+      debounce_(world.scheduler.make_timer([this] { on_quiet(); })) {}
+
+Result<void> UsersFileKeeper::start() {
+  // Watched first, so that no change falls between the two.
+  auto watch = world_.disk.watch_file(path_, [this] { debounce_->start(limits::kFileDebounce); });
+  if (const Result<void> first = read(); !first) return Error{"--acl-file: " + first.error().message};
+  if (!watch) return Error{"--acl-file: " + watch.error().message};
+  watch_ = std::move(*watch);
+  basis_ = content_;
+  return {};
+}
+
+Result<void> UsersFileKeeper::read() {
+  stamp_ = world_.disk.file_stamp(path_);
+  const Result<std::string> bytes = world_.disk.read_file(path_, limits::kUsersFileBytesMax);
+  Result<acl::UserSet> parsed = bytes ? acl::parse_users_file(*bytes) : bytes.error();
+  if (!parsed) {
+    mistake_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
+    return Error{mistake_};
+  }
+  form_ = read_text(*bytes)->form;
+  content_ = std::move(*parsed);
+  mistake_.clear();
+  refusal_.clear();
+  return {};
+}
+
+void UsersFileKeeper::on_quiet() {
+  if (world_.disk.file_stamp(path_) == stamp_) return;
+  read() ? on_saved_() : log::error("{}", warning());
+}
+
+Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_chosen) {
+  compare_with(running);
+  const std::string why = acl::why_file_refused(running, content_, is_chosen ? nullptr : &basis_);
+  if (why.empty()) return {};
+  report(why);
+  return Error{refusal_};
+}
+
+void UsersFileKeeper::compare_with(const acl::UserSet& running) {
+  difference_ = acl::describe_difference(running, content_);
+  if (!difference_.empty()) return;
+  basis_ = content_;
+  refusal_.clear();
+}
+
+void UsersFileKeeper::report(const std::string& why) {
+  const std::string refusal = fmt::format("{} is not applied: {}", path_, why);
+  if (std::exchange(refusal_, refusal) != refusal) log::error("{}", refusal_);
+}
+
+std::string UsersFileKeeper::warning() const {
+  if (!mistake_.empty()) return mistake_ + "; the running users are unchanged";
+  if (!refusal_.empty() || difference_.empty()) return refusal_;
+  return fmt::format("{} differs from the running users in {}; ACL SAVE writes it", path_, difference_);
+}
+
+// A revision names one content.
+void UsersFileKeeper::save(const acl::UserSet& running, const DiskDone& done) {
+  const std::uint64_t revision =
+      content_.revision == 0 ? 0 : running.revision + (running.has_edits() ? 1 : 0);
+  saver_.replace(
+      path_, write_text(acl::format_users_file(running, revision), form_),
+      [this, stamp = world_.disk.file_stamp(path_)] { return world_.disk.file_stamp(path_) == stamp; },
+      [this, done](const Result<void>& saved) { done(saved ? read() : saved); });
+}
+
+}  // namespace ringhold

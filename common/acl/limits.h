@@ -1,0 +1,21 @@
+// Limits of users and their rules.
+#pragma once
+
+#include "common/base/limits.h"
+
+namespace ringhold::limits {
+
+// Each command of a user may be compared with all its patterns and selectors.
+inline constexpr std::size_t kAclPatternsMax = 4096;  // of each kind, in one selector
+inline constexpr std::size_t kAclSelectorsMax = 256;
+inline constexpr std::size_t kUserNameBytesMax = 256;
+// The file may have comments, and be UTF-16.
+inline constexpr std::size_t kUsersFileBytesMax = 8 * kUsersBytesMax;
+// Deleted users that a file must not bring back. Tools that make a user for each job delete them for ever.
+inline constexpr std::size_t kDeletedUsersMax = 256;
+// Changes that wait at one process for the authority.
+inline constexpr std::size_t kUserChangesMax = 1024;
+inline constexpr std::size_t kAclLogEntriesMax = 10'000;
+inline constexpr std::size_t kAclLogTextBytesMax = 1024;  // of a key or a name in an entry
+
+}  // namespace ringhold::limits

@@ -1,0 +1,221 @@
+#include "common/acl/selector.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/acl/limits.h"
+#include "common/base/text.h"
+
+namespace ringhold::acl {
+
+namespace {
+
+using Reason = Denial::Reason;
+
+Error pattern_after_all(std::string_view kind, std::string_view list) {
+  return {fmt::format(
+      "Adding a pattern after the * pattern (or the 'all{0}' flag) is not valid and does not have "
+      "any effect. Try 'reset{0}' to start with an empty list of {1}",
+      kind, list)};
+}
+
+void append_word(std::string& text, std::string_view word) {
+  if (!text.empty() && !word.empty()) text += ' ';
+  text += word;
+}
+
+}  // namespace
+
+// --- rules ---
+
+Result<void> Selector::apply(std::string_view rule) {
+  const auto is = [rule](std::string_view word) { return equals_ignore_case(rule, word); };
+  if (rule.empty() || rule.find_first_of(kBlanks) != std::string_view::npos) return Error{kRuleSyntaxError};
+  if (is("allkeys") || is("~*") || is("resetkeys")) {
+    has_all_keys_ = !is("resetkeys");
+    keys_.clear();
+  } else if (is("allchannels") || is("&*") || is("resetchannels")) {
+    has_all_channels_ = !is("resetchannels");
+    channels_.clear();
+  } else if (is("alldbs") || is("resetdbs")) {
+    is("alldbs") ? databases_.set() : databases_.reset();
+  } else if (is("allcommands") || is("nocommands")) {
+    return commands_.apply(is("allcommands") ? "+@all" : "-@all");
+  } else if (rule.front() == '+' || rule.front() == '-') {
+    return commands_.apply(rule);
+  } else if (rule.front() == '~' || rule.front() == '%') {
+    return add_keys(rule);
+  } else if (rule.front() == '&') {
+    if (has_all_channels_) return pattern_after_all("channels", "channels");
+    return add_pattern(channels_, rule.substr(1), kBothRights);
+  } else if (equals_ignore_case(rule.substr(0, 3), "db=")) {
+    return set_databases(rule.substr(3));
+  } else {
+    return Error{kRuleSyntaxError};
+  }
+  return {};
+}
+
+// ~PATTERN, %R~PATTERN, %W~PATTERN or %RW~PATTERN.
+Result<void> Selector::add_keys(std::string_view rule) {
+  if (has_all_keys_) return pattern_after_all("keys", "patterns");
+  const std::size_t tilde = std::min(rule.find('~'), rule.size());
+  const std::string head = to_upper(rule.substr(0, tilde));
+  const bool has_both = head.empty() || head == "%RW" || head == "%WR";
+  if (!has_both && head != "%R" && head != "%W") return Error{kRuleSyntaxError};
+  const unsigned rights = has_both ? kBothRights : head == "%R" ? kReadRight : kWriteRight;
+  return add_pattern(keys_, rule.substr(std::min(tilde + 1, rule.size())), rights);
+}
+
+Result<void> Selector::add_pattern(std::vector<Pattern>& patterns, std::string_view text, unsigned rights) {
+  for (Pattern& known : patterns) {
+    if (known.text != text) continue;
+    known.rights |= rights;
+    return {};
+  }
+  if (patterns.size() >= limits::kAclPatternsMax)
+    return Error{fmt::format("A selector has at most {} patterns of a kind", limits::kAclPatternsMax)};
+  Result<Glob> glob = Glob::parse(text);
+  if (!glob) return Error{"The pattern is too long"};
+  patterns.push_back({std::string(text), std::move(*glob), rights});
+  return {};
+}
+
+Result<void> Selector::set_databases(std::string_view list) {
+  databases_.reset();
+  for (std::size_t at = 0; at <= list.size();) {
+    const std::size_t end = std::min(list.find(',', at), list.size());
+    const auto number = parse_uint64(list.substr(at, end - at));
+    if (!number) return Error{kRuleSyntaxError};
+    if (*number >= databases_.size()) return Error{"The provided database ID is out of range"};
+    databases_.set(*number);
+    at = end + 1;
+  }
+  return {};
+}
+
+// --- checks ---
+
+Denial Selector::check(const Request& request, CommandId checked_as) const {
+  const CommandRow& row = request.row;
+  if (!databases_.all() && !allows_databases_of(request)) return {Reason::kDatabase, 0, row.name};
+  if (!commands_.allows(checked_as) &&
+      !(request.args.size() > 1 && commands_.allows_with(row.id, request.args[1])))
+    return {Reason::kCommand, 0, command_row(checked_as).name};
+  if (row.group == CommandGroup::kPubsub) return check_channels(request);
+  return has_all_keys_ ? Denial() : check_keys(request);
+}
+
+// Precondition: some database is not allowed.
+bool Selector::allows_databases_of(const Request& request) const {
+  const CommandRow& row = request.row;
+  if (row.id == CommandId::kFlushall || row.routing == Routing::kShard) return false;
+  if (row.id == CommandId::kSelect) return allows_database(parse_int64(request.args[1]).value_or(-1));
+  if (row.id == CommandId::kClusterGetkeysinslot || row.id == CommandId::kClusterCountkeysinslot)
+    return allows_database(0);
+  const bool is_shared =
+      row.group == CommandGroup::kPubsub || (row.group == CommandGroup::kScripting && !is_script(row));
+  return !row.is_for_shards() || is_shared || allows_database(request.database);
+}
+
+bool Selector::allows_database(std::int64_t number) const {
+  return number >= 0 && number < kSelectableDatabases && databases_[static_cast<std::size_t>(number)];
+}
+
+Denial Selector::check_keys(const Request& request) const {
+  const auto& [row, args, database] = request;
+  // Backups and restores carry any key.
+  if (row.routing == Routing::kShard) return {Reason::kKey, 0, "*"};
+  thread_local std::vector<std::uint32_t> positions;
+  if (!key_positions(row, args, positions)) return {Reason::kArguments, 0, row.name};
+  for (std::size_t i = 0; i < positions.size(); ++i) {
+    const std::string_view key = args[positions[i]];
+    if (!allows_key(key, flags_of_key(row, args, i))) return {Reason::kKey, positions[i], key};
+  }
+  return row.keys.patterns ? check_sort(args) : Denial();
+}
+
+bool Selector::allows_key(std::string_view key, std::uint16_t flags) const {
+  unsigned needed = 0;
+  if ((flags & kKeyAccess) != 0) needed |= kReadRight;
+  if ((flags & (kKeyInsert | kKeyUpdate | kKeyDelete)) != 0) needed |= kWriteRight;
+  return has_all_keys_ || std::any_of(keys_.begin(), keys_.end(), [key, needed](const Pattern& pattern) {
+           return (pattern.rights & needed) == needed && pattern.glob.matches(key);
+         });
+}
+
+// The patterns of SORT lead to keys that nobody knows beforehand.
+Denial Selector::check_sort(Words args) const {
+  const auto reads_all = [](const Pattern& one) { return one.text == "*" && (one.rights & kReadRight) != 0; };
+  if (std::any_of(keys_.begin(), keys_.end(), reads_all)) return {};
+  for (std::size_t i = 2; i + 1 < args.size(); ++i) {
+    if (args[i + 1].find('*') == std::string_view::npos) continue;
+    for (const std::string_view option : {"BY", "GET"}) {
+      if (equals_ignore_case(args[i], option)) return {Reason::kSortPattern, 0, option};
+    }
+  }
+  return {};
+}
+
+Denial Selector::check_channels(const Request& request) const {
+  const auto& [row, args, database] = request;
+  const bool is_pattern = row.id == CommandId::kPsubscribe;
+  const bool subscribes = is_pattern || row.id == CommandId::kSubscribe || row.id == CommandId::kSsubscribe;
+  const std::size_t end = subscribes ? args.size() : is_message(row) ? 2 : 0;
+  for (std::uint32_t at = 1; at < end; ++at) {
+    if (!allows_channel(args[at], is_pattern)) return {Reason::kChannel, at, args[at]};
+  }
+  return {};
+}
+
+bool Selector::allows_channel(std::string_view name, bool is_pattern) const {
+  return has_all_channels_ || std::any_of(channels_.begin(), channels_.end(), [=](const Pattern& pattern) {
+           return is_pattern ? pattern.text == name : pattern.glob.matches(name);
+         });
+}
+
+bool Selector::allows_everything() const {
+  return commands_.allows_all() && has_all_keys_ && has_all_channels_ && databases_.all();
+}
+
+// --- texts ---
+
+std::string Selector::keys_text() const {
+  std::string text = has_all_keys_ ? "~*" : "";
+  for (const Pattern& one : keys_) {
+    // No other pattern may follow ~*.
+    const char* both = one.text == "*" ? "%RW~" : "~";
+    append_word(text, (one.rights == kBothRights  ? both
+                       : one.rights == kReadRight ? "%R~"
+                                                  : "%W~") +
+                          one.text);
+  }
+  return text;
+}
+
+std::string Selector::channels_text() const {
+  std::string text = has_all_channels_ ? "&*" : "";
+  for (const Pattern& one : channels_) append_word(text, "&" + one.text);
+  return text;
+}
+
+std::string Selector::databases_text() const {
+  if (databases_.all()) return {};
+  std::string text;
+  for (std::size_t number = 0; number < databases_.size(); ++number) {
+    if (databases_[number]) text += fmt::format("{}{}", text.empty() ? "db=" : ",", number);
+  }
+  return text.empty() ? "resetdbs" : text;
+}
+
+std::string Selector::text() const {
+  std::string text = keys_text();
+  if (!has_all_channels_) append_word(text, "resetchannels");
+  for (const std::string& part : {channels_text(), databases_text(), commands_text()})
+    append_word(text, part);
+  return text;
+}
+
+}  // namespace ringhold::acl

@@ -1,0 +1,132 @@
+#include "common/acl/user_set.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/acl/limits.h"
+#include "common/base/text.h"
+
+namespace ringhold::acl {
+
+namespace {
+
+const UserSet::Entry& open_default() {
+  static const UserSet::Entry kEntry{
+      std::make_shared<const User>(*User::from_caller_text("default on nopass ~* &* +@all"))};
+  return kEntry;
+}
+
+// "CREATED EDITED user NAME RULE...". False if it is not understood.
+bool decode_user(Words words, UserSet& set) {
+  if (words.size() < 4 || words[2] != "user") return false;
+  const std::string name(words[3]);
+  User user(name);
+  const bool is_understood = !user.apply(words.subspan(4));
+  set.users[name] = {std::make_shared<const User>(is_understood ? std::move(user) : User(name)),
+                     parse_uint64(words[0]).value_or(0), words[1] == "1"};
+  return is_understood;
+}
+
+}  // namespace
+
+Result<void> check_user_name(std::string_view name) {
+  if (name.find_first_of(kBlanks) != std::string_view::npos)
+    return Error{"Usernames can't contain spaces or null characters"};
+  if (name.empty() || name.size() > limits::kUserNameBytesMax)
+    return Error{fmt::format("Usernames have 1 to {} bytes", limits::kUserNameBytesMax)};
+  return {};
+}
+
+Result<std::string> parse_key_hash(std::string_view text) {
+  constexpr std::string_view kPrefix = "sha256:";
+  std::string hash = to_lower(text);
+  if (hash.starts_with(kPrefix) && is_sha256(hash.substr(kPrefix.size()))) return hash;
+  return Error{
+      "expected sha256: and 64 hex digits, the hash of a public key; `ringhold revoke FILE` computes it"};
+}
+
+std::string_view take_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find('\n'));
+  text.remove_prefix(std::min(text.size(), line.size() + 1));
+  return line;
+}
+
+bool UserSet::has_edits() const {
+  return !deleted.empty() ||
+         std::any_of(users.begin(), users.end(), [](const auto& one) { return one.second.is_edited; });
+}
+
+const UserSet::Entry* UserSet::find(std::string_view name) const {
+  if (const auto found = users.find(name); found != users.end()) return &found->second;
+  return name == kDefaultUser ? &open_default() : nullptr;
+}
+
+Result<void> UserSet::set_user(std::string_view name, Words rules) {
+  if (const Result<void> good = check_user_name(name); !good) return Error{"ERR " + good.error().message};
+  const Entry* before = find(name);
+  User user = before != nullptr ? *before->user : User(std::string(name));
+  if (const std::optional<RuleError> error = user.apply(rules)) {
+    const std::string rule = printable(error->rule, limits::kAclLogTextBytesMax);
+    return Error{error->cause.empty()
+                     ? fmt::format("ERR Unmatched parenthesis in acl selector starting at '{}'.", rule)
+                     : fmt::format("ERR Error in ACL SETUSER modifier '{}': {}", rule, error->cause)};
+  }
+  const std::uint64_t created = before != nullptr ? before->created : change;
+  users[std::string(name)] = {std::make_shared<const User>(std::move(user)), created, /*is_edited=*/true};
+  std::erase(deleted, name);
+  return {};
+}
+
+Result<bool> UserSet::delete_user(std::string_view name) {
+  if (name == kDefaultUser) return Error{"ERR The 'default' user cannot be removed"};
+  if (users.erase(std::string(name)) == 0) return false;
+  if (deleted.size() >= limits::kDeletedUsersMax) deleted.erase(deleted.begin());
+  deleted.emplace_back(name);
+  return true;
+}
+
+Result<void> UserSet::check() const {
+  const User& fallback = *find(kDefaultUser)->user;
+  for (const auto& [name, entry] : users) {
+    if (!entry.user->logs_in_by_certificate() || !fallback.is_on() || !fallback.needs_no_password()) continue;
+    return Error{
+        fmt::format("user '{}' has the rule cert, but every certificate may log in as 'default': turn that "
+                    "user off, or give it a password",
+                    printable(name))};
+  }
+  if (encode().size() <= limits::kUsersBytesMax) return {};
+  return Error{fmt::format("all users and revocations together are limited to {} KB",
+                           limits::kUsersBytesMax / limits::kKiB)};
+}
+
+std::string UserSet::encode() const {
+  if (change == 0) return {};
+  std::string text = fmt::format("change {}\nrevision {}\n", change, revision);
+  for (const auto& [name, entry] : users)
+    text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text());
+  for (const std::string& name : deleted) text += fmt::format("deleted {}\n", name);
+  for (const std::string& hash : revoked) text += fmt::format("revoke {}\n", hash);
+  return text;
+}
+
+UserSet UserSet::decode(std::string_view text) {
+  UserSet set;
+  while (!text.empty()) {
+    const std::vector<std::string_view> words = words_of(take_line(text));
+    const std::string_view kind = words.size() == 2 ? words[0] : "";
+    if (kind == "change" || kind == "revision") {
+      (kind == "change" ? set.change : set.revision) = parse_uint64(words[1]).value_or(0);
+    } else if (kind == "deleted") {
+      set.deleted.emplace_back(words[1]);
+    } else if (kind == "revoke") {
+      set.revoked.emplace(words[1]);
+    } else if (!decode_user(words, set)) {
+      set.is_partial = true;
+    }
+  }
+  return set;
+}
+
+}  // namespace ringhold::acl

@@ -1,0 +1,182 @@
+#include "common/acl/users_file.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/text.h"
+#include "common/base/text_file.h"
+
+namespace ringhold::acl {
+
+namespace {
+
+// A word that is no rule may be the rest of a password with a blank.
+std::string describe_mistake(const RuleError& error, Words rules) {
+  const bool follows_password = error.index > 0 && rules[error.index - 1].find_first_of("><") == 0;
+  const bool may_be_secret = error.rule.find_first_of("><#!") != std::string::npos ||
+                             (error.rule.find_first_of("+-~%&(") != 0 && follows_password);
+  const std::string rule =
+      may_be_secret ? fmt::format("rule {}", error.index + 1) : "'" + printable(error.rule) + "'";
+  if (error.rule == "#") return "a comment needs a line of its own";
+  return fmt::format("{}: {}", rule,
+                     error.cause.empty() ? "the selector has no closing parenthesis" : error.cause);
+}
+
+Result<void> parse_user(Words words, UserSet& set) {
+  if (Result<void> good = check_user_name(words[1]); !good) return good;
+  User user{std::string(words[1])};
+  if (const auto error = user.apply(words.subspan(2)))
+    return Error{describe_mistake(*error, words.subspan(2))};
+  if (set.users.emplace(words[1], UserSet::Entry{std::make_shared<const User>(std::move(user))}).second)
+    return {};
+  return Error{fmt::format("Duplicate user '{}'", printable(words[1]))};
+}
+
+// "# revision 12" is a comment to Redis.
+Result<void> parse_comment(std::string_view text, UserSet& set) {
+  const std::vector<std::string_view> words = words_of(text);
+  if (words.size() != 2 ||
+      !(equals_ignore_case(words[0], "revision") || equals_ignore_case(words[0], "revision:")))
+    return {};
+  const auto number = parse_int64(words[1]);
+  if (!number || *number < 1) return Error{"the revision must be a whole number from 1 on"};
+  if (set.revision != 0) return Error{"the file has a revision already"};
+  set.revision = static_cast<std::uint64_t>(*number);
+  return {};
+}
+
+// Such a blank would join two rules, and the second one would silently not count.
+Result<void> check_blanks(std::string_view line) {
+  for (const std::string_view blank : {"\u00A0", "\u200B", "\u202F", "\u3000"}) {
+    if (line.find(blank) != std::string_view::npos)
+      return Error{"it has a non-breaking, wide or invisible space; type a plain one"};
+  }
+  return {};
+}
+
+Result<void> parse_users_line(std::string_view line, UserSet& set) {
+  const std::vector<std::string_view> words = words_of(line);
+  if (words.empty()) return {};
+  if (words[0].starts_with('#')) return parse_comment(line.substr(line.find('#') + 1), set);
+  if (!check_utf8(line))
+    return Error{"it is not UTF-8, and its code page is unknown; save the file as UTF-8"};
+  if (Result<void> plain = check_blanks(line); !plain) return plain;
+  if (words.size() >= 2 && equals_ignore_case(words[0], "user")) return parse_user(words, set);
+  if (words.size() != 2 || !equals_ignore_case(words[0], "revoke"))
+    return Error{"write `user NAME RULE...`, `revoke sha256:HASH` or a comment, without quotation marks"};
+  Result<std::string> hash = parse_key_hash(words[1]);
+  if (!hash) return hash.error();
+  set.revoked.insert(std::move(*hash));
+  return {};
+}
+
+bool agree_on(const UserSet& a, const UserSet& b, std::string_view name) {
+  const auto in_a = a.users.find(name);
+  const auto in_b = b.users.find(name);
+  if (in_a == a.users.end() || in_b == b.users.end()) return in_a == a.users.end() && in_b == b.users.end();
+  return in_a->second.user->text() == in_b->second.user->text();
+}
+
+std::set<std::string> differing_users(const UserSet& a, const UserSet& b) {
+  std::set<std::string> names;
+  for (const UserSet* set : {&a, &b}) {
+    for (const auto& [name, entry] : set->users) {
+      if (!agree_on(a, b, name)) names.insert(name);
+    }
+  }
+  return names;
+}
+
+std::string name_users(const std::set<std::string>& names) {
+  constexpr std::size_t kNamed = 5;
+  std::string text;
+  std::size_t count = 0;
+  for (const std::string& name : names) {
+    if (count++ == kNamed) return fmt::format("{} and {} more", text, names.size() - kNamed);
+    text += fmt::format("{}user '{}'", text.empty() ? "" : ", ", printable(name));
+  }
+  return text;
+}
+
+bool is_changed_by_command(const UserSet& running, const std::string& name) {
+  const auto found = running.users.find(name);
+  return found != running.users.end() ? found->second.is_edited
+                                      : std::count(running.deleted.begin(), running.deleted.end(), name) > 0;
+}
+
+}  // namespace
+
+Result<UserSet> parse_users_file(std::string_view bytes) {
+  const Result<TextFile> file = read_text(bytes);
+  if (!file) return file.error();
+  UserSet set{.change = 1};
+  std::string_view text = file->text;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    if (const Result<void> parsed = parse_users_line(take_line(text), set); !parsed)
+      return error_at(number, "{}", parsed.error().message);
+  }
+  if (const Result<void> good = set.check(); !good) return good.error();
+  return set;
+}
+
+std::string format_users_file(const UserSet& set, std::uint64_t revision) {
+  std::string text = revision == 0 ? "" : fmt::format("# revision {}\n", revision);
+  for (const auto& [name, entry] : set.users) text += entry.user->text() + "\n";
+  for (const std::string& hash : set.revoked) text += fmt::format("revoke {}\n", hash);
+  return text;
+}
+
+std::string describe_difference(const UserSet& a, const UserSet& b) {
+  std::string text = name_users(differing_users(a, b));
+  if (a.revoked != b.revoked) text += text.empty() ? "revocations" : ", revocations";
+  return text;
+}
+
+std::string why_file_refused(const UserSet& running, const UserSet& file, const UserSet* basis) {
+  const std::string difference = describe_difference(running, file);
+  if (difference.empty() || broken(Bug::kOldFileApplied)) return {};
+  for (const std::string& hash : running.revoked) {
+    if (!file.revoked.contains(hash))
+      return fmt::format("it would undo a revocation: add the line `revoke {}`, or use ACL UNREVOKE", hash);
+  }
+  if (file.revision != 0 && file.revision < running.revision) {
+    return fmt::format("it has revision {}, but the cluster runs revision {}, which differs in {}",
+                       file.revision, running.revision, difference);
+  }
+  if (basis == nullptr) return {};
+  const bool is_higher = file.revision > running.revision;
+  std::set<std::string> undone = differing_users(running, file);
+  std::erase_if(undone, [&](const std::string& name) {
+    return !is_changed_by_command(running, name) && (is_higher || agree_on(running, *basis, name));
+  });
+  if (!undone.empty()) {
+    return fmt::format(
+        "it would undo what was changed elsewhere in {}; ACL SAVE writes the running users into it, "
+        "ACL LOAD applies it all the same",
+        name_users(undone));
+  }
+  if (file.revision != 0 && !is_higher)
+    return fmt::format("it changes {}, but not its revision: give it revision {}", difference,
+                       running.revision + 1);
+  // An empty or truncated file must not open the cluster.
+  if (running.users.contains(kDefaultUser) && !file.users.contains(kDefaultUser))
+    return "it has no line for the user 'default', which could then do everything; add one";
+  return {};
+}
+
+void replace_by_file(UserSet& next, const UserSet& file) {
+  auto users = file.users;
+  for (auto& [name, entry] : users) {
+    const UserSet::Entry* before = next.find(name);
+    entry.created = before != nullptr ? before->created : next.change;
+  }
+  next.users = std::move(users);
+  next.deleted.clear();
+  next.revoked = file.revoked;
+  next.revision = std::max(next.revision, file.revision);
+}
+
+}  // namespace ringhold::acl

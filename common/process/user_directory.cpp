@@ -1,0 +1,97 @@
+#include "common/process/user_directory.h"
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+
+namespace ringhold {
+
+namespace {
+
+using UserEntry = acl::UserSet::Entry;
+
+void set_unrestricted(ClientState& client, Login login, std::string_view name, Role role) {
+  client.login = login;
+  client.user = name;
+  client.role = role;
+  client.rules = nullptr;
+}
+
+void set_user(ClientState& client, Login login, const UserEntry& entry) {
+  const acl::User& user = *entry.user;
+  set_unrestricted(client, login, user.name(),
+                   std::max(client.certificate_role, user.is_admin() ? Role::kAdmin : Role::kClient));
+  client.user_created = entry.created;
+  if (!user.is_unrestricted()) client.rules = entry.user;
+}
+
+}  // namespace
+
+bool UserDirectory::has_no_default_password() const {
+  if (!users_->users.contains(acl::kDefaultUser)) return !local_users_.has_passwords();
+  return users_->find(acl::kDefaultUser)->user->needs_no_password();
+}
+
+const UserEntry* UserDirectory::user_of_certificate(const ClientState& client) const {
+  if (client.certificate_role == Role::kNone || client.certificate_role == Role::kNode) return nullptr;
+  const UserEntry* entry = users_->find(client.certificate_name);
+  return entry != nullptr && entry->user->logs_in_by_certificate() ? entry : nullptr;
+}
+
+void UserDirectory::log_in(ClientState& client) const {
+  set_unrestricted(client, Login::kRole, acl::kDefaultUser, Role::kNone);
+  if (client.certificate_role == Role::kNone || is_revoked(client)) return;
+  const UserEntry& fallback = *users_->find(acl::kDefaultUser);
+  if (const UserEntry* named = user_of_certificate(client)) {
+    if (named->user->is_on()) set_user(client, Login::kCertificate, *named);
+  } else if (client.certificate_role >= Role::kAdmin) {
+    client.role = client.certificate_role;
+  } else if (fallback.user->is_on() && fallback.user->needs_no_password()) {
+    set_user(client, Login::kDefault, fallback);
+  }
+}
+
+bool UserDirectory::log_in(ClientState& client, std::string_view name, std::string_view password) const {
+  if (is_revoked(client)) return false;
+  const bool has_certificate = client.certificate_role != Role::kNone;
+  if (const auto found = users_->users.find(name); found != users_->users.end()) {
+    const acl::User& user = *found->second.user;
+    if (!(user.has_password(password) || (user.needs_no_password() && has_certificate)) || !user.is_on())
+      return false;
+    set_user(client, Login::kPassword, found->second);
+    return true;
+  }
+  // Where there are no passwords, the default user has any, as in Redis: many clients have one left over in
+  // their settings.
+  if (name == acl::kDefaultUser && has_certificate && !local_users_.has_passwords()) {
+    log_in(client);
+    return true;
+  }
+  const std::optional<Role> role = local_users_.check(name, password);
+  if (role) set_unrestricted(client, Login::kLocal, name, *role);
+  return role.has_value();
+}
+
+bool UserDirectory::renew(ClientState& client, bool are_first) const {
+  if (client.login == Login::kHealthPort) return true;
+  const bool is_implicit = client.login == Login::kDefault || client.login == Login::kCertificate;
+  const bool is_named_now = client.login == Login::kDefault && user_of_certificate(client) != nullptr;
+  if (client.login == Login::kRole || is_named_now || (are_first && is_implicit)) {
+    log_in(client);
+    return !is_revoked(client);
+  }
+  const UserEntry* entry =
+      client.login == Login::kCertificate ? user_of_certificate(client) : users_->find(client.user);
+  if (entry == nullptr && broken(Bug::kDeletedUserStays)) return true;
+  const bool is_same = client.login == Login::kLocal
+                           ? !users_->users.contains(client.user)
+                           : entry != nullptr && entry->created == client.user_created;
+  if (!is_same || is_revoked(client)) {
+    client.role = Role::kNone;
+    return false;
+  }
+  if (client.login != Login::kLocal) set_user(client, client.login, *entry);
+  return true;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,61 @@
+// UserDirectory: the users that one loop admits clients by, and how a client becomes one of them. The rules
+// are in common/acl/README.md.
+#pragma once
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "common/acl/user_set.h"
+#include "common/process/acl_log.h"
+#include "common/process/authenticator.h"
+#include "common/process/client_state.h"
+
+namespace ringhold {
+
+class UserDirectory {
+ public:
+  // Both outlive it.
+  UserDirectory(const Authenticator& local_users, AclLog& log) : local_users_(local_users), log_(log) {}
+
+  // Those of --password-file.
+  const Authenticator& local_users() const { return local_users_; }
+  const acl::UserSet& users() const { return *users_; }
+  AclLog& log() const { return log_; }
+  bool has_user(std::string_view name) const {
+    return users_->find(name) != nullptr || local_users_.has_user(name);
+  }
+  // Whether `AUTH password` can only be a mistake.
+  bool has_no_default_password() const;
+
+  // Until the first users come, commands that need them wait, for at most `patience`.
+  void await_users(std::chrono::milliseconds patience) { patience_ = patience; }
+  const std::optional<std::chrono::milliseconds>& patience() const { return patience_; }
+  // The owner then calls RespSession::on_users_changed.
+  void replace(acl::UserSetPtr users, bool are_first) {
+    users_ = std::move(users);
+    if (are_first) patience_.reset();
+  }
+
+  // Gives the client what its certificate alone gives: when it connects, and at RESET.
+  void log_in(ClientState& client) const;
+  // False if the password is wrong; then nothing has changed.
+  bool log_in(ClientState& client, std::string_view name, std::string_view password) const;
+  // Gives the client its user's present rules. False if it must be disconnected; then it has no role.
+  bool renew(ClientState& client, bool are_first) const;
+  bool is_revoked(const ClientState& client) const {
+    return users_->revoked.contains(client.certificate_key);
+  }
+
+ private:
+  const acl::UserSet::Entry* user_of_certificate(const ClientState& client) const;
+
+  const Authenticator& local_users_;
+  AclLog& log_;
+  acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
+  std::optional<std::chrono::milliseconds> patience_;
+};
+
+}  // namespace ringhold

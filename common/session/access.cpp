@@ -1,0 +1,82 @@
+#include "common/session/access.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+#include "common/base/text.h"
+
+namespace ringhold {
+
+// Commands about the process do not wait: they tell why there is no topology.
+bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
+  if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;
+  if (row.id == CommandId::kAuth || row.id == CommandId::kHello) {
+    const auto is_auth = [](std::string_view word) { return equals_ignore_case(word, "auth"); };
+    const Args credentials(std::find_if(args.begin(), args.end(), is_auth), args.end());
+    return !credentials.empty() && !environment_.users.local_users().has_user(
+                                       credentials.size() > 2 ? credentials[1] : acl::kDefaultUser);
+  }
+  const bool needs_cluster = row.is_for_shards() || row.group == CommandGroup::kPubsub ||
+                             row.id == CommandId::kConfigSet || row.id == CommandId::kClusterGetkeysinslot ||
+                             row.id == CommandId::kClusterCountkeysinslot || row.name.starts_with("acl|");
+  return needs_cluster && (client_.role != Role::kNone || client_.certificate_role != Role::kNone);
+}
+
+bool ClientAccess::must_wait(const CommandRow& row, Args args) {
+  if (is_overdue_ || !lacks_users_for(row, args)) return false;
+  if (timer_ == nullptr) {
+    timer_ = environment_.world.scheduler.make_timer([this] {
+      is_overdue_ = true;
+      replies_.resume();
+      is_overdue_ = !replies_.stream().input().empty();
+    });
+  }
+  if (!timer_->active()) timer_->start(*environment_.users.patience());
+  return true;
+}
+
+void ClientAccess::on_users_changed() {
+  awaits_users_ = environment_.users.patience().has_value();
+  if (!awaits_users_) timer_.reset();
+}
+
+std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database database,
+                                      bool is_in_transaction) {
+  if (lacks_users_for(row, args))
+    return "CLUSTERDOWN no topology is known yet, so no data server could be asked";
+  if (client_.role == Role::kNone && environment_.users.is_revoked(client_)) {
+    environment_.audit.record_refusal(row, "because the certificate is revoked", client_,
+                                      replies_.stream().peer());
+    client_.close_after_reply = true;
+    return "NOPERM this certificate has been revoked";
+  }
+  if (row.has(kNoAuth)) return {};
+  if (client_.role == Role::kNone) return "NOAUTH Authentication required.";
+  const auto record = [&](const acl::Denial& denial, const std::string& why) {
+    const Clock& clock = environment_.world.clock;
+    environment_.users.log().record(
+        {denial.reason_name(), is_in_transaction ? "multi" : "toplevel", denial.object, client_.user},
+        client_info_line(client_, clock.turn_time()), clock.wall_ms());
+    environment_.audit.record_refusal(row, why, client_, replies_.stream().peer());
+  };
+  const int number = client_.number_of(database);
+  if (const acl::Denial denial =
+          client_.rules != nullptr ? client_.rules->check({row, args, number}) : acl::Denial()) {
+    record(denial, fmt::format("because the user may not use this {}", denial.reason_name()));
+    return denial.error(printable(client_.user));
+  }
+  if (client_.role < row.role) {
+    record({acl::Denial::Reason::kCommand, 0, row.name},
+           fmt::format("which needs the role {}", role_name(row.role)));
+    return fmt::format("NOPERM '{}' needs the role {}; this connection has the role {}", row.name,
+                       role_name(row.role), role_name(client_.role));
+  }
+  if (row.id == CommandId::kAclRevoke && equals_ignore_case(args[2], client_.certificate_key))
+    return "ERR this connection uses that certificate: connect with another one, so that you are not locked "
+           "out";
+  return {};
+}
+
+}  // namespace ringhold
