@@ -23,9 +23,11 @@
 #include "common/loop/cgroup.h"
 #include "common/loop/graceful_stop.h"
 #include "common/loop/service_manager.h"
+#include "common/loop/system_rng.h"
 #include "common/net/reactor.h"
 #include "common/process/allocator.h"
 #include "common/process/process_probe.h"
+#include "common/process/run_id.h"
 #include "common/tls/certificate_reloader.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/server.h"
@@ -107,6 +109,8 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.connections_per_address_max = flags.connections_per_address_max;
   options.deadline = flags.deadline;
   options.build_id = RINGHOLD_VERSION;
+  SystemRng rng;
+  options.first_client_id = draw_first_client_id(rng);
   options.acl_file = flags.acl_file;
   options.authenticator = std::move(authenticator);
   options.probe = make_system_process_probe(std::move(certificates), data_folder(flags));

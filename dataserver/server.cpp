@@ -53,15 +53,15 @@ class DataServer::Impl final : private AcceptHandler,
     if (!options_.name.empty()) identity_.mode = "cluster";
     add_parameters(process_, options_, shard_, notifications_);
     process_.config.add(process_.acl_log.length_parameter());
-    shard_.scripts().on_denial = [this](const acl::User& user, const acl::Denial& denial) {
+    shard_.scripts().hooks.on_denial = [this](const acl::User& user, const acl::Denial& denial) {
       process_.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},
                               client_info_line({.user = user.name()}, {}), world_.clock.wall_ms());
     };
 
     // Peers learn of a change before their held requests are returned, and waiting commands resume last.
     std::vector<ShardObserver*>& observers = shard_.observers().all;
-    observers = {&forwarder_, &migrator_, this,        &control_,
-                 &blocked_,   &channels_, &publisher_, &backpressure_};
+    observers = {&forwarder_, &migrator_,       this,        &control_,     &blocked_,
+                 &channels_,  &feeds_.tracking, &publisher_, &backpressure_};
     if (joiner_ != nullptr) observers.insert(observers.begin(), joiner_.get());
     topology_.on_change = [this](const TopologyPtr& before) { adopt_topology(before); };
   }
@@ -177,12 +177,13 @@ class DataServer::Impl final : private AcceptHandler,
   void accept_client(std::unique_ptr<Stream> stream, const HttpPages& pages) {
     const std::uint64_t id = next_id_++;
     const SessionEnvironment environment{
-        world_,         process_.users, identity_,           process_.stats, process_.slowlog,
-        process_.turns, process_.audit, process_.key_sample, *this,          pages};
+        world_,           process_.users, identity_,      process_.stats,
+        process_.slowlog, process_.turns, process_.audit, process_.key_sample,
+        process_.pause,   *this,          pages};
     DataSessionHost& host = *this;
     const auto& session = sessions_[id] = std::make_unique<DataSession>(
         id, process_.facts.addr, std::move(stream), environment, options_.reads, shard_, dispatcher_,
-        backpressure_, forwarder_, channels_, info_, admin_, host);
+        backpressure_, forwarder_, channels_, feeds_, info_, admin_, host);
     session->set_bulk_bytes_max(shard_.store().options().value_bytes_max);
     session->start();
   }
@@ -209,14 +210,26 @@ class DataServer::Impl final : private AcceptHandler,
     // It was accepted just before the server began to stop, too late for its session to be ended in order.
     if (listener_ == nullptr) return drop_stream(world_.scheduler, std::move(stream));
     const std::uint64_t id = next_id_++;
-    peers_[id] = std::make_unique<PeerSession>(id, std::move(stream), world_, shard_, dispatcher_,
-                                               backpressure_, RequestHolders{blocked_, channels_, acks_},
-                                               control_, process_, [this, id] { remove_later(peers_, id); });
+    peers_[id] =
+        std::make_unique<PeerSession>(id, std::move(stream), world_, shard_, dispatcher_, backpressure_,
+                                      RequestHolders{blocked_, channels_, acks_}, feeds_, control_, process_,
+                                      [this, id] { remove_later(peers_, id); });
     peers_[id]->resume();
   }
 
   void on_slow_reply(DataSession& session) override { with_slow_replies_.insert(session.client().id); }
   void on_session_closed(RespSession& session) override { remove_later(sessions_, session.client().id); }
+
+  void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) override {
+    world_.scheduler.post([this, id, visitor = std::move(visitor), done = std::move(done)] {
+      done(visit_here(sessions_, id, visitor));
+    });
+  }
+
+  void invalidate(std::uint64_t link, std::string_view keys) {
+    if (link == KeyTracking::kOwnClients) return forwarder_.router().tracked_keys().on_invalidations(keys);
+    if (const auto peer = peers_.find(link); peer != peers_.end()) peer->second->invalidate(keys);
+  }
 
   // Later, because the session is inside one of its callbacks.
   template <typename Sessions>
@@ -246,6 +259,8 @@ class DataServer::Impl final : private AcceptHandler,
   WorkerSnapshot snapshot(const ServerNeeds& needs) override {
     WorkerSnapshot snapshot = take_snapshot(needs, process_.stats, process_.slowlog, process_.key_sample);
     snapshot.connected_clients = sessions_.size();
+    snapshot.tracked_keys = forwarder_.router().tracked_keys().table().keys();
+    snapshot.tracked_items = forwarder_.router().tracked_keys().table().items();
     snapshot.network = world_.network.figures();
     if (needs.clients) {
       for (const auto& [id, session] : sessions_) snapshot.clients.push_back(session->snapshot());
@@ -328,6 +343,9 @@ class DataServer::Impl final : private AcceptHandler,
   ReplicaAcks acks_{world_.scheduler, shard_};
   ChannelRegistry channels_{world_, shard_};
   KeyspaceNotifications notifications_{world_.scheduler, shard_, channels_};
+  CommandFeeds feeds_{{world_.scheduler, shard_, channels_,
+                       [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }},
+                      {world_, shard_, channels_}};
   Publisher publisher_{forwarder_};
   const std::unique_ptr<Joiner> joiner_ =
       durable_ != nullptr ? std::make_unique<Joiner>(world_, options_, *durable_) : nullptr;
@@ -353,7 +371,7 @@ class DataServer::Impl final : private AcceptHandler,
   HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
     accept_client(std::move(stream), pages);
   }};
-  std::uint64_t next_id_ = 1;
+  std::uint64_t next_id_ = options_.first_client_id;
   std::map<std::uint64_t, std::unique_ptr<DataSession>> sessions_;
   std::set<std::uint64_t> with_slow_replies_;  // sessions that have had one
   std::map<std::uint64_t, std::unique_ptr<PeerSession>> peers_;

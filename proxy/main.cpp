@@ -24,9 +24,11 @@
 #include "common/loop/graceful_stop.h"
 #include "common/loop/process.h"
 #include "common/loop/service_manager.h"
+#include "common/loop/system_rng.h"
 #include "common/net/reactor.h"
 #include "common/process/allocator.h"
 #include "common/process/process_probe.h"
+#include "common/process/run_id.h"
 #include "common/tls/certificate_reloader.h"
 #include "proxy/dashboard.h"
 #include "proxy/manual.h"
@@ -61,6 +63,8 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
   options.deadline = flags.deadline;
   options.connections_max = flags.connections_max;
   options.connections_per_address_max = flags.connections_per_address_max;
+  SystemRng rng;
+  options.first_client_id = draw_first_client_id(rng);
   options.acl_file = flags.acl_file;
   options.authenticator = std::move(authenticator);
   options.probe = make_system_process_probe(std::move(certificates));

@@ -152,6 +152,7 @@ class Proxy::Impl final : private WorkerHost {
   const ProcessFacts& facts() const override { return facts_; }
   ScriptTexts& scripts() override { return scripts_; }
   AclLog& acl_log() override { return acl_log_; }
+  Pause& pause() override { return pause_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
     StoreFigures since_reset = figures_;
@@ -172,6 +173,7 @@ class Proxy::Impl final : private WorkerHost {
   Control control_;
   ScriptTexts scripts_;
   AclLog acl_log_;
+  Pause pause_;
   std::vector<std::unique_ptr<Worker>> workers_;
   mutable std::mutex figures_mutex_;
   StoreFigures figures_;

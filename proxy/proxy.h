@@ -35,7 +35,8 @@ struct ProxyOptions {
   std::chrono::milliseconds deadline{2000};
   std::uint32_t connections_max = limits::kConnectionsMax;
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;
-  std::string acl_file;  // empty: none
+  std::uint64_t first_client_id = 1;  // see draw_first_client_id
+  std::string acl_file;               // empty: none
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
   HttpPages pages;

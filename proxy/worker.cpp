@@ -23,8 +23,8 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
               topology_),
       slowlog_(place.index, place.count),
       sample_timer_(world_.scheduler.make_timer([this] { sample(); })),
-      // Client ids are unique within the process: worker i of n takes i + 1, i + 1 + n, …
-      next_id_(place.index + 1) {
+      // Client ids are unique within the process: worker i of n takes every nth, from the ith on.
+      next_id_(options.first_client_id + place.index) {
   topology_.on_change = [this](const TopologyPtr& /*before*/) {
     router_.on_topology_changed();
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
@@ -111,8 +111,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Databa
   if (stream->peer().protocol == Protocol::kPeer) return;  // nobody peers with a proxy
   const std::uint64_t id = next_id_;
   next_id_ += place_.count;
-  const SessionEnvironment environment{world_, users_, identity_, stats_, slowlog_,      turns_,
-                                       audit_, keys_,  *this,     pages,  first_database};
+  const SessionEnvironment environment{world_, users_, identity_,     stats_, slowlog_, turns_,
+                                       audit_, keys_,  host_.pause(), *this,  pages,    first_database};
   auto session = std::make_unique<ProxySession>(id, local, std::move(stream), environment, *this);
   ProxySession& made = *session;
   sessions_.emplace(id, std::move(session));
@@ -125,6 +125,27 @@ void Worker::on_session_closed(RespSession& session) {
     sessions_.erase(id);
     report_if_done();
   });
+}
+
+void Worker::visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) {
+  // The other loops only call the visitor.
+  struct Visit {
+    Visitor visitor;
+    std::function<void(bool)> done;
+    std::size_t missing = 0;
+    bool any = false;
+  };
+  std::span<const std::unique_ptr<Worker>> workers = host_.workers();
+  if (id) workers = workers.subspan((*id - options_.first_client_id) % workers.size(), 1);
+  const auto visit = std::make_shared<Visit>(Visit{std::move(visitor), std::move(done), workers.size()});
+  for (const auto& worker : workers) {
+    worker->post([this, &worker = *worker, id, visit] {
+      post([visit, any = visit_here(worker.sessions_, id, visit->visitor)] {
+        visit->any = visit->any || any;
+        if (--visit->missing == 0) visit->done(visit->any);
+      });
+    });
+  }
 }
 
 ProxySession* Worker::find_session(std::uint64_t id) {
@@ -147,6 +168,8 @@ void Worker::report_if_done() {
 WorkerReport Worker::report(const ServerNeeds& needs) {
   WorkerReport report{take_snapshot(needs, stats_, slowlog_, keys_), router_.report()};
   report.own.connected_clients = sessions_.size();
+  report.own.tracked_keys = router_.tracked_keys().table().keys();
+  report.own.tracked_items = router_.tracked_keys().table().items();
   report.own.network = world_.network.figures();
   if (needs.clients) {
     for (const auto& [id, session] : sessions_) report.own.clients.push_back(session->snapshot());

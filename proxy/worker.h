@@ -65,6 +65,7 @@ class WorkerHost {
   virtual void reset_cluster_figures() = 0;
   virtual ScriptTexts& scripts() = 0;
   virtual AclLog& acl_log() = 0;
+  virtual Pause& pause() = 0;
 };
 
 class Worker final : private SessionOwner {
@@ -121,6 +122,7 @@ class Worker final : private SessionOwner {
   void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database,
               const HttpPages& pages);
   void on_session_closed(RespSession& session) override;
+  void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) override;
   // The session with this id, or null.
   ProxySession* find_session(std::uint64_t id);
   void report_if_done();

@@ -9,7 +9,7 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr std::string_view kSubscribing[] = {"subscribe", "psubscribe", "ssubscribe"};
+constexpr std::string_view kSubscribing[] = {"subscribe", "psubscribe", "ssubscribe", "monitor"};
 constexpr std::string_view kUnsubscribing[] = {"unsubscribe", "punsubscribe", "sunsubscribe"};
 
 bool is_one_of(std::span<const std::string_view> names, std::span<const std::string> args) {
@@ -20,6 +20,7 @@ bool is_one_of(std::span<const std::string_view> names, std::span<const std::str
 
 // ["subscribe", "news", 1], and not -ERR, or +QUEUED within MULTI.
 bool confirms(const ReplyValue& answer, const std::string& command) {
+  if (equals_ignore_case(command, "monitor")) return answer.text == "OK";
   return !answer.elements.empty() && equals_ignore_case(answer.elements[0].text, command);
 }
 

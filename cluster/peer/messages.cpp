@@ -453,6 +453,9 @@ constexpr std::uint8_t kInDatabase = 128;
 constexpr std::uint8_t kHasWaited = 64;
 // Likewise: how the stamp is shared follows.
 constexpr std::uint8_t kSharesStamp = 32;
+// ... the TrackingFlags are in these bits.
+constexpr unsigned kTrackingShift = 2;
+constexpr std::uint8_t kTrackingBits = 7U << kTrackingShift;
 
 void write_message(ByteBuffer& out, const CommandMessage& message) {
   write_command_head(out, message);
@@ -468,7 +471,8 @@ void write_command_head(ByteBuffer& out, const CommandMessage& message) {
   const bool shares_stamp = message.sharing != StampSharing::kNone;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(message.resp) |
                                       (in_database ? kInDatabase : 0U) | (has_waited ? kHasWaited : 0U) |
-                                      (shares_stamp ? kSharesStamp : 0U)));
+                                      (shares_stamp ? kSharesStamp : 0U) |
+                                      unsigned{message.tracking} << kTrackingShift));
   if (in_database) writer.u8(message.database.number);
   if (has_waited) writer.varint(message.waited);
   if (shares_stamp) writer.u8(static_cast<std::uint8_t>(message.sharing));
@@ -486,7 +490,9 @@ bool read_message(std::string_view body, CommandMessage& message) {
   WireReader in(body);
   message.request = in.varint();
   const std::uint8_t flags = in.u8();
-  const auto resp = static_cast<std::uint8_t>(flags & ~(kInDatabase | kHasWaited | kSharesStamp));
+  const auto resp =
+      static_cast<std::uint8_t>(flags & ~(kInDatabase | kHasWaited | kSharesStamp | kTrackingBits));
+  message.tracking = static_cast<std::uint8_t>((flags & kTrackingBits) >> kTrackingShift);
   if ((flags & kInDatabase) != 0) {
     message.database.number = in.u8();
     if (!message.database.is_whole() || message.database.number > kWholeDatabases) return false;

@@ -290,6 +290,7 @@ struct CommandMessage {
   // For how long the client has waited already, in ms; from kLevelOfWaiting on.
   std::uint64_t waited = 0;
   StampSharing sharing = StampSharing::kNone;  // from kLevelOfSharedStamps on
+  std::uint8_t tracking = 0;                   // TrackingFlags; from kLevelOfTracking on
 };
 
 enum class ReplyStatus : std::uint8_t {
@@ -310,7 +311,8 @@ struct ReplyMessage {
   std::string_view reply;
 };
 
-// A message for clients that listen to a channel or pattern; their commands keep waiting.
+// A message for clients that listen to a channel or pattern; their commands keep waiting. Without
+// requests, `text` has invalidations of keys that were read on this connection with kTracksReads.
 struct EventMessage {
   std::vector<std::uint64_t> requests;  // the clients' commands that were answered with kWaits
   std::string_view channel;

@@ -90,7 +90,8 @@ bool ClientPipeline::join_run(const ClientCommand& command, Slot slot, const Rep
   ShardUpstream* upstream = router_.upstream_of(slot);
   UpstreamRequest* request = upstream == nullptr ? nullptr : upstream->open_run(lane_, command.row);
   if (request == nullptr || request->pipeline != this || request->sink != &sink ||
-      request->resp != command.resp || request->role != role_at_shard(command) ||
+      request->resp != command.resp || request->tracking != command.tracking ||
+      request->role != role_at_shard(command) ||
       (request->database != command.database && !broken(Bug::kRunIgnoresDatabase)))
     return false;
   ByteBuffer& arguments = request->arguments;
@@ -177,6 +178,7 @@ UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, Repl
   if (request.row->has(kPubSub))
     request.retry_until = command.keeps_retrying ? MonoTime::max() : request.began_at;
   request.database = command.database;
+  request.tracking = command.tracking;
   request.pipeline = this;
   request.sink = &sink;
   request.tag = tag;
@@ -339,7 +341,11 @@ void ClientPipeline::on_waits(UpstreamRequest& request, std::string_view argumen
 
 void ClientPipeline::on_retry(UpstreamRequest& request) {
   if (request.may_have_run) on_passed(request.shard_index, request.order);
-  if (request.state != UpstreamRequest::State::kWaiting) --outstanding_;
+  if (request.state == UpstreamRequest::State::kWaiting) {
+    request.sink->on_interrupted(request.tag);
+  } else {
+    --outstanding_;
+  }
   request.state = UpstreamRequest::State::kRetry;
   retry_.push_back(&request);
 }
@@ -388,8 +394,8 @@ UpstreamRequest& ClientPipeline::make_part(const UpstreamRequest& whole,
                                            std::span<const std::string_view> args, ReplySink& sink,
                                            std::uint64_t tag) {
   const Stamp given = whole.stamps == nullptr ? whole.stamp : Stamp();
-  UpstreamRequest& part =
-      make_request({*whole.row, args, whole.resp, whole.role, given, whole.database}, sink, tag);
+  UpstreamRequest& part = make_request(
+      {*whole.row, args, whole.resp, whole.role, given, whole.database, whole.tracking}, sink, tag);
   router_.advance_deadline(part, whole.deadline);
   part.is_part = true;
   part.order = whole.order;

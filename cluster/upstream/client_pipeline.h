@@ -35,6 +35,7 @@ struct ClientCommand {
   Role role = Role::kClient;
   Stamp stamp = {};  // set by the client (CLIENT STAMP)
   Database database = {};
+  std::uint8_t tracking = 0;    // TrackingFlags
   bool keeps_retrying = false;  // for a subscription: no time-out while its shard is away
   bool may_join_run = false;    // its sink implements on_run_replies
 };

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/text.h"
 #include "common/command/script_names.h"
@@ -37,7 +38,8 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
   if (has_scripts && scripts_ != nullptr) remember_scripts(row, args);
-  ClientCommand command{row, args, client_.version, client_.role, stamp, client_.database_of(row)};
+  ClientCommand command{
+      row, args, client_.version, client_.role, stamp, client_.database_of(row), client_.tracking};
   command.may_join_run = !replies_.has_filter(ticket);
   pipeline().submit(command, *this, ticket);
 }
@@ -125,13 +127,29 @@ void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) 
   subscriptions_ != nullptr ? subscriptions_->end(id) : handler.on_subscription_changed(id, {});
 }
 
+void ClusterClient::open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
+                              SubscriptionHandler& handler) {
+  prepare_route();
+  feeds_.try_emplace(kind, router_, client_.id, handler).first->second.begin(id, kind, name);
+}
+
+void ClusterClient::close_feed(std::uint64_t id, ChannelKind kind) {
+  if (const auto feed = feeds_.find(kind); feed != feeds_.end()) feed->second.end(id);
+}
+
+TrackedKeys& ClusterClient::tracked_keys() {
+  return router_.tracked_keys();
+}
+
 void ClusterClient::on_topology_changed() {
+  for (auto& [kind, feed] : feeds_) feed.on_topology_changed();
   if (subscriptions_ != nullptr) subscriptions_->on_topology_changed();
 }
 
 void ClusterClient::close() {
   wait_.reset();
   subscriptions_.reset();
+  feeds_.clear();
   abandoned_.take(std::move(pipeline_), client_.database);
 }
 

@@ -52,12 +52,16 @@ class ClusterClient : public Upstream, private ReplySink {
   void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                  SubscriptionHandler& handler) override;
   void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override;
+  void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
+                 SubscriptionHandler& handler) override;
+  void close_feed(std::uint64_t id, ChannelKind kind) override;
+  TrackedKeys& tracked_keys() override;
 
  protected:
   ReplyStream& replies() const { return replies_; }
 
  private:
-  // Called before WAIT uses the router.
+  // Called before WAIT or a feed uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
   void forget_unused_scripts(std::string_view reply, std::string_view arguments);
@@ -75,6 +79,7 @@ class ClusterClient : public Upstream, private ReplySink {
   std::unique_ptr<ClientPipeline> pipeline_;
   std::unique_ptr<WaitCommand> wait_;                   // the current WAIT
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription
+  std::map<ChannelKind, RemoteSubscriptions> feeds_;
 };
 
 }  // namespace ringhold

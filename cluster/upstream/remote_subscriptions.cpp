@@ -25,8 +25,8 @@ void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_
   Subscription& subscription = all_[id];
   subscription.name = name;
   subscription.kind = kind;
-  subscription.is_everywhere =
-      kind == ChannelKind::kPattern || (kind == ChannelKind::kChannel && is_about_keys(name));
+  subscription.is_everywhere = kind == ChannelKind::kPattern || is_feed(kind) ||
+                               (kind == ChannelKind::kChannel && is_about_keys(name));
   if (kind == ChannelKind::kPattern && pattern_order_ == nullptr && router_.topology() != nullptr)
     pattern_order_ = std::make_unique<PatternOrder>(router_, pipeline_, handler_);
   if (subscription.is_everywhere && router_.topology() != nullptr) return ask_everywhere(id, subscription);
@@ -97,6 +97,10 @@ void RemoteSubscriptions::on_topology_changed() {
   for (const std::uint64_t id : everywhere) {
     if (const auto subscription = all_.find(id); subscription != all_.end())
       ask_everywhere(id, subscription->second);
+    // Slots may have moved to a shard that does not know it.
+    if (const auto still = all_.find(id);
+        still != all_.end() && still->second.is_confirmed && !still->second.missing.empty())
+      handler_.on_subscription_gap(id);
   }
 }
 
@@ -104,7 +108,8 @@ void RemoteSubscriptions::on_topology_changed() {
 void RemoteSubscriptions::record_answer(std::uint64_t id, Subscription& subscription, std::uint64_t tag,
                                         std::string_view error) {
   subscription.missing.erase(tag);
-  if (subscription.is_confirmed || !subscription.missing.empty()) return;
+  if (subscription.is_confirmed) return handler_.on_subscription_gap(id);
+  if (!subscription.missing.empty()) return;
   subscription.is_confirmed = true;
   handler_.on_subscription_changed(id, subscription.is_everywhere ? std::string_view() : error);
 }
@@ -112,6 +117,13 @@ void RemoteSubscriptions::record_answer(std::uint64_t id, Subscription& subscrip
 void RemoteSubscriptions::on_waiting(std::uint64_t tag) {
   const auto id = by_tag_.find(tag);
   if (id != by_tag_.end()) record_answer(id->second, all_[id->second], tag, {});
+}
+
+void RemoteSubscriptions::on_interrupted(std::uint64_t tag) {
+  const auto id = by_tag_.find(tag);
+  if (id == by_tag_.end() || !all_[id->second].is_confirmed) return;
+  all_[id->second].missing.insert(tag);
+  handler_.on_subscription_gap(id->second);
 }
 
 // The shard has gone, or is away.

@@ -46,6 +46,7 @@ class RemoteSubscriptions final : private ReplySink {
   void record_end(std::uint64_t tag);
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
   void on_waiting(std::uint64_t tag) override;
+  void on_interrupted(std::uint64_t tag) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
 
   Router& router_;

@@ -43,6 +43,8 @@ class ReplySink {
   // The shard has accepted a waiting command, for the first time or after a change of leader. The command
   // sees all events from now on.
   virtual void on_waiting(std::uint64_t /*tag*/) {}
+  // It has lost its place there, and will be sent again. This must not use the pipeline.
+  virtual void on_interrupted(std::uint64_t /*tag*/) {}
   // A waiting command has an event, and keeps waiting.
   virtual void on_event(std::uint64_t /*tag*/, std::string_view /*channel*/, std::string_view /*text*/) {}
 };
@@ -71,6 +73,7 @@ struct RequestState {
   RespVersion resp = RespVersion::k2;
   Role role = Role::kClient;
   Database database;
+  std::uint8_t tracking = 0;  // TrackingFlags
   // The destination: the owner of `slot` or, if it concerns all keys of one shard, `shard`.
   Slot slot;
   std::string shard;

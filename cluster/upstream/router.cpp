@@ -8,6 +8,7 @@
 #include "cluster/peer/messages.h"
 #include "cluster/upstream/outcome_check.h"
 #include "cluster/upstream/scatter.h"
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
@@ -48,7 +49,25 @@ void Router::connect_to_all() {
   for (std::size_t i = 0; i < by_index_.size(); ++i) upstream_at(i);
 }
 
+void Router::on_tracking_lost(const ShardUpstream& upstream) {
+  tracked_keys_.invalidate_slots([&known = *tracked_by_, &upstream](Slot slot) {
+    return !known.has_owner(slot) || known.owner(slot).name == upstream.shard();
+  });
+}
+
+// The pool through which they were read may go before its shard has reported them.
+void Router::invalidate_moved_keys() {
+  const TopologyPtr before = std::exchange(tracked_by_, topology());
+  if (before == nullptr || broken(Bug::kFenceSilent)) return;
+  tracked_keys_.invalidate_slots([&before, &now = *tracked_by_](Slot slot) {
+    return !before->has_owner(slot) || !now.has_owner(slot) ||
+           before->owner(slot).name != now.owner(slot).name ||
+           before->owner(slot).replicas.front() != now.owner(slot).replicas.front();
+  });
+}
+
 void Router::on_topology_changed() {
+  invalidate_moved_keys();
   ++route_changes_;
   for (const auto& [key, upstream] : upstreams_) upstream->return_parked();
   for (const auto& upstream : retired_) upstream->return_parked();

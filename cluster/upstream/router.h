@@ -16,6 +16,7 @@
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/shard_upstream.h"
+#include "common/tracking/tracked_keys.h"
 
 namespace ringhold {
 
@@ -62,6 +63,7 @@ class Router final : private ShardUpstreamHandler {
   bool is_looking_for_leaders() const;
   UpstreamReport report() const;
   std::chrono::milliseconds deadline() const { return options_.deadline; }
+  TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
 
   // --- for ClientPipeline and its parts, Scatter and OutcomeCheck ---
@@ -156,6 +158,9 @@ class Router final : private ShardUpstreamHandler {
   Stamps& stamps_for(const std::string& shard);
   const std::string& shard_of(const Stamps& stamps) const;
   void release_pipelines();
+  void on_invalidations(std::string_view encoded) override { tracked_keys_.on_invalidations(encoded); }
+  void on_tracking_lost(const ShardUpstream& upstream) override;
+  void invalidate_moved_keys();
 
   struct Deadline {
     MonoTime at;
@@ -191,6 +196,8 @@ class Router final : private ShardUpstreamHandler {
   std::uint64_t next_id_ = 1;
   std::uint64_t route_changes_ = 0;
   bool retries_writes_ = false;
+  TrackedKeys tracked_keys_;
+  TopologyPtr tracked_by_ = topology();  // says which pool each of those was read through
   RouterFigures figures_;
 };
 

@@ -9,13 +9,17 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/base/tracking_flags.h"
 #include "common/command/script_names.h"
 
 namespace ringhold {
 
 namespace {
 
-constexpr const char* kTooOld = "its release supports only database 0: upgrade it";
+const char* why_too_old(const UpstreamRequest& request) {
+  return request.tracking != 0 ? "its release does not support CLIENT TRACKING: upgrade it"
+                               : "its release supports only database 0: upgrade it";
+}
 
 // To an older release, a shared stamp is a plain one. Caches take only those of flushes, to clear a slot
 // once.
@@ -147,6 +151,7 @@ Refusals ShardUpstream::refusals() const {
 
 // Where no topology says yet that everybody knows databases.
 bool ShardUpstream::understands(const Lane& lane, const UpstreamRequest& request) {
+  if (request.tracking != 0) return !lane.link->up() || lane.link->peer_level() >= kLevelOfTracking;
   return !request.database.is_whole() || !lane.link->up() || lane.link->peer_level() >= kLevelOfDatabases;
 }
 
@@ -168,7 +173,7 @@ void ShardUpstream::note_long_scripts(const Lane& lane) const {
 void ShardUpstream::send(UpstreamRequest& request) {
   Lane& lane = lanes_[request.lane];
   if (!lane.is_used) note_use(lane);
-  if (!understands(lane, request)) return handler_.on_request_refused(*this, request, kTooOld);
+  if (!understands(lane, request)) return handler_.on_request_refused(*this, request, why_too_old(request));
   if (const char* why = why_held_back(lane, request))
     return handler_.on_script_held_back(*this, request, why);
   ++pending_;
@@ -254,6 +259,8 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   message.resp = request.resp;
   message.role = request.role;
   message.client = request.client;
+  message.tracking = request.tracking;
+  lane.tracking |= request.tracking;
   message.deadline = lane.link->log_time() + left.count();
   message.version = topology_.version();
   message.term = lane.link->leadership().term;
@@ -330,7 +337,7 @@ void ShardUpstream::send_parked(Lane& lane) {
     --pending_;
     request.upstream = nullptr;
     why != nullptr ? handler_.on_script_held_back(*this, request, why)
-                   : handler_.on_request_refused(*this, request, kTooOld);
+                   : handler_.on_request_refused(*this, request, why_too_old(request));
   }
 }
 
@@ -403,6 +410,8 @@ void ShardUpstream::on_link_down(PeerLink& link) {
 
 void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason) {
   lane.scripts.clear();
+  if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken(Bug::kLostLinkSilent))
+    handler_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
@@ -446,6 +455,7 @@ void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
 }
 
 void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
+  if (event.requests.empty()) return handler_.on_invalidations(event.text);
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : event.requests) {
     // Clients may go meanwhile.

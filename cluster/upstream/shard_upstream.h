@@ -73,6 +73,9 @@ class ShardUpstreamHandler {
                                    std::string_view reason) = 0;
   // The leader or its term has changed: new requests must not overtake those that were sent before.
   virtual void on_leader_changed() = 0;
+  // See TrackedKeys. The second: a connection that had tracked reads is gone.
+  virtual void on_invalidations(std::string_view encoded) = 0;
+  virtual void on_tracking_lost(const ShardUpstream& upstream) = 0;
 };
 
 // The number of failovers; when the last one was, and for how long the shard had no leader.
@@ -173,6 +176,7 @@ class ShardUpstream final : private PeerLinkHandler {
     MonoTime closed_since{};  // if the lane is not open: since when
     bool was_open = false;
     bool is_used = false;
+    std::uint8_t tracking = 0;                   // the TrackingFlags of all commands on this connection
     std::set<std::string, std::less<>> scripts;  // scripts that were sent on this connection
     std::uint64_t scripts_generation = 0;        // ScriptTexts::generation() at that time
     bool refusing = false;                       // parked ones are being refused, which may bring new ones

@@ -176,6 +176,12 @@ bool User::allows_channel(std::string_view name, bool is_pattern) const {
                      [=](const Selector& one) { return one.allows_channel(name, is_pattern); });
 }
 
+bool User::may_read(std::string_view key, std::int64_t database) const {
+  return std::any_of(selectors_.begin(), selectors_.end(), [=](const Selector& one) {
+    return one.allows_database(database) && one.allows_key(key, kKeyAccess);
+  });
+}
+
 bool User::allows_database(std::int64_t number) const {
   return std::any_of(selectors_.begin(), selectors_.end(),
                      [number](const Selector& one) { return one.allows_database(number); });

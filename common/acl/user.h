@@ -47,6 +47,7 @@ class User {
   // commas.
   std::string hidden_types(const Request& request) const;
   bool allows_channel(std::string_view name, bool is_pattern) const;
+  bool may_read(std::string_view key, std::int64_t database) const;
   bool allows_database(std::int64_t number) const;
   // Whether no check is needed.
   bool is_unrestricted() const { return selectors_.front().allows_everything(); }

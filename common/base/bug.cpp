@@ -227,6 +227,13 @@ constexpr std::array kBugs = {
     BugRow{Bug::kDeletedUserStays, "deleted-user-stays", "the connections of a deleted user go on"},
     BugRow{Bug::kUsersForgottenAtRestart, "users-forgotten-at-restart",
            "a replica begins with the users of its snapshot"},
+    BugRow{Bug::kInvalidationBeforeReply, "invalidation-before-reply",
+           "an invalidation overtakes the reply of its read"},
+    BugRow{Bug::kLostLinkSilent, "lost-link-silent", "the keys of a broken link stay cached"},
+    BugRow{Bug::kFenceSilent, "fence-silent", "the keys of a slot that has moved stay cached"},
+    BugRow{Bug::kNoloopDropsEntry, "noloop-drops-entry",
+           "a client's own write ends the tracking of its next read"},
+    BugRow{Bug::kBcastGapSilent, "bcast-gap-silent", "a broadcast that was interrupted invalidates nothing"},
 };
 }  // namespace
 

@@ -149,6 +149,12 @@ enum class Bug {
   kExecByOldRules,           // EXEC does not check its queue again
   kDeletedUserStays,         // the connections of a deleted user go on
   kUsersForgottenAtRestart,  // a replica begins with the users of its snapshot
+  // Client-side caching: common/tracking
+  kInvalidationBeforeReply,  // an invalidation overtakes the reply of its read
+  kLostLinkSilent,           // the keys of a broken link stay cached
+  kFenceSilent,              // the keys of a slot that has moved stay cached
+  kNoloopDropsEntry,         // a client's own write ends the tracking of its next read
+  kBcastGapSilent,           // a broadcast that was interrupted invalidates nothing
 };
 
 struct BugRow {

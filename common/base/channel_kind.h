@@ -11,7 +11,14 @@ enum class ChannelKind : char {
   kChannel = 'c',  // SUBSCRIBE
   kPattern = 'p',  // PSUBSCRIBE
   kShard = 's',    // SSUBSCRIBE
+  // Feeds: every leader makes their messages itself.
+  kPrefix = 'b',   // CLIENT TRACKING with BCAST
+  kMonitor = 'm',  // MONITOR
 };
+
+inline bool is_feed(ChannelKind kind) {
+  return kind == ChannelKind::kPrefix || kind == ChannelKind::kMonitor;
+}
 
 struct ChannelName {
   ChannelKind kind = ChannelKind::kChannel;

@@ -19,6 +19,7 @@
 //   9  revisions: topologies of format 5; the messages Transfer and Drain; a takeover from a durable
 //      authority; the messages Run and Replies; stamps in the log that follow the one before
 //  10  users: topologies of format 6; the rules of a script's caller
+//      client-side caching: flags of commands, and events without requests; MONITOR
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -58,6 +59,7 @@ inline constexpr ReleaseLevel kLevelOfTransfers = 9;
 inline constexpr ReleaseLevel kLevelOfLostAuthority = 9;
 inline constexpr ReleaseLevel kLevelOfRuns = 9;
 inline constexpr ReleaseLevel kLevelOfUsers = 10;
+inline constexpr ReleaseLevel kLevelOfTracking = 10;
 
 inline constexpr ReleaseLevel kOwnLevel = 10;
 

@@ -20,15 +20,13 @@ constexpr Absent kAbsent[] = {
     {"DUMP and RESTORE carry keys to another server", "migrate"},
     {"Ringhold has no append-only file", "bgrewriteaof"},
     {"Ringhold has no modules", "module|load module|loadex module|unload"},
-    {"Ringhold does not have it; SLOWLOG and /metrics show slow commands", "latency|graph monitor"},
-    {"Ringhold does not support client-side caching",
-     "client|caching client|getredir client|tracking client|trackinginfo"},
+    {"Ringhold does not have it; SLOWLOG and /metrics show slow commands", "latency|graph"},
     {"the topology changes by edits of servers.json",
      "cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|delslots cluster|delslotsrange "
      "cluster|failover cluster|flushslots cluster|meet cluster|replicate cluster|reset "
      "cluster|saveconfig cluster|set-config-epoch cluster|setslot"},
     {"Ringhold does not have it",
-     "client|pause client|unpause cluster|count-failure-reports cluster|links "
+     "cluster|count-failure-reports cluster|links "
      "cluster|replicas cluster|slaves memory|malloc-stats"},
     {"Ringhold has no debugger for scripts", "script|debug"},
 };

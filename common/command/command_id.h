@@ -18,7 +18,9 @@ enum class CommandId : std::uint16_t {
   kReset,
   kSelect,
   kClient,
+  kClientCaching,
   kClientGetname,
+  kClientGetredir,
   kClientHelp,
   kClientId,
   kClientInfo,
@@ -26,11 +28,15 @@ enum class CommandId : std::uint16_t {
   kClientList,
   kClientNoEvict,
   kClientNoTouch,
+  kClientPause,
   kClientReply,
   kClientSetinfo,
   kClientSetname,
   kClientStamp,
+  kClientTracking,
+  kClientTrackinginfo,
   kClientUnblock,
+  kClientUnpause,
 
   // keys of any type (rows_generic.h)
   kCopy,
@@ -416,6 +422,7 @@ enum class CommandId : std::uint16_t {
   kModule,
   kModuleHelp,
   kModuleList,
+  kMonitor,
 
   // transactions (rows_transactions.h)
   kDiscard,

@@ -107,6 +107,17 @@ inline constexpr CommandRow kWatchingRows[] = {
      .syntax = "",
      .summary = "Returns nothing: there are none.",
      .complexity = "O(1)"},
+    {.name = "monitor",
+     .id = CommandId::kMonitor,
+     .arity = 1,
+     .flags = kAskingFlags,
+     .routing = Routing::kConnection,
+     .role = Role::kAdmin,
+     .group = CommandGroup::kServer,
+     .since = "1.0.0",
+     .syntax = "",
+     .summary = "Shows the commands that the shards receive, until the connection ends.",
+     .complexity = "O(N) where N is the number of shards."},
 };
 
 }  // namespace ringhold::rows

@@ -12,10 +12,13 @@ namespace {
 
 // Redis's letters; N if there is none to show.
 std::string flag_letters(const ClientState& client) {
-  std::string letters;
+  std::string letters = client.is_monitor ? "O" : "";
   if (client.channels + client.patterns + client.shard_channels > 0) letters += 'P';
   if (client.queued >= 0) letters += 'x';
   if (client.is_waiting) letters += 'b';
+  if (client.tracking != 0) letters += 't';
+  if (client.is_redirect_broken) letters += 'R';
+  if (client.tracking_prefixes > 0) letters += 'B';
   if (client.readonly) letters += 'r';
   if (client.close_after_reply) letters += 'c';
   if (client.no_evict) letters += 'e';
@@ -39,7 +42,7 @@ std::string client_info_line(const ClientState& client, MonoTime now) {
   return fmt::format(
       "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
       "qbuf={} qbuf-free=0 "
-      "argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl={} oll=0 omem=0 tot-mem={} events=r cmd={} user={} redir=-1 "
+      "argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl={} oll=0 omem=0 tot-mem={} events=r cmd={} user={} redir={} "
       "resp={} "
       "lib-name={} lib-ver={}",
       client.id, client.address.text(), client.local_address.text(), client.name,
@@ -47,7 +50,7 @@ std::string client_info_line(const ClientState& client, MonoTime now) {
       flag_letters(client), client.database_number(), client.channels, client.patterns, client.shard_channels,
       client.queued, client.input_bytes, client.output_bytes, total_bytes,
       client.last_command == nullptr ? "NULL" : client.last_command->name, client.user,
-      static_cast<int>(client.version), client.lib_name, client.lib_version);
+      client.tracking_redirect, static_cast<int>(client.version), client.lib_name, client.lib_version);
 }
 
 }  // namespace ringhold

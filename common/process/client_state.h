@@ -58,6 +58,12 @@ struct ClientState {
   Database first_database;         // that SELECT 0 selects
   bool close_after_reply = false;  // QUIT, or killed
   bool is_waiting = false;         // for an element (BLPOP)
+  bool is_monitor = false;
+  // CLIENT TRACKING
+  std::uint8_t tracking = 0;  // TrackingFlags, for the present command; 0: it is off
+  bool is_redirect_broken = false;
+  std::int64_t tracking_redirect = -1;  // as CLIENT GETREDIR says
+  std::size_t tracking_prefixes = 0;
   // The numbers of its subscriptions.
   std::size_t channels = 0;
   std::size_t patterns = 0;

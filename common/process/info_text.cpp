@@ -72,7 +72,9 @@ void clients_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("client_recent_max_input_buffer", input_max);
   out.field("client_recent_max_output_buffer", output_max);
   out.field("blocked_clients", waiting);
-  out.field("tracking_clients", 0);
+  out.field("tracking_clients",
+            std::count_if(process.workers.clients.begin(), process.workers.clients.end(),
+                          [](const ClientState& client) { return client.tracking != 0; }));
   out.field("clients_in_timeout_table", 0);
 }
 
@@ -189,9 +191,11 @@ void stats_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("active_defrag_misses", 0);
   out.field("active_defrag_key_hits", 0);
   out.field("active_defrag_key_misses", 0);
-  out.field("tracking_total_keys", 0);
-  out.field("tracking_total_items", 0);
-  out.field("tracking_total_prefixes", 0);
+  out.field("tracking_total_keys", process.workers.tracked_keys);
+  out.field("tracking_total_items", process.workers.tracked_items);
+  std::size_t prefixes = 0;
+  for (const ClientState& client : process.workers.clients) prefixes += client.tracking_prefixes;
+  out.field("tracking_total_prefixes", prefixes);
   out.field("unexpected_error_replies", stats.unexpected_errors());
   out.field("total_error_replies", stats.error_replies());
   out.field("client_output_buffer_limit_disconnections", process.workers.network.evictions);

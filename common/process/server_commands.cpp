@@ -324,6 +324,8 @@ void WorkerSnapshot::add(WorkerSnapshot other) {
   key_uses.insert(key_uses.end(), std::make_move_iterator(other.key_uses.begin()),
                   std::make_move_iterator(other.key_uses.end()));
   connected_clients += other.connected_clients;
+  tracked_keys += other.tracked_keys;
+  tracked_items += other.tracked_items;
   network.add(other.network);
   slowlog_length_max = std::max(slowlog_length_max, other.slowlog_length_max);
   slowlog = merge_slowlogs(std::move(slowlog), std::move(other.slowlog),

@@ -68,6 +68,8 @@ struct WorkerSnapshot {
   std::vector<SlowlogEntry> slowlog;  // newest first
   std::vector<KeySample::Use> key_uses;
   std::size_t connected_clients = 0;
+  std::size_t tracked_keys = 0;
+  std::size_t tracked_items = 0;  // pairs of a key and a client
   NetworkFigures network;
   // slowlog-max-len, the limit for merged logs; 0: unknown, no limit.
   std::size_t slowlog_length_max = 0;

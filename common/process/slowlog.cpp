@@ -21,36 +21,6 @@ std::string kept_argument(std::string_view argument) {
   return fmt::format("{}... ({} more bytes)", argument.substr(0, kBytesMax), argument.size() - kBytesMax);
 }
 
-// What sessions make of a command (kInternal) is shown as its client has said it.
-std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
-  std::vector<std::string_view> said(args.begin(), args.end());
-  const CommandRow* executed = find_row(args[0]);
-  if (executed == nullptr || !executed->has(kInternal)) return said;
-  switch (executed->id) {
-    case CommandId::kCallScript:
-    case CommandId::kCallScriptRo:
-      if (args.size() > 2) said.assign(ScriptCall(args).command.begin(), args.end());
-      break;
-    case CommandId::kTakeTurn:
-      if (args.size() > 2) said.erase(said.begin(), said.begin() + 2);
-      break;
-    case CommandId::kSendMessage: {
-      const bool is_sharded = args.size() > 3 && args[2].front() == static_cast<char>(ChannelKind::kShard);
-      if (args.size() > 3) said = {is_sharded ? "spublish" : "publish", args[1], args[3]};
-      break;
-    }
-    case CommandId::kXreadWait:
-      said[0] = "xread";
-      break;
-    case CommandId::kXreadgroupWait:
-      said[0] = "xreadgroup";
-      break;
-    default:
-      break;
-  }
-  return said;
-}
-
 // A malformed HELLO may have its password anywhere: only the version, the options' names and the client's
 // name are shown.
 void redact_hello(std::vector<std::string_view>& args) {
@@ -93,6 +63,35 @@ std::vector<std::string> kept_arguments(std::span<const std::string_view> args) 
 }
 
 }  // namespace
+
+std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
+  std::vector<std::string_view> said(args.begin(), args.end());
+  const CommandRow* executed = find_row(args[0]);
+  if (executed == nullptr || !executed->has(kInternal)) return said;
+  switch (executed->id) {
+    case CommandId::kCallScript:
+    case CommandId::kCallScriptRo:
+      if (args.size() > 2) said.assign(ScriptCall(args).command.begin(), args.end());
+      break;
+    case CommandId::kTakeTurn:
+      if (args.size() > 2) said.erase(said.begin(), said.begin() + 2);
+      break;
+    case CommandId::kSendMessage: {
+      const bool is_sharded = args.size() > 3 && args[2].front() == static_cast<char>(ChannelKind::kShard);
+      if (args.size() > 3) said = {is_sharded ? "spublish" : "publish", args[1], args[3]};
+      break;
+    }
+    case CommandId::kXreadWait:
+      said[0] = "xread";
+      break;
+    case CommandId::kXreadgroupWait:
+      said[0] = "xreadgroup";
+      break;
+    default:
+      break;
+  }
+  return said;
+}
 
 void Slowlog::record(const CommandRow& row, std::span<const std::string_view> args, std::int64_t usec,
                      UnixMs now, const ClientState& client) {

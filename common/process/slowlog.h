@@ -76,4 +76,7 @@ class Slowlog {
 std::vector<SlowlogEntry> merge_slowlogs(std::vector<SlowlogEntry> a, std::vector<SlowlogEntry> b,
                                          std::size_t length_max);
 
+// What sessions make of a command (kInternal), as its client has said it.
+std::vector<std::string_view> as_said(std::span<const std::string_view> args);
+
 }  // namespace ringhold

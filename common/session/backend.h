@@ -13,6 +13,8 @@
 
 namespace ringhold {
 
+class TrackedKeys;
+
 using Args = std::span<const std::string_view>;
 
 class SubscriptionHandler {
@@ -22,6 +24,8 @@ class SubscriptionHandler {
   // Called once more after unsubscribing, without an error: the reachable shards have dropped the client.
   virtual void on_subscription_changed(std::uint64_t id, std::string_view error) = 0;
   virtual void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
+  // Messages may be missed from now on, or have been until now.
+  virtual void on_subscription_gap(std::uint64_t /*id*/) {}
 };
 
 // One client's blocked command and subscriptions at the shards. Callbacks may run before a call returns.
@@ -36,6 +40,11 @@ class Upstream {
   virtual void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) = 0;
+  // The same for a feed. Each kind has a handler, and ids, of its own.
+  virtual void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
+                         SubscriptionHandler& handler) = 0;
+  virtual void close_feed(std::uint64_t id, ChannelKind kind) = 0;
+  virtual TrackedKeys& tracked_keys() = 0;
 };
 
 class SessionBackend {

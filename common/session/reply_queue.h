@@ -4,6 +4,7 @@
 // directly to the output. Otherwise, each command has a place here until all earlier replies have been sent.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -47,6 +48,15 @@ class ReplyQueue {
   const Waiting& waiting(Ticket ticket) const { return places_[index_of(ticket)].command; }
   // Whether its reply is the next that the client gets.
   bool is_next(Ticket ticket) const { return ticket == first_ && !waiting(ticket).muted; }
+  // A place behind the replies of all commands so far; and whether all replies before it have left.
+  Ticket mark() const { return first_ + size(); }
+  bool has_passed(Ticket mark) const { return first_ >= mark; }
+  // Whether `test` holds for the row of a command that has no reply yet.
+  template <typename Test>
+  bool awaits(const Test& test) const {
+    return std::any_of(places_.begin() + static_cast<std::ptrdiff_t>(front_), places_.end(),
+                       [&test](const Place& place) { return !place.ready && test(*place.command.row); });
+  }
   void clear();
 
  private:

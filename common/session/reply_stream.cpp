@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/log.h"
 #include "common/command/command_traits.h"
 
 namespace ringhold {
@@ -129,6 +130,17 @@ void ReplyStream::send_messages(std::string_view messages) {
   if (compound_ != nullptr) return compound_->messages.append(messages);
   (slow_ != nullptr ? after_slow_ : stream_->output()).append(messages);
   stream_->flush();
+}
+
+void ReplyStream::push(std::string_view messages) {
+  if (closed_) return;
+  // A large reply that is on its way says nothing about how the client reads.
+  pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + messages.size();
+  stats_.record_output(messages.size());
+  if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(messages);
+  log::warn("client {} id={}: closing the connection: it does not read its messages", client_.address.text(),
+            client_.id);
+  kill();
 }
 
 std::size_t ReplyStream::unsent_with_messages() const {

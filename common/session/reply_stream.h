@@ -123,6 +123,8 @@ class ReplyStream {
   // --- pub/sub messages ---
   ByteBuffer& message_buffer();
   void send_messages(std::string_view messages);
+  // The same; but a client that has left too much unread is disconnected.
+  void push(std::string_view messages);
   std::size_t unsent_with_messages() const;
 
   // --- the connection ---
@@ -175,7 +177,8 @@ class ReplyStream {
   ReplyFilter* filter_ = nullptr;
   std::unique_ptr<Compound> compound_;
   std::unique_ptr<ReplySource> slow_;
-  ByteBuffer after_slow_;  // messages that wait until the slow reply is sent
+  ByteBuffer after_slow_;         // messages that wait until the slow reply is sent
+  std::size_t pushed_bytes_ = 0;  // at most so much of push() is unsent
   int holds_ = 0;
   bool ignores_reply_mode_ = false;
   bool closed_ = false;

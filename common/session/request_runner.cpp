@@ -82,7 +82,8 @@ bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
   if (row == nullptr || !is_plain(*row) ||
       (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
-      row->is_short_form() || row->is_audited() || !access_.is_plainly_allowed(*row, args) || only_listens())
+      row->is_short_form() || row->is_audited() || !access_.is_plainly_allowed(*row, args) ||
+      only_listens() || environment_.pause.is_possible())
     return run_other(args);
   if (backend_.must_wait(*row)) return false;
   begin_request();
@@ -90,6 +91,10 @@ bool RequestRunner::run(Args args) {
   if (environment_.keys.is_due()) [[unlikely]]
     sample_keys(*row, args);
   backend_.execute(*row, args);
+  if (tracker_ != nullptr) {
+    tracker_->on_executed(*row, args);
+    tracker_->end_command();
+  }
   client_.stamp = {};
   end_command(*row, args, *row);
   end_request();
@@ -114,6 +119,8 @@ bool RequestRunner::run_other(Args args) {
     std::string types;
     accept(*row, with_hidden_types(*row, args, types));
   }
+  const bool is_about_client = row != nullptr && row->name.starts_with("client|");
+  if (tracker_ != nullptr && !is_about_client && !is_in_transaction()) tracker_->end_command();
   end_request();
   return true;
 }
@@ -145,7 +152,10 @@ bool RequestRunner::on_users_changed() {
   access_.on_users_changed();
   has_new_rules_ = true;
   set_bulk_bytes_max(bulk_bytes_max_);
-  if (client_.role == Role::kNone) return client_.subscriptions() == 0 && blocked() == nullptr;
+  const CommandRow& monitor = command_row(CommandId::kMonitor);
+  if (client_.is_monitor && !access_.is_plainly_allowed(monitor, {&monitor.name, 1})) return false;
+  if (client_.role == Role::kNone)
+    return client_.subscriptions() + client_.tracking_prefixes == 0 && blocked() == nullptr;
   if (client_.rules == nullptr) return true;
   return (subscriber_ == nullptr || subscriber_->is_allowed_by(*client_.rules)) &&
          (blocked() == nullptr || blocked_->is_allowed_by(*client_.rules));
@@ -157,6 +167,7 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (is_in_transaction() && transactions_->queues(row)) return false;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
+  if (environment_.pause.is_possible() && pause().holds(exec != nullptr ? *exec : row)) return true;
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
   if (is_script(row)) return backend_.must_wait(script_call_row(row));
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
@@ -172,6 +183,7 @@ void RequestRunner::accept(const CommandRow& row, Args args) {
   if (row.is_audited()) environment_.audit.record(row, args, client_, replies_.stream().peer(), is_queued);
   if (is_plain(row)) return dispatch(row, args, row);
   if (is_queued) {
+    if (row.id == CommandId::kClientCaching && tracker_ != nullptr) tracker_->on_caching_queued(args);
     if (const std::string why = transactions_->queue(row, args); !why.empty()) refuse(&row, why);
     return;
   }
@@ -226,14 +238,14 @@ void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow&
   const bool is_busy_ping =
       row.id == CommandId::kPing && !only_listens() && replies_.queue().empty() && backend_.awaits_script();
   if (row.routing == Routing::kConnection && !is_busy_ping) {
-    answer_about_connection(row, args);
+    if (!delegate(row, args)) answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
     transactions().watch(row, args);
   } else {
     if (environment_.keys.is_due()) sample_keys(row, args);
     if (row.has(kBlocking) && blocked_ == nullptr)
       blocked_ = std::make_unique<BlockedCommand>(environment_.world.scheduler, client_, replies_, backend_);
-    row.has(kBlocking) ? blocked_->execute(row, args, is_finishing_) : backend_.execute(row, args);
+    row.has(kBlocking) ? blocked_->execute(row, args, is_finishing_) : execute(row, args);
     client_.stamp = {};
   }
   end_command(row, args, shown);
@@ -245,14 +257,40 @@ void RequestRunner::sample_keys(const CommandRow& row, Args args) {
   environment_.keys.record(args, positions, client_.database, client_.last_active_at);
 }
 
-void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
-  if (row.group == CommandGroup::kTransactions) return transactions().answer(row);
-  if (changes_subscriptions(row)) {
+void RequestRunner::execute(const CommandRow& row, Args args) {
+  backend_.execute(row, args);
+  if (tracker_ != nullptr) tracker_->on_executed(row, args);
+}
+
+bool RequestRunner::delegate(const CommandRow& row, Args args) {
+  if (row.group == CommandGroup::kTransactions) {
+    transactions().answer(row);
+  } else if (changes_subscriptions(row)) {
     if (subscriber_ == nullptr)
       subscriber_ = std::make_unique<Subscriber>(environment_.world.clock, environment_.stats, client_,
                                                  replies_, backend_.upstream());
-    return subscriber_->execute(row, args);
+    subscriber_->execute(row, args);
+  } else if (is_about_tracking(row)) {
+    if (tracker_ == nullptr)
+      tracker_ = std::make_unique<ClientTracker>(environment_, client_, replies_, backend_.upstream());
+    tracker_->execute(row, args);
+  } else if (row.id == CommandId::kMonitor) {
+    if (monitor_ == nullptr) monitor_ = std::make_unique<Monitor>(client_, replies_, backend_.upstream());
+    monitor_->start();
+  } else if (row.id == CommandId::kClientPause || row.id == CommandId::kClientUnpause) {
+    pause().execute(row, args);
+  } else {
+    return false;
   }
+  return true;
+}
+
+ClientPause& RequestRunner::pause() {
+  if (pause_ == nullptr) pause_ = std::make_unique<ClientPause>(environment_, replies_);
+  return *pause_;
+}
+
+void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
   if (row.id == CommandId::kClientInfo) measure_buffers();
   ReplyWriter writer = replies_.write();
   if (row.id == CommandId::kPing && only_listens()) {
@@ -274,7 +312,12 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
                             environment_.world};
   execute_connection_command(context);
   if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
-  if (row.id != CommandId::kReset) return;
+  if (row.id == CommandId::kReset) reset();
+}
+
+void RequestRunner::reset() {
+  if (tracker_ != nullptr) tracker_->turn_off();
+  if (monitor_ != nullptr) monitor_->stop();
   if (transactions_ != nullptr) transactions_->end();
   if (subscriber_ == nullptr || !subscriber_->has_subscriptions()) return;
   // The reply waits for the shards, like that of UNSUBSCRIBE.
@@ -293,8 +336,9 @@ TransactionRunner& RequestRunner::transactions() {
     is_message(row) ? publish(row, args) : dispatch(row, args, shown);
   };
   if (transactions_ == nullptr)
-    transactions_ = std::make_unique<TransactionRunner>(environment_.stats, timer_, client_, replies_,
-                                                        backend_, run_accepted);
+    transactions_ = std::make_unique<TransactionRunner>(
+        environment_.stats, timer_, client_, replies_, backend_, run_accepted,
+        [this](const CommandRow& row, Args args) { execute(row, args); });
   return *transactions_;
 }
 

@@ -6,6 +6,8 @@
 #include "common/resp/request_parser.h"
 #include "common/session/access.h"
 #include "common/session/blocked_command.h"
+#include "common/session/client_tracker.h"
+#include "common/session/monitor.h"
 #include "common/session/session_environment.h"
 #include "common/session/subscriber.h"
 #include "common/session/transaction_runner.h"
@@ -37,6 +39,10 @@ class RequestRunner {
   }
   // The client has got other rules. False if they do not allow what it listens to, or waits for.
   bool on_users_changed();
+  // Replies have left the queue.
+  void on_replies() {
+    if (tracker_ != nullptr) tracker_->on_replies();
+  }
   // The session is ending: see BlockedCommand::finish.
   void finish();
   std::size_t held_bytes() const { return transactions_ != nullptr ? transactions_->held_bytes() : 0; }
@@ -69,9 +75,12 @@ class RequestRunner {
   void publish(const CommandRow& row, Args args);
   // `shown`: the command as the client sent it, for statistics and logs.
   void dispatch(const CommandRow& row, Args args, const CommandRow& shown);
+  void execute(const CommandRow& row, Args args);
   void begin_command(const CommandRow& shown, CommandId id);
   void end_command(const CommandRow& row, Args args, const CommandRow& shown);
   void sample_keys(const CommandRow& row, Args args);
+  // Gives a command about the connection to the part that is for it. False if there is none.
+  bool delegate(const CommandRow& row, Args args);
   void answer_about_connection(const CommandRow& row, Args args);
   bool is_in_transaction() const { return transactions_ != nullptr && transactions_->is_open(); }
   // A RESP2 client with subscriptions cannot tell other replies from messages.
@@ -79,6 +88,8 @@ class RequestRunner {
     return subscriber_ != nullptr && client_.version == RespVersion::k2 && subscriber_->has_subscriptions();
   }
   TransactionRunner& transactions();
+  ClientPause& pause();
+  void reset();
 
   const SessionEnvironment& environment_;
   ClientState& client_;
@@ -87,10 +98,13 @@ class RequestRunner {
   ReplyStream& replies_;
   SessionBackend& backend_;
   ClientAccess access_{environment_, client_, replies_};
-  // These three are created on first use.
+  // These are created on first use.
   std::unique_ptr<TransactionRunner> transactions_;
   std::unique_ptr<BlockedCommand> blocked_;
   std::unique_ptr<Subscriber> subscriber_;
+  std::unique_ptr<ClientTracker> tracker_;
+  std::unique_ptr<Monitor> monitor_;
+  std::unique_ptr<ClientPause> pause_;
   std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
   bool monitors_ = false;       // the last command was a monitoring one; or HTTP, and none yet

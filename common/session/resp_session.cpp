@@ -163,6 +163,7 @@ void RespSession::resume() {
 }
 
 void RespSession::on_completed() {
+  runner_.on_replies();
   if (processing_) return;
   const std::size_t held_before = stream_->held();
   stream_->set_held(held());

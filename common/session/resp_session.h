@@ -26,6 +26,11 @@ class RespSession : public SessionBackend,
   ~RespSession() override;
 
   const ClientState& client() const { return client_; }
+  ReplyStream& replies() { return replies_; }
+  // Whether it is an open RESP connection that is logged in under that name.
+  bool is_of_user(std::string_view name) const {
+    return !replies_.is_closed() && http_ == nullptr && client_.role != Role::kNone && client_.user == name;
+  }
   // The client's state with up-to-date buffer sizes, for CLIENT LIST.
   ClientState snapshot();
 
@@ -80,7 +85,6 @@ class RespSession : public SessionBackend,
   // Within execute(): defers the reply, and holds later commands until the returned function gets it.
   std::function<void(const std::string& reply)> reply_later();
 
-  ReplyStream& replies() { return replies_; }
   ClientState& mutable_client() { return client_; }
   const SessionEnvironment& environment() const { return environment_; }
   World& world() const { return environment_.world; }

@@ -7,6 +7,7 @@
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
 #include "common/reactor/world.h"
+#include "common/session/client_pause.h"
 #include "common/session/connection_commands.h"
 #include "common/session/turn_share.h"
 
@@ -18,6 +19,20 @@ class SessionOwner {
  public:
   virtual ~SessionOwner() = default;
   virtual void on_session_closed(RespSession& session) = 0;
+  // In a later turn, calls `visitor` for the process's client with that id, or for all, each on its own loop.
+  // Then `done` hears on this loop whether it has returned true for any.
+  using Visitor = std::function<bool(RespSession&)>;
+  virtual void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) = 0;
+
+ protected:
+  // The part of that for one loop's map of sessions.
+  template <typename Sessions>
+  static bool visit_here(const Sessions& sessions, std::optional<std::uint64_t> id, const Visitor& visitor) {
+    bool any = false;
+    auto [next, end] = id ? sessions.equal_range(*id) : std::pair(sessions.begin(), sessions.end());
+    for (; next != end; ++next) any = visitor(*next->second) || any;
+    return any;
+  }
 };
 
 struct SessionEnvironment {
@@ -29,6 +44,7 @@ struct SessionEnvironment {
   TurnShare& turns;
   AuditLog& audit;
   KeySample& keys;
+  Pause& pause;
   SessionOwner& owner;
   HttpPages pages;               // for HTTP
   Database first_database = {};  // initially selected

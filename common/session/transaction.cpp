@@ -38,8 +38,10 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
   switch (row.id) {
     case CommandId::kClientReply:
     case CommandId::kClientStamp:
+    case CommandId::kClientTracking:
     case CommandId::kHello:
-      return false;  // the client could not tell the replies behind it
+    case CommandId::kMonitor:
+      return false;  // it would have to change how the commands behind it are executed or answered
     case CommandId::kSubscribe:
     case CommandId::kPsubscribe:
     case CommandId::kSsubscribe:

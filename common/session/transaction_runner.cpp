@@ -183,7 +183,7 @@ bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
   if (steps.row != nullptr) {
     dispatch_(row, args, row);
   } else {
-    backend_.execute(row, args);
+    execute_(row, args);
     client_.stamp = {};
   }
   steps.is_starting = false;

@@ -21,15 +21,18 @@ class TransactionRunner final : private ReplyFilter {
  public:
   // Executes a command that has passed all checks. `shown`: the command as the client sent it.
   using Dispatch = std::function<void(const CommandRow& row, Args args, const CommandRow& shown)>;
+  // Gives a command to the backend.
+  using Execute = std::function<void(const CommandRow& row, Args args)>;
 
   TransactionRunner(ServerStats& stats, CommandTimer& timer, ClientState& client, ReplyStream& replies,
-                    SessionBackend& backend, Dispatch dispatch)
+                    SessionBackend& backend, Dispatch dispatch, Execute execute)
       : stats_(stats),
         timer_(timer),
         client_(client),
         replies_(replies),
         backend_(backend),
-        dispatch_(std::move(dispatch)) {}
+        dispatch_(std::move(dispatch)),
+        execute_(std::move(execute)) {}
 
   bool is_open() const { return transaction_.is_open(); }
   // Whether the command is queued rather than executed.
@@ -96,6 +99,7 @@ class TransactionRunner final : private ReplyFilter {
   ReplyStream& replies_;
   SessionBackend& backend_;
   Dispatch dispatch_;
+  Execute execute_;
   Transaction transaction_;
   std::unique_ptr<Steps> steps_;
   std::vector<std::string> to_watch_;                   // keys of the WATCH in flight

@@ -75,7 +75,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
                          call.slot,
                          /*is_followed=*/true,
                          runs_scripts(row),
-                         growth(call)};
+                         growth(call),
+                         call.noloop_client};
   // The log has a shared stamp only where that matters, and all replicas support it.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone) {
     const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);

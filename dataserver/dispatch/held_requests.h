@@ -26,6 +26,7 @@ class HeldRequestHandler {
                           std::string_view text) = 0;
   // Whether the connection has received something recently.
   virtual bool is_alive() const = 0;
+  virtual std::size_t unsent() const = 0;
   // False if the connection comes from a proxy.
   virtual bool is_data_server() const = 0;
 };

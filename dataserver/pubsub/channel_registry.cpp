@@ -4,6 +4,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/tracking/limits.h"
 
 namespace ringhold {
 
@@ -13,8 +14,9 @@ namespace {
 bool may_match_key_events(ChannelKind kind, std::string_view name) {
   constexpr std::string_view kPrefix = "__key";
   const std::size_t plain = kind == ChannelKind::kPattern ? name.find_first_of("*?[\\") : name.size();
-  return kind != ChannelKind::kShard && name.substr(0, std::min(plain, kPrefix.size())) ==
-                                            kPrefix.substr(0, std::min(plain, kPrefix.size()));
+  return kind != ChannelKind::kShard && !is_feed(kind) &&
+         name.substr(0, std::min(plain, kPrefix.size())) ==
+             kPrefix.substr(0, std::min(plain, kPrefix.size()));
 }
 
 }  // namespace
@@ -35,6 +37,7 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
   if (group == subscribers.groups.end()) group = subscribers.groups.insert(group, {&handler, {}});
   group->requests.insert(request);
   requests_[{&handler, request}] = name;
+  report_subscribers(kind);
   if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
     subscribers.matches_key_events = true;
     on_key_subscribers(++key_event_names_ > 0);
@@ -52,6 +55,7 @@ void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
   if (groups.empty()) {
     if (subscribers->second.matches_key_events) on_key_subscribers(--key_event_names_ > 0);
     names_.erase(subscribers);
+    report_subscribers(name.kind);
   }
   requests_.erase(request);
 }
@@ -91,6 +95,40 @@ std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, st
       count += deliver(subscribers, channel, text);
   }
   return count;
+}
+
+void ChannelRegistry::report_subscribers(ChannelKind kind) const {
+  const auto& report = kind == ChannelKind::kPrefix ? on_prefix_subscribers : on_monitors;
+  if (!is_feed(kind) || !report) return;
+  const auto first = names_.lower_bound({kind, {}});
+  report(first != names_.end() && first->first.kind == kind);
+}
+
+void ChannelRegistry::for_each_prefix(const std::function<void(const std::string&)>& visit) const {
+  for (auto next = names_.lower_bound({ChannelKind::kPrefix, {}});
+       next != names_.end() && next->first.kind == ChannelKind::kPrefix; ++next)
+    visit(next->first.text);
+}
+
+bool ChannelRegistry::feed(ChannelKind kind, const std::string& name, std::string_view text) {
+  const auto found = names_.find({kind, name});
+  if (found == names_.end()) return true;
+  std::vector<Request> missed;
+  for (const auto& [handler, requests] : found->second.groups) {
+    if (handler->unsent() <= limits::kFeedBytesMax) {
+      handler->on_message({requests.begin(), requests.end()}, {}, text);
+    } else {
+      for (const std::uint64_t request : requests) missed.emplace_back(handler, request);
+    }
+  }
+  if (kind == ChannelKind::kPrefix && !missed.empty()) {
+    world_.scheduler.defer(guard_.wrap([this, missed] {
+      for (const Request& one : missed) {
+        if (requests_.contains(one)) cancel(*one.first, one.second);
+      }
+    }));
+  }
+  return missed.empty();
 }
 
 // If all servers know the channel, only one of them sends the message.

@@ -41,6 +41,11 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   // Returns the number of clients that receive it.
   std::size_t send(ChannelKind kind, std::string_view channel, std::string_view text);
 
+  // Sends a message of a feed, but not to links that are congested; then it returns false. Their
+  // subscriptions to a prefix end soon, which tells their clients of the gap.
+  bool feed(ChannelKind kind, const std::string& name, std::string_view text);
+  void for_each_prefix(const std::function<void(const std::string&)>& visit) const;
+
   // PUBSUB ...
   void answer(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
 
@@ -56,6 +61,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
 
   // Reports whether any subscription may match a keyspace notification. KeyspaceNotifications sets it.
   std::function<void(bool has_subscribers)> on_key_subscribers;
+  // Likewise for the two feeds.
+  std::function<void(bool has_subscribers)> on_prefix_subscribers;
+  std::function<void(bool has_subscribers)> on_monitors;
 
  private:
   // The subscriptions of one connection to one name.
@@ -78,6 +86,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   std::size_t count_at_proxies(const ChannelName& name) const;
   void list(ChannelKind kind, std::span<const std::string_view> pattern, ReplyWriter& reply) const;
   void return_unserved();
+  void report_subscribers(ChannelKind kind) const;
 
   World world_;
   LocalShard& shard_;

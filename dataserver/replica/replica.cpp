@@ -79,7 +79,7 @@ void Replica::submit(const ReplicaCommand& command, ReplicaClient& client, std::
   INVARIANT(leads());
   if (writer_.empty()) begin_batch();
   writer_.add(command.command);
-  Waiting waiting{&client, tag, world_.clock.turn_time(), command.sender, {}};
+  Waiting waiting{&client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client};
   if (command.is_followed) {
     waiting.counted = command.slot ? TouchedSlots::one(*command.slot)
                                    : TouchedSlots::of(command.command.arguments, command.command.database);

@@ -56,7 +56,8 @@ struct ReplicaCommand {
   std::optional<Slot> slot;  // nullopt: several slots, by the command's keys
   bool is_followed = true;   // later reads by this sender of this slot must see it
   bool runs_scripts = false;
-  Growth growth = Growth::kNone;  // needed only if memory has a bound
+  Growth growth = Growth::kNone;    // needed only if memory has a bound
+  std::uint64_t noloop_client = 0;  // see Call
 };
 
 // Callbacks to the data server.
@@ -99,6 +100,11 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   const raft_io::Identity& identity() const { return driver_.identity(); }
   void accept(std::unique_ptr<Stream> stream) { driver_.accept(std::move(stream)); }
 
+  // That of the command that is being applied, if this replica has proposed it and it has not run ahead.
+  std::uint64_t noloop_client() const {
+    return taking_ != nullptr && taken_ < taking_->waiting.size() ? taking_->waiting[taken_].noloop_client
+                                                                  : 0;
+  }
   // Call it when the LongWork has ended.
   void on_idle() { driver_.resume(); }
   // Whether it leads, and commands may have to wait for another replica that is busy.
@@ -210,6 +216,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
     MonoTime since{};
     std::uint64_t sender = 0;
     std::optional<TouchedSlots> counted;  // in writes_
+    std::uint64_t noloop_client = 0;
   };
   struct Batch {
     std::uint64_t origin = 0;

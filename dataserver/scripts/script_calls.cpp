@@ -40,8 +40,13 @@ bool is_not_allowed_anyway(std::string_view name) {
 
 }  // namespace
 
-ScriptCalls::ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now)
-    : context_(context), rights_(std::move(rights)), now_(now), database_(context.store.database()) {}
+ScriptCalls::ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now,
+                         const Hooks& hooks)
+    : context_(context),
+      rights_(std::move(rights)),
+      now_(now),
+      hooks_(hooks),
+      database_(context.store.database()) {}
 
 void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& reply) {
   const CommandLookup found = find_full_command(args, rewritten_);
@@ -53,11 +58,12 @@ void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& repl
   }
   const CommandRow& row = *found.row;
   if (const acl::Denial denial = check(row, args)) {
-    if (*rights_.on_denial) (*rights_.on_denial)(*rights_.user, denial);
+    if (hooks_.on_denial) hooks_.on_denial(*rights_.user, denial);
     return reply.error("ERR ACL failure in script: " + denial.text(printable(rights_.user->name())));
   }
   if (row.id == CommandId::kSelect) return select(args[1], reply);
   if (const std::string_view why = refused(row, args); !why.empty()) return reply.error(why);
+  if (hooks_.on_call) hooks_.on_call(args, database_);
   has_written_ = has_written_ || row.is_write();
   // Others may have selected theirs since the last call.
   context_.store.select(database_);

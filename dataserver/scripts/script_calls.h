@@ -19,16 +19,20 @@ namespace ringhold {
 
 class ScriptCalls final : public lua::ScriptHost {
  public:
-  using OnDenial = std::function<void(const acl::User& user, const acl::Denial& denial)>;
+  // Each may be empty.
+  struct Hooks {
+    // The script's caller may not execute one of its calls.
+    std::function<void(const acl::User& user, const acl::Denial& denial)> on_denial;
+    std::function<void(std::span<const std::string_view> args, Database database)> on_call;
+  };
   struct Rights {
     bool may_write = true;
     bool may_add = true;       // there is memory for it
     std::optional<Slot> slot;  // of the keys that it has named; none: it has named none
     acl::UserPtr user;         // null: its caller may do everything
-    const OnDenial* on_denial = nullptr;
   };
   // `context`: of the command that runs the script. Keys expire by its time; `now` is what TIME tells.
-  ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now);
+  ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now, const Hooks& hooks);
 
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
   bool may_call(std::span<const std::string_view> args) override;
@@ -44,6 +48,7 @@ class ScriptCalls final : public lua::ScriptHost {
   CommandContext& context_;
   Rights rights_;
   const std::function<UnixMs()>& now_;
+  const Hooks& hooks_;
   Database database_;
   bool is_at_home_ = true;  // false: the script has selected another one
   bool has_written_ = false;

@@ -203,7 +203,7 @@ void ScriptEngine::run(CommandContext& context) {
   if (script == nullptr) return;
   if (script->has_flags && script->may_write && row.is_read_only())
     return context.reply.error("ERR Can not execute a script with write flag using *_ro command.");
-  ScriptCalls::Rights rights{.on_denial = &on_denial};
+  ScriptCalls::Rights rights;
   if (context.caller != nullptr && !context.caller->empty()) {
     rights.user = caller_of(*context.caller);
     if (rights.user == nullptr)
@@ -215,7 +215,7 @@ void ScriptEngine::run(CommandContext& context) {
   if (is_full && !script->may_run_without_memory)
     return context.reply.error("OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
-  ScriptCalls calls(context, std::move(rights), options_.now);
+  ScriptCalls calls(context, std::move(rights), options_.now, hooks);
   running_ = &calls;
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;

@@ -58,8 +58,7 @@ class ScriptEngine final : public ScriptRunner {
   std::size_t script_bytes() const { return known_.bytes(); }
   std::size_t memory_bytes() const { return lua_ == nullptr ? 0 : lua_->memory_bytes(); }
 
-  // Called when a script's caller may not execute one of its calls.
-  ScriptCalls::OnDenial on_denial;
+  ScriptCalls::Hooks hooks;
 
  private:
   // Null if the text has rules of a later release.

@@ -15,14 +15,15 @@ namespace ringhold {
 DataSession::DataSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
                          const SessionEnvironment& environment, Reads reads, LocalShard& shard,
                          Dispatcher& dispatcher, Backpressure& backpressure, Forwarder& forwarder,
-                         ChannelRegistry& channels, const ServerInfo& info, AdminCommands& admin,
-                         DataSessionHost& host)
+                         ChannelRegistry& channels, CommandFeeds& feeds, const ServerInfo& info,
+                         AdminCommands& admin, DataSessionHost& host)
     : RespSession(id, local, std::move(stream), environment),
       shard_(shard),
       dispatcher_(dispatcher),
       backpressure_(backpressure),
       forwarder_(forwarder),
       channels_(channels),
+      feeds_(feeds),
       info_(info),
       admin_(admin),
       host_(host),
@@ -139,8 +140,10 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   cluster_.submit_to_shard(row, args, client().stamp, own->name, replies().defer());
 }
 
+// A stale value must not get into a cache, where it would stay.
 bool DataSession::may_answer_as_follower(const CommandRow& row) const {
-  return row.is_read_only() && (client().readonly || allows_stale_reads_) && shard_.is_current(fresh_time());
+  return row.is_read_only() && client().tracking == 0 && (client().readonly || allows_stale_reads_) &&
+         shard_.is_current(fresh_time());
 }
 
 void DataSession::execute_on_keys(const CommandRow& row, Args args) {
@@ -182,6 +185,9 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
 }
 
 void DataSession::run_here(Call& call) {
+  if (client().tracking != 0)
+    feeds_.tracking.on_command(call, client().tracking, client().id, KeyTracking::kOwnClients);
+  if (feeds_.monitor.is_on()) feeds_.monitor.report(call, client().address.text());
   const Verdict verdict = dispatcher_.admit(call);
   if (verdict.action == Action::kRefuse) return replies().error(verdict.error);
   if (verdict.action == Action::kRunScript) return run_script(call);

@@ -11,6 +11,7 @@
 #include "cluster/users/user_keeper.h"
 #include "common/session/resp_session.h"
 #include "dataserver/dispatch/dispatcher.h"
+#include "dataserver/pubsub/command_feeds.h"
 #include "dataserver/session/admin_commands.h"
 #include "dataserver/shard/read_gate.h"
 
@@ -32,7 +33,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   DataSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
               const SessionEnvironment& environment, Reads reads, LocalShard& shard, Dispatcher& dispatcher,
               Backpressure& backpressure, Forwarder& forwarder, ChannelRegistry& channels,
-              const ServerInfo& info, AdminCommands& admin, DataSessionHost& host);
+              CommandFeeds& feeds, const ServerInfo& info, AdminCommands& admin, DataSessionHost& host);
   ~DataSession() override;
 
   void on_topology_changed() { cluster_.on_topology_changed(); }
@@ -74,6 +75,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   Backpressure& backpressure_;
   Forwarder& forwarder_;
   ChannelRegistry& channels_;
+  CommandFeeds& feeds_;
   const ServerInfo& info_;
   AdminCommands& admin_;
   DataSessionHost& host_;

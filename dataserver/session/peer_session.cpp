@@ -43,8 +43,8 @@ std::array<HeldRequests*, 3> RequestHolders::all() const {
 
 PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world,
                          LocalShard& shard, Dispatcher& dispatcher, Backpressure& backpressure,
-                         const RequestHolders& holders, PeerControl& control, ProcessState& process,
-                         std::function<void()> closed)
+                         const RequestHolders& holders, CommandFeeds& feeds, PeerControl& control,
+                         ProcessState& process, std::function<void()> closed)
     : peer_{.stream = std::move(stream)},
       stream_(*peer_.stream),
       world_(world),
@@ -53,6 +53,7 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
       dispatcher_(dispatcher),
       backpressure_(backpressure),
       holders_(holders),
+      feeds_(feeds),
       control_(control),
       process_(process),
       closed_(std::move(closed)),
@@ -215,6 +216,10 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
             .sender = peer_.link ^ message.client,
             .encoded = message.arguments};
   if (!accept(message, call)) return;
+  if (message.tracking != 0)
+    feeds_.tracking.on_command(call, message.tracking, message.client, peer_.client.id);
+  if (feeds_.monitor.is_on())
+    feeds_.monitor.report(call, fmt::format("{}:{}", peer_.client.address.host, message.client));
   switch (const Verdict verdict = dispatcher_.admit(call); verdict.action) {
     case Action::kRun:
       call.row->id == CommandId::kSendMessage ? publish_when_settled(message, call)
@@ -457,6 +462,13 @@ void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_vi
   write_message(stream_.output(), EventMessage{std::move(requests), channel, text});
   process_.stats.record_output(stream_.output().size() - before);
   stream_.flush();
+}
+
+// Writes with NOLOOP repeat their invalidations. A link that is closed invalidates all its keys.
+void PeerSession::invalidate(std::string_view keys) {
+  invalidation_bytes_ = std::min(invalidation_bytes_, stream_.unsent()) + keys.size();
+  if (invalidation_bytes_ <= limits::kMessagesWaitingMax) return on_message({}, {}, keys);
+  if (peer_.is_open()) peer_.refuse("it does not read its invalidations");
 }
 
 bool PeerSession::is_alive() const {

@@ -19,6 +19,7 @@
 #include "common/session/command_timer.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
+#include "dataserver/pubsub/command_feeds.h"
 #include "dataserver/pubsub/held_messages.h"
 #include "dataserver/session/peer_control.h"
 #include "dataserver/session/process_state.h"
@@ -47,13 +48,15 @@ class PeerSession final : private StreamHandler,
   // `closed` is called once, from one of the session's callbacks: destroy the session later.
   PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world, LocalShard& shard,
               Dispatcher& dispatcher, Backpressure& backpressure, const RequestHolders& holders,
-              PeerControl& control, ProcessState& process, std::function<void()> closed);
+              CommandFeeds& feeds, PeerControl& control, ProcessState& process, std::function<void()> closed);
   ~PeerSession() override;
 
   // Handles what has been received. Call it at the start, and when Backpressure lets commands continue.
   void resume();
   // Answers what has been received, says Goodbye, closes.
   void finish();
+  // See KeyTracking::Send.
+  void invalidate(std::string_view keys);
 
  private:
   // A command that is in the log, or whose script runs.
@@ -107,6 +110,7 @@ class PeerSession final : private StreamHandler,
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                   std::string_view text) override;
   bool is_alive() const override;
+  std::size_t unsent() const override { return stream_.unsent(); }
   bool is_data_server() const override { return peer_.client.name == kDataServerCaller; }
 
   // --- the end ---
@@ -121,18 +125,20 @@ class PeerSession final : private StreamHandler,
   Dispatcher& dispatcher_;
   Backpressure& backpressure_;
   RequestHolders holders_;
+  CommandFeeds& feeds_;
   PeerControl& control_;
   ProcessState& process_;
   std::function<void()> closed_;
   FrameParser parser_;
   CommandReader commands_;
   ReplyFrames replies_{stream_.output()};
-  TopologyVersion sent_version_;     // the newest topology by which a command on this link was sent
-  std::uint64_t sent_term_ = 0;      // likewise
-  std::set<std::uint64_t> bounced_;  // clients with a refused command that was sent by it: see serves_keys
-  std::deque<InFlight> in_flight_;   // in the order in which they came
-  std::uint64_t consumed_ = 0;       // bytes of finished commands and other frames
-  std::uint64_t last_position_ = 0;  // when finishing: frames from here on are not executed
+  TopologyVersion sent_version_;        // the newest topology by which a command on this link was sent
+  std::uint64_t sent_term_ = 0;         // likewise
+  std::set<std::uint64_t> bounced_;     // clients with a refused command that was sent by it: see serves_keys
+  std::deque<InFlight> in_flight_;      // in the order in which they came
+  std::uint64_t consumed_ = 0;          // bytes of finished commands and other frames
+  std::uint64_t last_position_ = 0;     // when finishing: frames from here on are not executed
+  std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
   ReadGate reads_;
   CommandTimer timer_;
   std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script

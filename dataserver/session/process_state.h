@@ -8,6 +8,7 @@
 #include "common/process/server_commands.h"
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
+#include "common/session/client_pause.h"
 #include "common/session/turn_share.h"
 
 namespace ringhold {
@@ -21,6 +22,7 @@ struct ProcessState {
   AuditLog audit;
   AclLog acl_log;
   UserDirectory users;
+  Pause pause;
   KeySample key_sample;
   ConfigTable config;
   ClusterReplyCache cluster_replies;

@@ -28,7 +28,8 @@ struct Call {
   std::string_view encoded;  // `args` as the log holds them; empty: not encoded yet
   // Set by Dispatcher::find_keys, and valid until its next call: the positions of the keys in `args`.
   std::span<const std::uint32_t> keys;
-  std::optional<Slot> slot;  // of all its keys; nullopt: they are in several, or it concerns all keys
+  std::optional<Slot> slot;         // of all its keys; nullopt: they are in several, or it concerns all keys
+  std::uint64_t noloop_client = 0;  // its client's id, if that wants no invalidations for its own writes
 };
 
 // The level that the log must have before the command may enter it.

@@ -59,6 +59,7 @@ class DurableShard final : public LocalShard {
     if (replica_ != nullptr) replica_->forget(client);
   }
   void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) override;
+  std::uint64_t noloop_client() const override { return replica_ != nullptr ? replica_->noloop_client() : 0; }
   bool deduplicates() const override { return true; }
 
   bool follows_write(std::uint64_t sender, std::optional<Slot> slot) const override {

@@ -105,6 +105,8 @@ class LocalShard {
   virtual void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) = 0;
   // Whether a stamped write that is sent again gets its first reply.
   virtual bool deduplicates() const { return false; }
+  // Call::noloop_client of the command that is changing keys now; 0 if that is not known.
+  virtual std::uint64_t noloop_client() const { return noloop_client_; }
   // Whether a write that is dispatched now would run in the middle of a script.
   virtual bool is_paused() const { return false; }
 
@@ -152,7 +154,9 @@ class LocalShard {
     context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling();
     context.owner = caller.owner;
     context.may_reply_slowly = caller.takes_slow_replies;
+    noloop_client_ = call.noloop_client;
     state_.execute(*call.row, context, shared);
+    noloop_client_ = 0;
     if (!messages.empty()) observers_.notify(&ShardObserver::on_messages, messages);
     return std::move(context.slow_reply);
   }
@@ -167,6 +171,7 @@ class LocalShard {
   MemoryLimit memory_{options_, store_, clock_, observers_};
   ScriptEngine scripts_;
   Placement placement_{options_, state_.moves(), observers_};
+  std::uint64_t noloop_client_ = 0;
   bool has_lost_directory_ = false;
   Guard guard_;
 };

@@ -57,7 +57,8 @@ struct DataServerOptions {
   std::string build_id;                      // shown by INFO
   // The release level that it reports and uses. For tests of upgrades; there is no flag for it.
   ReleaseLevel level = kOwnLevel;
-  std::string acl_file;  // empty: none
+  std::uint64_t first_client_id = 1;  // see draw_first_client_id
+  std::string acl_file;               // empty: none
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
 

@@ -60,6 +60,8 @@ class KeyObserver {
   }
   // kChanges: all keys of the slots from `first` up to `end` are about to be removed.
   virtual void before_flush(std::uint32_t /*first*/, std::uint32_t /*end*/) {}
+  // kChanges: so are those of one slot, which has moved or is being replaced.
+  virtual void before_drop(Slot /*slot*/) {}
 
   // kWrites: the key is created, or gets another value or deadline. A removal is no write.
   virtual void on_write(const HashedKey& /*key*/) {}

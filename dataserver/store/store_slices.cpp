@@ -137,6 +137,7 @@ void for_each_key(const EntryTable& table, Slot slot, std::uint64_t seed, Visit&
 }  // namespace
 
 void Store::drop_slot(Slot slot) {
+  notify<&KeyObserver::before_drop>(KeyObserver::kChanges, slot);
   if (has(slot)) clear_slot(slot);
 }
 

@@ -35,6 +35,11 @@ ringhold_library(rh_sim_transfer
     transfer/restore_drill.cpp transfer/run_transfer.cpp transfer/site.cpp transfer/tool.cpp
   LINKS rh_sim_scenario rh_transfer nlohmann_json::nlohmann_json)
 
+ringhold_library(rh_sim_clients
+  SOURCES clients/tracking.cpp clients/users.cpp
+  LINKS rh_sim_transfer
+  OPTIONS ${RINGHOLD_COLD_CODE})
+
 ringhold_library(rh_sim_raft
   SOURCES
     raft/freshness_check.cpp raft/proposal.cpp raft/raft_chaos.cpp raft/raft_chaos_disk.cpp raft/raft_chaos_net.cpp raft/raft_client.cpp
@@ -48,10 +53,10 @@ target_link_libraries(ringhold_counted_allocation PRIVATE ringhold_flags)
 target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
 
 add_executable(ringhold-sim main.cpp)
-target_link_libraries(ringhold-sim PRIVATE rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim PRIVATE rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(ringhold-sim)
 
 # The same with the canaries of common/base/bug.h in it.
 add_executable(ringhold-sim-broken main.cpp)
-target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(ringhold-sim-broken)

@@ -21,10 +21,11 @@ void Talker::on_input() {
     ReplyValue reply = *decode_reply(stream_->input().view().substr(0, parser_.consumed()));
     stream_->input().consume(parser_.consumed());
     const bool is_message =
-        reply.kind == ReplyValue::Kind::kPush && reply.elements.at(0).text.ends_with("message");
+        reply.kind == ReplyValue::Kind::kPush && !reply.elements.at(0).text.ends_with("subscribe");
     if (then_ == nullptr || is_message) {
       on_push(reply);
     } else {
+      on_reply(replies_.size(), reply);
       replies_.push_back(std::move(reply));
     }
   }

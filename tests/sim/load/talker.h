@@ -35,6 +35,8 @@ class Talker : private StreamHandler {
   virtual void on_lost() {}
   // A reply that nobody has asked for, or a message of RESP3.
   virtual void on_push(const ReplyValue& /*message*/) {}
+  // Each reply as it comes, in its place between messages.
+  virtual void on_reply(std::size_t /*index*/, const ReplyValue& /*reply*/) {}
   // What came is no RESP.
   virtual void on_nonsense(const std::string& /*why*/) {}
 

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "common/process/run_id.h"
 #include "dataserver/replica/replicated_store.h"
 #include "tests/sim/raft/state_hash.h"
 
@@ -68,6 +69,7 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
     proxy.loops.push_back(proxy.name + "/control");
     for (std::uint32_t w = 0; w < plan.workers; ++w)
       proxy.loops.push_back(fmt::format("{}/worker{}", proxy.name, w));
+    if (i == 0 && !plan.users_file.empty()) proxy.process->files().write(kUsersFile, plan.users_file);
     proxies_.push_back(std::move(proxy));
   }
 }
@@ -97,6 +99,7 @@ void SimCluster::start(SimServer& server) {
       DataServerOptions options;
       options.addr = server.address;
       if (named) options.name = server.shard;
+      if (plan_.has_distinct_ids) options.first_client_id = draw_first_client_id(loop.world().rng);
       options.max_memory = plan_.max_memory;
       options.eviction = plan_.eviction;
       if (plan_.backups) options.backup_file = kBackupFile;
@@ -142,6 +145,8 @@ bool SimCluster::start(SimProxy& proxy) {
       ProxyOptions options;
       options.addr = proxy.address;
       options.servers_file = kServersFile;
+      if (&proxy == &proxies_.front() && !plan_.users_file.empty()) options.acl_file = kUsersFile;
+      if (plan_.has_distinct_ids) options.first_client_id = draw_first_client_id(control.world().rng);
       options.conns = plan_.conns;
       if (!plan_.delays_spare_links) options.spare_links_within = {};
       proxy.program = std::make_unique<Proxy>(control.world(), std::move(workers), options);

@@ -24,6 +24,8 @@ namespace ringhold::sim {
 inline constexpr const char* kServersFile = "servers.json";
 inline constexpr const char* kBackupFile = "dump.rh";
 
+inline constexpr const char* kUsersFile = "users.acl";
+
 struct SimServer {
   std::string name;  // of the process; the shard has the same, or its address in the short form
   std::string shard;

@@ -86,6 +86,8 @@ struct Plan {
   // Transactions ask how values are laid out (OBJECT ENCODING, SSCAN), so replicas keep different replies.
   bool keeps_layout_replies = false;
   ReleaseLevel first_level = kOwnLevel;  // of each data server, until it starts again
+  bool has_distinct_ids = false;         // clients of different processes, as outside the simulator
+  std::string users_file;                // of the first proxy; empty: none
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common

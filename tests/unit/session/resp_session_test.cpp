@@ -128,9 +128,12 @@ struct SessionFixture : SessionOwner {
     stream = made.get();
     session = std::make_unique<Session>(
         1, Address{"127.0.0.1", 9443}, std::move(made),
-        SessionEnvironment{world, users, identity, stats, slowlog, turns, audit, keys, *this});
+        SessionEnvironment{world, users, identity, stats, slowlog, turns, audit, keys, pause, *this});
   }
   void on_session_closed(RespSession& /*session*/) override {}
+  void visit(std::optional<std::uint64_t> /*id*/, Visitor visitor, std::function<void(bool)> done) override {
+    done(visitor(*session));
+  }
 
   FakeWorld fake;
   World world = fake.world();
@@ -143,6 +146,7 @@ struct SessionFixture : SessionOwner {
   TurnShare turns{world};
   AuditLog audit;
   KeySample keys;
+  Pause pause;
   FakeStream* stream = nullptr;
   std::unique_ptr<Session> session;
 };

@@ -1,0 +1,90 @@
+#include "common/session/client_pause.h"
+
+#include <algorithm>
+
+#include "common/base/text.h"
+#include "common/command/command_traits.h"
+#include "common/session/resp_session.h"
+
+namespace ringhold {
+
+std::chrono::microseconds Pause::left(bool is_write, MonoTime now) {
+  const std::scoped_lock lock(mutex_);
+  if (now >= writes_until_) is_possible_ = false;
+  return (is_write ? writes_until_ : all_until_) - now;
+}
+
+void Pause::extend(bool is_for_all, MonoTime until) {
+  const std::scoped_lock lock(mutex_);
+  writes_until_ = std::max(writes_until_, until);
+  if (is_for_all) all_until_ = std::max(all_until_, until);
+  is_possible_ = true;
+}
+
+void Pause::end() {
+  const std::scoped_lock lock(mutex_);
+  writes_until_ = all_until_ = {};
+}
+
+ClientPause::ClientPause(const SessionEnvironment& environment, ReplyStream& replies)
+    : environment_(environment),
+      replies_(replies),
+      end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
+      settle_timer_(environment.world.scheduler.make_timer([this] { answer_if_settled(); })) {}
+
+// An administrator can always log in and end it, and probes do not take the process for dead.
+bool ClientPause::holds(const CommandRow& row) {
+  if (row.has(kNoAuth) || row.id == CommandId::kClientUnpause || row.id == CommandId::kClientSetinfo ||
+      is_monitoring(row.id))
+    return false;
+  const auto left = environment_.pause.left(may_write(row), environment_.world.clock.turn_time());
+  if (left.count() > 0) end_timer_->start(left);
+  return left.count() > 0;
+}
+
+void ClientPause::execute(const CommandRow& row, Args args) {
+  if (row.id == CommandId::kClientUnpause) {
+    environment_.pause.end();
+    const auto resume = [](RespSession& session) {
+      session.resume();
+      return false;
+    };
+    environment_.owner.visit(std::nullopt, resume, [](bool /*any*/) {});
+    return replies_.write().ok();
+  }
+  if (args.size() > 4)
+    return replies_.error(
+        "ERR unknown subcommand or wrong number of arguments for 'pause'. Try CLIENT HELP.");
+  const bool is_for_all = args.size() == 3 || equals_ignore_case(args[3], "all");
+  if (!is_for_all && !equals_ignore_case(args[3], "write"))
+    return replies_.error("ERR CLIENT PAUSE mode must be WRITE or ALL");
+  const auto ms = parse_int64(args[2]);
+  if (!ms) return replies_.error("ERR timeout is not an integer or out of range");
+  if (*ms < 0) return replies_.error("ERR timeout is negative");
+  constexpr std::chrono::milliseconds kForEver = std::chrono::hours(24 * 365);
+  environment_.pause.extend(
+      is_for_all, environment_.world.clock.turn_time() + std::min(std::chrono::milliseconds(*ms), kForEver));
+  ticket_ = replies_.defer();
+  replies_.hold();
+  answer_if_settled();
+}
+
+void ClientPause::answer_if_settled() {
+  constexpr std::chrono::milliseconds kLookInterval{5};
+  // The EXEC that this command may be a part of has made its writes.
+  const auto is_writing = [](RespSession& session) {
+    const bool is_pausing = session.client().last_command == &command_row(CommandId::kClientPause);
+    return session.replies().queue().awaits([is_pausing](const CommandRow& row) {
+      return (row.id == CommandId::kExec && !is_pausing) ||
+             (may_write(row) && !row.has(kBlocking) && !row.has(kMayBlock));
+    });
+  };
+  environment_.owner.visit(std::nullopt, is_writing, guard_.wrap([this, kLookInterval](bool any) {
+    if (any && environment_.pause.left(/*is_write=*/true, environment_.world.clock.turn_time()).count() > 0)
+      return settle_timer_->start(kLookInterval);
+    replies_.release(/*resume=*/false);
+    replies_.complete(ticket_, "+OK\r\n");
+  }));
+}
+
+}  // namespace ringhold

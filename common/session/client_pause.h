@@ -1,0 +1,58 @@
+// CLIENT PAUSE and UNPAUSE, which hold the clients of one process. Links, elections and expiry go on.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include "common/base/guard.h"
+#include "common/session/reply_stream.h"
+
+namespace ringhold {
+
+struct SessionEnvironment;
+
+// Whether CLIENT PAUSE WRITE holds the command.
+inline bool may_write(const CommandRow& row) {
+  return row.is_write() || is_message(row) || (is_script(row) && !row.is_read_only());
+}
+
+// The pause of a process. Shared by its loops; thread-safe.
+class Pause {
+ public:
+  // False if there certainly is none.
+  bool is_possible() const { return is_possible_.load(std::memory_order_relaxed); }
+  // For how long a command must wait; zero or less if it need not.
+  std::chrono::microseconds left(bool is_write, MonoTime now);
+  // An earlier pause is never shortened by it.
+  void extend(bool is_for_all, MonoTime until);
+  void end();
+
+ private:
+  std::atomic<bool> is_possible_ = false;
+  std::mutex mutex_;
+  MonoTime writes_until_{};
+  MonoTime all_until_{};
+};
+
+// One client's part in it. Created when the client first meets a pause, or asks for one.
+class ClientPause {
+ public:
+  ClientPause(const SessionEnvironment& environment, ReplyStream& replies);
+
+  // If so, the session is resumed when the pause has ended. For EXEC, `row` is what it becomes.
+  bool holds(const CommandRow& row);
+  // CLIENT PAUSE replies when no write of the process's clients is under way any more.
+  void execute(const CommandRow& row, Args args);
+
+ private:
+  void answer_if_settled();
+
+  const SessionEnvironment& environment_;
+  ReplyStream& replies_;
+  std::unique_ptr<Timer> end_timer_;
+  std::unique_ptr<Timer> settle_timer_;
+  Ticket ticket_ = 0;
+  Guard guard_;
+};
+
+}  // namespace ringhold

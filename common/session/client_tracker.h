@@ -1,0 +1,69 @@
+// ClientTracker: carries out a client's CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO, and records its
+// reads. Created for the client's first such command. The rules are in common/tracking/README.md.
+#pragma once
+
+#include "common/session/invalidation_queue.h"
+#include "common/session/tracking_options.h"
+#include "common/tracking/tracked_keys.h"
+
+namespace ringhold {
+
+inline bool is_about_tracking(const CommandRow& row) {
+  return row.id == CommandId::kClientTracking || row.id == CommandId::kClientCaching ||
+         row.id == CommandId::kClientGetredir || row.id == CommandId::kClientTrackinginfo;
+}
+
+class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHandler {
+ public:
+  ClientTracker(const SessionEnvironment& environment, ClientState& client, ReplyStream& replies,
+                Upstream& upstream)
+      : environment_(environment), client_(client), replies_(replies), upstream_(upstream) {}
+  ~ClientTracker() override { keys_.leave(client_.id); }
+
+  // Precondition: is_about_tracking(row).
+  void execute(const CommandRow& row, Args args);
+  void turn_off() { adopt({}); }
+  // CLIENT CACHING was queued. YES counts for the whole transaction, whose reads are executed first.
+  void on_caching_queued(Args args);
+  // Call it when the backend has taken a command that does not block.
+  void on_executed(const CommandRow& row, Args args);
+  // Ends the effect of CLIENT CACHING.
+  void end_command() {
+    if (is_exception_) set_exception(false);
+  }
+  void on_replies() { queue_.on_replies(); }
+
+ private:
+  void change(Args args);
+  void adopt(TrackingOptions options);
+  void confirm(std::string_view reply);
+  void choose_caching(std::string_view word);
+  void set_exception(bool is_exception);
+  void describe() const;
+
+  void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({std::string(key)}, mark); }
+  void invalidate_all() override;
+  void on_subscription_changed(std::uint64_t id, std::string_view error) override;
+  void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
+  void on_subscription_gap(std::uint64_t id) override;
+
+  const SessionEnvironment& environment_;
+  ClientState& client_;
+  ReplyStream& replies_;
+  Upstream& upstream_;
+  TrackedKeys& keys_ = upstream_.tracked_keys();
+  InvalidationQueue queue_{environment_, client_, replies_};
+  TrackingOptions options_;
+  bool is_exception_ = false;    // by CLIENT CACHING
+  bool has_read_ = false;        // since everything was last invalidated
+  std::uint64_t last_read_ = 0;  // its mark
+  Ticket ticket_ = 0;            // of CLIENT TRACKING, which is answered when the shards know its prefixes
+  // The subscriptions of the prefixes have these ids; `missing_` of them are not confirmed.
+  std::uint64_t first_id_ = 0;
+  std::uint64_t end_id_ = 0;
+  std::size_t missing_ = 0;
+  std::string error_;
+  Guard guard_;
+};
+
+}  // namespace ringhold

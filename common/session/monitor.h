@@ -1,0 +1,28 @@
+// Monitor: a client's MONITOR, which is a subscription at every leader. Created for its first such command.
+#pragma once
+
+#include "common/session/reply_stream.h"
+
+namespace ringhold {
+
+class Monitor final : private SubscriptionHandler {
+ public:
+  Monitor(ClientState& client, ReplyStream& replies, Upstream& upstream)
+      : client_(client), replies_(replies), upstream_(upstream) {}
+
+  // Replies when the reachable shards report their commands.
+  void start();
+  void stop();
+
+ private:
+  void on_subscription_changed(std::uint64_t id, std::string_view error) override;
+  void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
+
+  ClientState& client_;
+  ReplyStream& replies_;
+  Upstream& upstream_;
+  Ticket ticket_ = 0;
+  std::uint64_t id_ = 0;  // of the present or next subscription
+};
+
+}  // namespace ringhold

@@ -1,0 +1,32 @@
+// The keys that are tracked for a command. The client's process and the shard must agree on them.
+#pragma once
+
+#include "common/command/script_names.h"
+
+namespace ringhold {
+
+// Calls visit(row, args) for the commands that a client has sent, given what its session has made of them.
+template <typename Visit>
+void for_each_inner_command(const CommandRow& row, std::span<const std::string_view> args,
+                            const Visit& visit) {
+  const auto look = [&visit](std::span<const std::string_view> command) {
+    if (const CommandRow* inner = find_command_row(command)) visit(*inner, command);
+  };
+  if (!is_transaction(row)) return runs_scripts(row) ? look(ScriptCall(args).command) : visit(row, args);
+  TransactArguments commands(args);
+  for (std::span<const std::string_view> command; commands.next(command);) look(command);
+}
+
+// Calls visit(key) for the keys of reads, and for those that scripts declare.
+template <typename Visit>
+void for_each_read_key(const CommandRow& row, std::span<const std::string_view> args, const Visit& visit) {
+  thread_local std::vector<std::uint32_t> positions;
+  for_each_inner_command(row, args,
+                         [&visit](const CommandRow& inner, std::span<const std::string_view> command) {
+                           const bool reads = inner.has(kReadOnly) || is_script(inner);
+                           if (!reads || !key_positions(inner, command, positions)) return;
+                           for (const std::uint32_t at : positions) visit(command[at]);
+                         });
+}
+
+}  // namespace ringhold

@@ -1,0 +1,48 @@
+// TrackedKeys: the keys that the clients of one loop may have cached. Owned by the loop's Router.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "common/tracking/tracking_table.h"
+
+namespace ringhold {
+
+class TrackedKeys {
+ public:
+  // A client with CLIENT TRACKING. Its callbacks must not use this table.
+  class Cache {
+   public:
+    // `mark`: that of its last read of the key.
+    virtual void invalidate(std::string_view key, std::uint64_t mark) = 0;
+    virtual void invalidate_all() = 0;
+
+   protected:
+    ~Cache() = default;
+  };
+
+  void join(std::uint64_t client, Cache& cache) { caches_[client] = &cache; }
+  void leave(std::uint64_t client);
+  void add(Database database, std::string_view key, TrackingTable::Reader client) {
+    table_.add(database, key, client);
+  }
+
+  // Takes what a shard has sent: see invalidations.h.
+  void on_invalidations(std::string_view encoded);
+  // For slots whose changes may go unreported.
+  void invalidate_slots(const TrackingTable::SlotTest& test) { table_.remove_if(test, tell_readers_); }
+  const TrackingTable& table() const { return table_; }
+
+ private:
+  void tell(std::string_view key, TrackingTable::Reader client) const;
+  void clear();
+
+  const TrackingTable::Report tell_readers_ = [this](const TrackingTable::Entry& entry) {
+    for (const TrackingTable::Reader& client : entry.readers) tell(entry.key, client);
+  };
+  TrackingTable table_{tell_readers_};
+  std::map<std::uint64_t, Cache*> caches_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,56 @@
+#include "common/tracking/tracking_table.h"
+
+#include <algorithm>
+
+#include "common/tracking/limits.h"
+
+namespace ringhold {
+
+std::size_t TrackingTable::bytes() const {
+  constexpr std::size_t kNodeBytes = 80;  // of the list and the index
+  return key_bytes_ + entries_.size() * (sizeof(Entry) + kNodeBytes) + items_ * 2 * sizeof(Reader);
+}
+
+void TrackingTable::add(Database database, std::string_view key, Reader reader) {
+  auto found = index_.find({database, key});
+  if (found == index_.end()) {
+    const auto entry = entries_.insert(entries_.end(), {std::string(key), slot_of(key, database), {}});
+    found = index_.emplace(Name{database, entry->key}, entry).first;
+    key_bytes_ += key.size();
+  }
+  std::vector<Reader>& readers = found->second->readers;
+  const auto place = std::lower_bound(readers.begin(), readers.end(), reader.id,
+                                      [](const Reader& one, std::uint64_t id) { return one.id < id; });
+  if (place != readers.end() && place->id == reader.id) {
+    *place = reader;
+    return;
+  }
+  readers.insert(place, reader);
+  ++items_;
+  while (bytes() > limits::kTrackingTableBytesMax) {
+    on_evicted_(entries_.front());
+    remove(entries_.front());
+  }
+}
+
+const TrackingTable::Entry* TrackingTable::find(Database database, std::string_view key) const {
+  const auto found = index_.find({database, key});
+  return found == index_.end() ? nullptr : &*found->second;
+}
+
+void TrackingTable::remove(const Entry& entry) {
+  key_bytes_ -= entry.key.size();
+  items_ -= entry.readers.size();
+  entries_.erase(index_.extract(Name{database_of(entry.slot), entry.key}).mapped());
+}
+
+void TrackingTable::remove_if(const SlotTest& test, const Report& report) {
+  for (auto next = entries_.begin(); next != entries_.end();) {
+    const Entry& entry = *next++;
+    if (!test(entry.slot)) continue;
+    report(entry);
+    remove(entry);
+  }
+}
+
+}  // namespace ringhold

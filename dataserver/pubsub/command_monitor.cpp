@@ -1,0 +1,92 @@
+#include "dataserver/pubsub/command_monitor.h"
+
+#include <fmt/core.h>
+
+#include <utility>
+
+#include "common/process/slowlog.h"
+#include "common/tracking/limits.h"
+#include "common/tracking/read_keys.h"
+
+namespace ringhold {
+
+namespace {
+
+// Appends the argument as Redis quotes it. False if the line is full.
+bool append_quoted(std::string& line, std::string_view argument) {
+  constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
+  constexpr std::string_view kLetters = "\\\"nrtab";
+  line += " \"";
+  for (const char byte : argument) {
+    if (line.size() >= limits::kMonitorLineBytesMax) break;
+    if (const std::size_t at = kEscaped.find(byte); at != std::string_view::npos) {
+      line += {'\\', kLetters[at]};
+    } else if (byte >= ' ' && byte <= '~') {
+      line += byte;
+    } else {
+      line += fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
+    }
+  }
+  const bool has_room = line.size() < limits::kMonitorLineBytesMax;
+  line += has_room ? "\"" : "...\"";
+  return has_room;
+}
+
+std::string monitor_line(UnixMs now, Database database, std::string_view client,
+                         std::span<const std::string_view> args) {
+  std::string line = fmt::format("+{}.{:03}000 [{} {}]", now / 1000, now % 1000,
+                                 database == kOneRedis ? 0 : database.number, client);
+  for (const std::string_view argument : args) {
+    if (!append_quoted(line, argument)) break;
+  }
+  return line + "\r\n";
+}
+
+}  // namespace
+
+CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels)
+    : world_(world), channels_(channels) {
+  channels.on_monitors = [this, &scripts = shard.scripts()](bool has_monitors) {
+    is_on_ = has_monitors;
+    scripts.hooks.on_call = nullptr;
+    if (is_on_)
+      scripts.hooks.on_call = [this](auto args, Database database) { add_line(args, database, "lua"); };
+  };
+}
+
+// Like Redis, it leaves out administrative commands.
+void CommandMonitor::report(const Call& call, std::string_view client) {
+  const auto add_word = [&](std::string_view word) { add_line({&word, 1}, call.database, client); };
+  if (call.row->role >= Role::kAdmin) return;
+  if (is_transaction(*call.row)) add_word("multi");
+  for_each_inner_command(*call.row, call.args,
+                         [&](const CommandRow& row, std::span<const std::string_view> args) {
+                           const std::vector<std::string_view> said = as_said(args);
+                           if (!row.has(kInternal) || said.front() != row.name)
+                             add_line(said, call.database, client);
+                         });
+  if (is_transaction(*call.row)) add_word("exec");
+}
+
+// A reply may be half written into the link of a subscriber, so the lines leave later.
+void CommandMonitor::add_line(std::span<const std::string_view> args, Database database,
+                              std::string_view client) {
+  if (lines_.empty()) world_.scheduler.defer(guard_.wrap([this] { send(); }));
+  if (lines_.size() > limits::kFeedBytesMax) {
+    ++dropped_;
+    return;
+  }
+  lines_ += monitor_line(world_.clock.wall_ms(), database, client, args);
+}
+
+void CommandMonitor::send() {
+  const auto count = static_cast<std::uint64_t>(std::count(lines_.begin(), lines_.end(), '\n'));
+  if (dropped_ > 0) {
+    const std::string number = std::to_string(dropped_);
+    const std::string_view words[] = {"(lines dropped)", number};
+    lines_ += monitor_line(world_.clock.wall_ms(), {}, "lua", words);
+  }
+  dropped_ = channels_.feed(ChannelKind::kMonitor, "", std::exchange(lines_, {})) ? 0 : dropped_ + count;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,122 @@
+#include "dataserver/pubsub/key_tracking.h"
+
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/tracking_flags.h"
+#include "common/tracking/invalidations.h"
+#include "common/tracking/limits.h"
+#include "common/tracking/read_keys.h"
+
+namespace ringhold {
+
+KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistry& channels, Send send)
+    : scheduler_(scheduler), shard_(shard), channels_(channels), send_(std::move(send)) {
+  channels.on_prefix_subscribers = [this](bool has_subscribers) {
+    has_prefixes_ = has_subscribers;
+    observe();
+  };
+}
+
+void KeyTracking::observe() {
+  const bool is_needed = has_prefixes_ || !table_.empty();
+  if (std::exchange(is_observing_, is_needed) != is_needed)
+    shard_.store().observe(*this, is_needed ? kChanges | kEvents : 0);
+}
+
+void KeyTracking::on_command(Call& call, std::uint8_t flags, std::uint64_t client, std::uint64_t link) {
+  if ((flags & kTracksNoLoop) != 0) call.noloop_client = client;
+  if ((flags & kTracksReads) == 0) return;
+  for_each_read_key(*call.row, call.args,
+                    [&](std::string_view key) { table_.add(call.database, key, {link}); });
+  observe();
+}
+
+// --- changes ---
+
+void KeyTracking::before_change(const HashedKey& key) {
+  const std::uint64_t writer = std::exchange(is_by_server_, false) ? 0 : shard_.noloop_client();
+  if (has_prefixes_) note_for_broadcast(key, writer);
+  const TrackingTable::Entry* entry = table_.find(database_of(key.slot), key.bytes);
+  if (entry == nullptr) return;
+  report(*entry, writer);
+  if (writer == 0) table_.remove(*entry);
+}
+
+void KeyTracking::note_for_broadcast(const HashedKey& key, std::uint64_t writer) {
+  if (changed_bytes_ > limits::kFeedBytesMax) return;
+  const auto [known, is_new] = changed_.try_emplace({std::string(key.bytes), database_of(key.slot)}, writer);
+  if (is_new) changed_bytes_ += sizeof(*known) + key.bytes.size();
+  if (known->second != writer) known->second = 0;
+  send_soon();
+}
+
+void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
+  for (std::uint32_t slot = first; slot < end; ++slot) flushed_.set(slot);
+  has_flushed_ = true;
+  send_soon();
+}
+
+// The keys of a slot that has moved are unchanged, and their readers were told at its fence.
+void KeyTracking::before_drop(Slot slot) {
+  if (shard_.placement().ownership().owns(slot)) before_flush(slot.value, slot.value + 1U);
+}
+
+void KeyTracking::on_leader_changed() {
+  const std::uint64_t term = shard_.serving_term();
+  if (std::exchange(term_, term) == term && shard_.leads()) return;
+  table_.remove_if([](Slot /*slot*/) { return true; },
+                   [this](const TrackingTable::Entry& entry) { report(entry); });
+}
+
+void KeyTracking::on_ownership_changed() {
+  if (broken(Bug::kFenceSilent)) return;
+  table_.remove_if([&ownership = shard_.placement().ownership()](Slot slot) { return !ownership.owns(slot); },
+                   [this](const TrackingTable::Entry& entry) { report(entry); });
+}
+
+// --- messages ---
+
+void KeyTracking::report(const TrackingTable::Entry& entry, std::uint64_t writer) {
+  for (const TrackingTable::Reader& link : entry.readers) {
+    Outbox& outbox = outboxes_[link.id];
+    outbox.is_all = outbox.is_all || outbox.keys.size() > limits::kFeedBytesMax;
+    if (!outbox.is_all) append_invalidation(outbox.keys, {database_of(entry.slot), entry.key, writer});
+  }
+  send_soon();
+}
+
+void KeyTracking::send_soon() {
+  if (!std::exchange(sends_soon_, true)) scheduler_.defer(guard_.wrap([this] { send(); }));
+}
+
+void KeyTracking::send() {
+  sends_soon_ = false;
+  if (has_prefixes_) broadcast();
+  changed_.clear();
+  changed_bytes_ = 0;
+  if (std::exchange(has_flushed_, false)) {
+    table_.remove_if([this](Slot slot) { return flushed_.test(slot.value); },
+                     [this](const TrackingTable::Entry& entry) {
+                       for (const TrackingTable::Reader& link : entry.readers)
+                         outboxes_[link.id].is_all = true;
+                     });
+    flushed_.reset();
+  }
+  for (const auto& [link, outbox] : std::exchange(outboxes_, {}))
+    send_(link, outbox.is_all ? "" : outbox.keys.view());
+  observe();
+}
+
+void KeyTracking::broadcast() {
+  const bool is_all = has_flushed_ || changed_bytes_ > limits::kFeedBytesMax;
+  channels_.for_each_prefix([this, is_all](const std::string& prefix) {
+    ByteBuffer keys;
+    for (auto next = changed_.lower_bound({prefix, {}});
+         !is_all && next != changed_.end() && next->first.first.starts_with(prefix); ++next)
+      append_invalidation(keys, {next->first.second, next->first.first, next->second});
+    if (is_all || !keys.empty()) channels_.feed(ChannelKind::kPrefix, prefix, keys.view());
+  });
+}
+
+}  // namespace ringhold

@@ -1,0 +1,73 @@
+// KeyTracking: the shard's half of client-side caching. It records which link has read which key, reports the
+// key's next change to that link, and broadcasts changed keys to the subscribers of their prefixes.
+//
+// One per server. Nothing of it is in the log. The rules are in common/tracking/README.md.
+#pragma once
+
+#include <bitset>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "common/tracking/tracking_table.h"
+#include "dataserver/pubsub/channel_registry.h"
+#include "dataserver/store/key_observer.h"
+
+namespace ringhold {
+
+class KeyTracking final : public ShardObserver, private KeyObserver {
+ public:
+  // Stands for a link where the server's own clients read.
+  static constexpr std::uint64_t kOwnClients = 0;
+  // Gets encoded invalidations for a link, which may have gone. Called outside commands.
+  using Send = std::function<void(std::uint64_t link, std::string_view invalidations)>;
+
+  KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistry& channels, Send send);
+  ~KeyTracking() override { shard_.store().stop_observing(*this); }
+
+  // Call it before a command with TrackingFlags is executed. It may set the call's `noloop_client`.
+  void on_command(Call& call, std::uint8_t flags, std::uint64_t client, std::uint64_t link);
+
+  void on_leader_changed() override;
+  void on_ownership_changed() override;
+
+ private:
+  struct Outbox {
+    ByteBuffer keys;
+    bool is_all = false;
+  };
+
+  void before_change(const HashedKey& key) override;
+  void before_flush(std::uint32_t first, std::uint32_t end) override;
+  void before_drop(Slot slot) override;
+  void on_event(KeyEvent event, const HashedKey& /*key*/) override {
+    is_by_server_ = event == KeyEvent::kExpired || event == KeyEvent::kEvicted;
+  }
+  void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
+  void note_for_broadcast(const HashedKey& key, std::uint64_t writer);
+  void observe();
+  void send_soon();
+  void send();
+  void broadcast();
+
+  Scheduler& scheduler_;
+  LocalShard& shard_;
+  ChannelRegistry& channels_;
+  Send send_;
+  TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
+  std::map<std::uint64_t, Outbox> outboxes_;  // by link
+  std::bitset<kAllSlots> flushed_;            // in this turn
+  bool has_flushed_ = false;
+  // For broadcasts: the keys that have changed in this turn, with their writers.
+  std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
+  std::size_t changed_bytes_ = 0;
+  std::uint64_t term_ = 0;  // in which the table's keys were read
+  bool has_prefixes_ = false;
+  bool is_observing_ = false;
+  bool is_by_server_ = false;  // the next change is no client's
+  bool sends_soon_ = false;
+  Guard guard_;
+};
+
+}  // namespace ringhold
