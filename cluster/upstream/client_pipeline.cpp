@@ -218,7 +218,7 @@ std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
 
 bool ClientPipeline::settled() const {
   return !routing_ && held_.empty() && retry_.empty() && outcome_checks_ == 0 &&
-         (outstanding_ == 0 || route_changes_ == router_.route_changes());
+         (outstanding_ == 0 || route_changes_ == router_.route_changes() || !is_ordered_);
 }
 
 namespace {
@@ -280,6 +280,7 @@ bool ClientPipeline::must_keep_place(const UpstreamRequest& request) const {
 }
 
 bool ClientPipeline::must_wait(UpstreamRequest& request) const {
+  if (!is_ordered_) return false;
   if (!must_keep_place(request))
     return must_follow_read(*request.row, only_slot(request)) || must_follow_write(request);
   request.is_queued = true;
@@ -354,7 +355,7 @@ void ClientPipeline::on_retry(UpstreamRequest& request) {
 // once, and its reply may cause new commands; those are held, and sent in a further round.
 void ClientPipeline::release_if_clear() {
   if (routing_) return;
-  while (outstanding_ == 0 && (!held_.empty() || !retry_.empty())) {
+  while ((outstanding_ == 0 || !is_ordered_) && (!held_.empty() || !retry_.empty())) {
     const bool bounced_just_now = !retry_.empty() && route_changes_ == router_.route_changes() && !may_retry_;
     if (bounced_just_now) return;
     may_retry_ = false;

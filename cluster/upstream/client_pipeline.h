@@ -89,6 +89,9 @@ class ClientPipeline {
   // others are in flight.
   std::vector<std::uint64_t> leave_waits_to(ReplySink& sink);
 
+  // For subscriptions: no request waits for another, so a shard that is down holds up no other shard.
+  void ignore_order() { is_ordered_ = false; }
+
   bool idle() const { return requests_ == 0; }
   // Whether the client's commands should wait: too many are in progress, or some cannot be sent.
   bool overloaded() const;
@@ -178,6 +181,7 @@ class ClientPipeline {
   Stamp flush_stamp_;                                          // of the last part of a flush
   bool routing_ = false;                                       // several requests are being routed in a row
   bool may_retry_ = false;
+  bool is_ordered_ = true;
   // By shard: the highest order of a command that may have taken effect there. Shards may share a place.
   std::array<std::uint64_t, 8> passed_{};
   MonoTime postponed_until_{};

@@ -23,7 +23,9 @@ class RemoteSubscriptions final : private ReplySink {
  public:
   // `router` and `handler` outlive this object.
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
-      : router_(router), pipeline_(router, client), handler_(handler) {}
+      : router_(router), pipeline_(router, client), handler_(handler) {
+    pipeline_.ignore_order();
+  }
 
   void begin(std::uint64_t id, ChannelKind kind, std::string_view name);
   void end(std::uint64_t id);
