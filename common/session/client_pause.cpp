@@ -26,8 +26,10 @@ void Pause::end() {
   writes_until_ = all_until_ = {};
 }
 
-ClientPause::ClientPause(const SessionEnvironment& environment, ReplyStream& replies)
+ClientPause::ClientPause(const SessionEnvironment& environment, const ClientState& client,
+                         ReplyStream& replies)
     : environment_(environment),
+      client_(client),
       replies_(replies),
       end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
       settle_timer_(environment.world.scheduler.make_timer([this] { answer_if_settled(); })) {}
@@ -38,8 +40,10 @@ bool ClientPause::holds(const CommandRow& row) {
       is_monitoring(row.id))
     return false;
   const auto left = environment_.pause.left(may_write(row), environment_.world.clock.turn_time());
-  if (left.count() > 0) end_timer_->start(left);
-  return left.count() > 0;
+  if (left.count() <= 0) return false;
+  end_timer_->start(left);
+  held_after_ = client_.commands;
+  return true;
 }
 
 void ClientPause::execute(const CommandRow& row, Args args) {

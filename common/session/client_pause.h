@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <optional>
 
 #include "common/base/guard.h"
 #include "common/session/reply_stream.h"
@@ -37,10 +38,12 @@ class Pause {
 // One client's part in it. Created when the client first meets a pause, or asks for one.
 class ClientPause {
  public:
-  ClientPause(const SessionEnvironment& environment, ReplyStream& replies);
+  ClientPause(const SessionEnvironment& environment, const ClientState& client, ReplyStream& replies);
 
   // If so, the session is resumed when the pause has ended. For EXEC, `row` is what it becomes.
   bool holds(const CommandRow& row);
+  // Whether the client's next command is held.
+  bool is_holding() const { return held_after_ == client_.commands; }
   // CLIENT PAUSE replies when no write of the process's clients is under way any more.
   void execute(const CommandRow& row, Args args);
 
@@ -48,7 +51,9 @@ class ClientPause {
   void answer_if_settled();
 
   const SessionEnvironment& environment_;
+  const ClientState& client_;
   ReplyStream& replies_;
+  std::optional<std::uint64_t> held_after_;  // so many commands of the client
   std::unique_ptr<Timer> end_timer_;
   std::unique_ptr<Timer> settle_timer_;
   Ticket ticket_ = 0;

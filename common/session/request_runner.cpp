@@ -286,7 +286,7 @@ bool RequestRunner::delegate(const CommandRow& row, Args args) {
 }
 
 ClientPause& RequestRunner::pause() {
-  if (pause_ == nullptr) pause_ = std::make_unique<ClientPause>(environment_, replies_);
+  if (pause_ == nullptr) pause_ = std::make_unique<ClientPause>(environment_, client_, replies_);
   return *pause_;
 }
 

@@ -37,6 +37,8 @@ class RequestRunner {
   BlockedCommand* blocked() const {
     return blocked_ != nullptr && blocked_->is_active() ? blocked_.get() : nullptr;
   }
+  // Whether CLIENT PAUSE holds the next command.
+  bool is_paused() const { return pause_ != nullptr && pause_->is_holding(); }
   // The client has got other rules. False if they do not allow what it listens to, or waits for.
   bool on_users_changed();
   // Replies have left the queue.

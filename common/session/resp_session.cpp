@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/log.h"
 #include "common/session/shutdown_arguments.h"
 
@@ -58,6 +59,7 @@ void RespSession::set_bulk_bytes_max(std::size_t bytes_max) {
 
 void RespSession::on_users_changed(bool are_first) {
   if (replies_.is_closed()) return;
+  if (broken(Bug::kDeletedUserStays) && !environment_.users.has_user(client_.user)) return;
   const bool stays = environment_.users.renew(client_, are_first);
   if (!runner_.on_users_changed()) return kill();
   if (http_ != nullptr) http_->doubt_credentials();
@@ -147,9 +149,13 @@ void RespSession::resume() {
   output_expected_ =
       std::clamp(stream_->output().size(), before, before + limits::kOutputExpectedMax) - before;
   if (finishing_ && replies_.is_writing_slowly() && finish_timer_ == nullptr) start_close_timeout();
-  // Keep reading while a command is blocked, to notice that the client closes the connection.
-  const bool listens =
-      runner_.blocked() != nullptr && stream_->input().size() < limits::kInputWhileWaitingMax;
+  // A process that stops neither waits for the end of a pause, nor executes what that holds.
+  if (finishing_ && runner_.is_paused()) client_.close_after_reply = true;
+  // Keep reading while a command is blocked or paused, to notice that the client closes the connection.
+  constexpr std::size_t kInputWhilePausedMax = 8 * limits::kMiB;
+  const std::size_t input = stream_->input().size();
+  const bool listens = (runner_.blocked() != nullptr && input < limits::kInputWhileWaitingMax) ||
+                       (runner_.is_paused() && input < kInputWhilePausedMax);
   paused_ = finishing_ || (must_pause() && !listens);
   if (paused_) {
     stream_->pause_reading();
