@@ -101,6 +101,8 @@ endfunction()
 
 ringhold_merge(rh_merged_core rh_base rh_reactor rh_resp rh_command rh_ring)
 ringhold_merge(rh_merged_io rh_loop rh_disk rh_tls rh_net)
+ringhold_merge(rh_merged_acl rh_acl rh_tracking)
+ringhold_merge(rh_merged_upstream rh_upstream rh_users)
 ringhold_merge(rh_merged_cli rh_config_file rh_password rh_cli)
 ringhold_merge(rh_merged_server rh_process_probe rh_server_cli)
 ringhold_merge(rh_merged_topology rh_topology rh_cluster_admin)

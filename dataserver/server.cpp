@@ -89,7 +89,8 @@ class DataServer::Impl final : private AcceptHandler,
     schedule_tick();
     if (backups_ != nullptr) backups_->begin();
     if (topology_.remembered() != nullptr) identity_.mode = "cluster";
-    const auto report = [ready](const Result<void>& outcome) {
+    const auto report = [this, ready](const Result<void>& outcome) {
+      if (outcome && replica() != nullptr) users_.offer_last_topology(replica()->identity().shard);
       if (ready) ready(outcome);
     };
     joiner_ != nullptr ? joiner_->start(report) : world_.scheduler.post([report] { report({}); });
@@ -104,6 +105,12 @@ class DataServer::Impl final : private AcceptHandler,
   }
 
   Replica* replica() const { return durable_ != nullptr ? durable_->replica() : nullptr; }
+  // Precondition: there is no topology.
+  bool is_standalone() const {
+    const raft::Core* core = replica() != nullptr ? replica()->core() : nullptr;
+    return shard_.placement().ownership().count() > 0 &&
+           (core == nullptr || core->membership().members().size() == 1);
+  }
   const BackupJob* backup_job() const { return backups_ != nullptr ? backups_->job() : nullptr; }
   bool has_unsaved_changes() const {
     return backup_job() != nullptr && backup_job()->figures().changes_since > 0;
@@ -322,7 +329,7 @@ class DataServer::Impl final : private AcceptHandler,
       topology_,
       {.file = options_.acl_file,
        .last_users = options_.is_durable() ? options_.data_dir + "/users" : "",
-       .is_standalone = [this] { return shard_.placement().ownership().count() > 0; },
+       .is_standalone = [this] { return is_standalone(); },
        .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); }}};
   LoadGauge load_{process_.stats, shard_.store()};
   Housekeeping housekeeping_{world_, shard_, load_};

@@ -11,6 +11,7 @@
 namespace ringhold {
 
 namespace {
+constexpr std::chrono::milliseconds kFirstUsersPatience{250};
 
 // The reports of all servers come nearly at once, and are added up together.
 constexpr std::chrono::milliseconds kReportPause{5};
@@ -40,7 +41,8 @@ Control::Control(World world, ControlOptions options)
       })),
       report_timer_(world_.scheduler.make_timer([this] { report_figures(); })),
       retire_timer_(world_.scheduler.make_timer([this] { retired_links_.clear(); })),
-      refresh_timer_(world_.scheduler.make_timer([this] { end_refresh(); })) {
+      refresh_timer_(world_.scheduler.make_timer([this] { end_refresh(); })),
+      users_timer_(world_.scheduler.make_timer([this] { take_first_users(); })) {
   topology_.on_change = [this](const TopologyPtr& before) {
     if (before != nullptr) note_left_shards(*before, *topology_.current());
     on_topology_changed();
@@ -113,10 +115,22 @@ void Control::on_topology_changed() {
   take(control::TopologyTaken{topology});
   if (!spread_timer_->active()) spread_timer_->start(limits::kSpreadInterval);
   if (on_topology) on_topology(topology);
-  users_.on_topology_changed();
+  if (has_users_) {
+    users_.on_topology_changed();
+  } else if (!users_timer_->active()) {
+    users_timer_->start(kFirstUsersPatience);
+  }
   // From a link's callback: an edit may be sent on that very link, but only after this message has been
   // handled.
   world_.scheduler.defer([this] { take(control::Tick{}); });
+}
+
+// The first topology may come from a replica that is behind, and lack a revocation. So clients wait until a
+// leader has shown its topology, or the other servers have had time to show theirs.
+void Control::take_first_users() {
+  has_users_ = true;
+  users_timer_->stop();
+  users_.on_topology_changed();
 }
 
 Control::Server* Control::server_of(const PeerLink& link) {
@@ -176,6 +190,9 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
     server->awaited_ping = 0;
     server->holds_up_refresh = false;
   }
+  if (!has_users_ && link.leads() && facts_of(link, pong).knows_keys() && !pong.version.is_none() &&
+      pong.version <= topology_.version())
+    take_first_users();
   count_use(link, pong.figures);
   tell(link);
   if (on_figures && !report_timer_->active()) report_timer_->start(kReportPause);

@@ -86,6 +86,7 @@ class Control final : private PeerLinkHandler {
   void on_link_remembered(PeerLink& link) override { tell(link); }
   void on_link_leader(PeerLink& link) override { tell(link); }
   void on_link_edit_result(PeerLink& link, const EditResultMessage& result) override;
+  void take_first_users();
   // Null for a retired link that is about to be destroyed.
   Server* server_of(const PeerLink& link);
 
@@ -144,6 +145,8 @@ class Control final : private PeerLinkHandler {
   std::unique_ptr<Timer> report_timer_;  // of on_figures
   std::unique_ptr<Timer> retire_timer_;
   std::unique_ptr<Timer> refresh_timer_;
+  std::unique_ptr<Timer> users_timer_;
+  bool has_users_ = false;  // see take_first_users
   // Callers of refresh_figures: those that the pings under way are for, and those that came later.
   std::vector<std::function<void()>> refreshing_;
   std::vector<std::function<void()>> next_refresh_;

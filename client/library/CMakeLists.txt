@@ -18,7 +18,7 @@ list(TRANSFORM library_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(layer_sources
   client/connection/connection client/connection/tcp_connect client/connection/tls_connection
   common/base/byte_buffer common/base/check common/base/ids common/base/json_text common/base/large_bytes
-  common/base/text common/base/text_file
+  common/base/sha256 common/base/text common/base/text_file
   common/command/command_table common/command/lookup_error common/command/absent_commands
   common/tls/alpn common/tls/certificate common/tls/certificate_ends common/disk/files common/tls/own_chain
   common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session common/tls/trust_check

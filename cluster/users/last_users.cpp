@@ -12,6 +12,10 @@ Result<void> LastUsers::read() {
   if (path_.empty() || !disk_.file_exists(path_) || broken(Bug::kUsersForgottenAtRestart)) return {};
   const Result<std::string> bytes = disk_.read_file(path_, limits::kTopologyBytesMax);
   if (!bytes) return bytes.error();
+  if (bytes->starts_with("change ")) {
+    own_ = *bytes;
+    return {};
+  }
   Result<Topology> topology = decode_topology(*bytes);
   if (!topology)
     return Error{fmt::format("{}: {}; delete this file, it is only a copy", path_, topology.error().message)};
@@ -25,19 +29,27 @@ const std::string& LastUsers::newest(const TopologyPtr& topology) {
   if (topology == nullptr || topology->users == users()) return users();
   if (known_ == nullptr || known_->cluster != topology->cluster || known_->version < topology->version) {
     known_ = topology;
-    if (!path_.empty() && !is_saving_) save();
+    save();
   }
   return users();
 }
 
+void LastUsers::keep_own(std::string users) {
+  known_.reset();
+  own_ = std::move(users);
+  save();
+}
+
 void LastUsers::save() {
+  has_news_ = is_saving_;
+  if (path_.empty() || is_saving_) return;
   is_saving_ = true;
-  saver_.save(path_, encode_topology(*known_), [this, saving = known_](const Result<void>& saved) {
+  saver_.save(path_, known_ != nullptr ? encode_topology(*known_) : own_, [this](const Result<void>& saved) {
     is_saving_ = false;
     if (!saved)
       log::warn("{}; after a restart, this server has older users until it has caught up",
                 saved.error().message);
-    if (saving != known_) save();
+    if (has_news_) save();
   });
 }
 

@@ -20,6 +20,11 @@ class LastUsers {
   Result<void> read();
   // The newest users of `topology`, which may be null, and of the file. Writes the file if they have changed.
   const std::string& newest(const TopologyPtr& topology);
+  // The topology that brought them, or null.
+  const TopologyPtr& topology() const { return known_; }
+  // The encoded users of a server that stands alone. The file has them until a cluster has users.
+  const std::string& own() const { return own_; }
+  void keep_own(std::string users);
 
  private:
   void save();
@@ -28,7 +33,9 @@ class LastUsers {
   std::string path_;
   FileSaver saver_;
   TopologyPtr known_;  // has the newest users; null: there were none
+  std::string own_;
   bool is_saving_ = false;
+  bool has_news_ = false;  // since that save began
 };
 
 }  // namespace ringhold

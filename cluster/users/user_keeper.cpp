@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/acl/limits.h"
@@ -52,11 +53,15 @@ UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options opt
 
 Result<void> UserKeeper::start() {
   if (Result<void> read = last_users_.read(); !read) return read;
+  acl::UserSet own = acl::UserSet::decode(last_users_.own());
   if (!options_.file.empty()) {
     file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
     if (Result<void> started = file_->start(); !started) return started;
-    adopt(file_->content());
+    auto revoked = std::move(own.revoked);
+    own = file_->content();
+    own.revoked.merge(revoked);
   }
+  if (own.change != 0) adopt(std::move(own));
   on_topology_changed();
   return {};
 }
@@ -69,8 +74,14 @@ void UserKeeper::on_topology_changed() {
   } else if (is_first) {
     options_.on_users(users_, /*are_first=*/true);
   }
-  if (is_first && file_ != nullptr) want_file();
+  if (is_first && (file_ != nullptr || has_unpublished())) want_file();
   if (!changes_.empty()) timer_->start({});
+}
+
+// The file may be left over from another use of the directory.
+void UserKeeper::offer_last_topology(const Id128& shard) {
+  const TopologyPtr& last = last_users_.topology();
+  if (last != nullptr && last->find_shard(shard) != nullptr) topology_.offer(last);
 }
 
 void UserKeeper::adopt(acl::UserSet users, bool are_first) {
@@ -97,6 +108,7 @@ void UserKeeper::want_file() {
 
 void UserKeeper::enqueue(Change change) {
   change.deadline = world_.clock.turn_time() + kChangePatience;
+  change.request = world_.rng.next();
   changes_.push_back(std::move(change));
   timer_->start({});
 }
@@ -119,7 +131,9 @@ void UserKeeper::proceed() {
 
 void UserKeeper::begin(Change& change) {
   // The answer to an earlier attempt was lost.
-  if (!change.sent.empty() && change.sent == cluster_users_) return finish(change.reply);
+  if (std::count(users_->requests.begin(), users_->requests.end(), change.request) > 0)
+    return finish(change.reply);
+  if (change.sent != 0 && users_->change >= change.sent + limits::kUserRequestsMax) return give_up();
   if (file_ == nullptr && (change.id == CommandId::kAclLoad || change.id == CommandId::kAclSave))
     return finish(
         error_reply("ERR This instance is not configured to use an ACL file: start it with --acl-file"));
@@ -132,22 +146,25 @@ void UserKeeper::begin(Change& change) {
 
   acl::UserSet next = *users_;
   ++next.change;
+  if (next.requests.size() >= limits::kUserRequestsMax) next.requests.erase(next.requests.begin());
+  next.requests.push_back(change.request);
   const Result<std::string> reply = edit(change, next);
   if (!reply) return finish(error_reply(reply.error().message));
   if (reply->empty()) return finish(kOkReply);
   if (const Result<void> good = next.check(); !good) {
-    if (!change.id) file_->report(good.error().message);
+    if (!change.id && file_ != nullptr) file_->report(good.error().message);
     return finish(error_reply("ERR " + good.error().message));
   }
   change.reply = *reply;
   if (is_local) {
+    last_users_.keep_own(next.encode());
     adopt(std::move(next));
     return finish(change.reply);
   }
-  change.sent = next.encode();
+  change.sent = next.change;
   is_asking_ = true;
   if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);
-  publisher_->publish(cluster_users_, change.sent, [this](bool is_made) {
+  publisher_->publish(cluster_users_, next.encode(), [this](bool is_made) {
     is_asking_ = false;
     changes_.front().may_be_made = true;
     is_made ? finish(changes_.front().reply) : timer_->start(std::chrono::milliseconds(1));
@@ -159,13 +176,18 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
     const std::vector<std::string_view> words(change.args.begin() + 2, change.args.end());
     return apply_command(*change.id, words, next);
   }
+  // The file, which may have changed meanwhile, follows in a change of its own.
+  if (!change.id && has_unpublished()) {
+    want_file();
+    return std::string(kOkReply);
+  }
+  if (file_ == nullptr) return std::string();
   const bool is_chosen = change.id.has_value();
   Result<void> good = is_chosen ? file_->read() : Result<void>();
   if (good) good = file_->judge(*users_, is_chosen);
   if (!good) return Error{"ERR " + good.error().message};
   acl::replace_by_file(next, file_->content());
-  const bool is_unpublished = has_topology_ && cluster_users_.empty() && !next.empty();
-  const bool is_news = is_unpublished || next.revision != users_->revision || users_->has_edits() ||
+  const bool is_news = next.revision != users_->revision || users_->has_edits() ||
                        !acl::describe_difference(next, *users_).empty();
   return std::string(is_news || is_chosen ? kOkReply : "");
 }
@@ -190,7 +212,7 @@ void UserKeeper::give_up() {
   publisher_.reset();
   is_asking_ = false;
   if (!change.id) {
-    file_->report(why + "; trying again");
+    if (file_ != nullptr) file_->report(why + "; trying again");
     want_file();
   }
   finish(error_reply(change.may_be_made

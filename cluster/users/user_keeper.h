@@ -33,6 +33,8 @@ class UserKeeper {
   // Errors: a file cannot be read.
   Result<void> start();
   void on_topology_changed();
+  // For a replica that has opened its log: the proxies that ask it must not get older users than it has seen.
+  void offer_last_topology(const Id128& shard);
 
   // Executes a command of which changes_users() holds. `done` gets the reply, after on_users and never at
   // once.
@@ -46,18 +48,20 @@ class UserKeeper {
 
  private:
   struct Change {
-    std::optional<CommandId> id;  // none: the file was saved
+    std::optional<CommandId> id;  // none: apply the file, or publish the users of a standalone server
     std::vector<std::string> args;
     Done done;
     MonoTime deadline{};
-    std::string sent = {};   // the users that the authority was last asked for
-    std::string reply = {};  // if it makes them
+    std::uint64_t request = 0;  // see UserSet::requests
+    std::uint64_t sent = 0;     // the number of the change that the authority was last asked for
+    std::string reply = {};     // if it makes them
     bool may_be_made = false;
   };
 
   void adopt(acl::UserSet users, bool are_first = false);
   void enqueue(Change change);
   void want_file();
+  bool has_unpublished() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
   void proceed();
   void begin(Change& change);
   // Changes `next`, and returns the reply; an empty one if there is nothing to change.

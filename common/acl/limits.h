@@ -13,6 +13,8 @@ inline constexpr std::size_t kUserNameBytesMax = 256;
 inline constexpr std::size_t kUsersFileBytesMax = 8 * kUsersBytesMax;
 // Deleted users that a file must not bring back. Tools that make a user for each job delete them for ever.
 inline constexpr std::size_t kDeletedUsersMax = 256;
+// A process that has lost the answer to its change looks for it among so many.
+inline constexpr std::size_t kUserRequestsMax = 128;
 // Changes that wait at one process for the authority.
 inline constexpr std::size_t kUserChangesMax = 1024;
 inline constexpr std::size_t kAclLogEntriesMax = 10'000;

@@ -108,6 +108,7 @@ std::string UserSet::encode() const {
     text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text());
   for (const std::string& name : deleted) text += fmt::format("deleted {}\n", name);
   for (const std::string& hash : revoked) text += fmt::format("revoke {}\n", hash);
+  for (const std::uint64_t id : requests) text += fmt::format("request {}\n", id);
   return text;
 }
 
@@ -120,6 +121,8 @@ UserSet UserSet::decode(std::string_view text) {
       (kind == "change" ? set.change : set.revision) = parse_uint64(words[1]).value_or(0);
     } else if (kind == "deleted") {
       set.deleted.emplace_back(words[1]);
+    } else if (kind == "request") {
+      set.requests.push_back(parse_uint64(words[1]).value_or(0));
     } else if (kind == "revoke") {
       set.revoked.emplace(words[1]);
     } else if (!decode_user(words, set)) {

@@ -28,6 +28,7 @@ struct UserSet {
   std::map<std::string, Entry, std::less<>> users;
   std::vector<std::string> deleted;            // by commands, since a file was last applied; the oldest first
   std::set<std::string, std::less<>> revoked;  // "sha256:" and the hash of a public key
+  std::vector<std::uint64_t> requests;         // the random ids of the last changes; the oldest first
   bool is_partial = false;  // it has lines of a later release, and must not be changed here
 
   bool empty() const { return users.empty() && revoked.empty(); }

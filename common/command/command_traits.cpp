@@ -51,12 +51,14 @@ bool is_pure_container(const CommandRow& row) {
 }
 
 bool concerns_keyspace(const CommandRow& row) {
-  if (row.keys.patterns || row.has(kNotOnKeys)) return false;
+  if (row.keys.patterns || row.has(kNotOnKeys) || row.group == CommandGroup::kScripting ||
+      row.id == CommandId::kWait)
+    return false;
   return row.group == CommandGroup::kGeneric || (row.routing == Routing::kScatter && !row.has(kAdminFlag));
 }
 
 bool concerns_connection(const CommandRow& row) {
-  if (row.group == CommandGroup::kConnection) return true;
+  if (row.group == CommandGroup::kConnection || row.id == CommandId::kWait) return true;
   if (row.group == CommandGroup::kCluster) return row.routing == Routing::kConnection && !row.is_subcommand();
   return row.name.substr(0, row.name.find('|')) == "command";
 }
@@ -92,13 +94,14 @@ Names acl_categories(const CommandRow& row) {
   if (!container && concerns_keyspace(row)) names.emplace_back("@keyspace");
   if (row.has(kReadOnly) && !is_script(row)) names.emplace_back("@read");
   if (row.has(kWrite)) names.emplace_back("@write");
-  if (const std::string_view own = group_category(row); !own.empty()) names.push_back(own);
+  if (const std::string_view own = group_category(row); !own.empty() && !container) names.push_back(own);
   if (row.keys.patterns) names.insert(names.end(), {"@set", "@sortedset", "@list"});  // SORT
   if (row.has(kPubSub)) names.emplace_back("@pubsub");
-  if (row.has(kAdminFlag)) names.emplace_back("@admin");
+  const bool is_admin = row.has(kAdminFlag) || row.id == CommandId::kRole || row.id == CommandId::kLastsave;
+  if (is_admin) names.emplace_back("@admin");
   names.emplace_back(row.has(kFast) ? "@fast" : "@slow");
   if (row.has(kBlocking) || row.has(kMayBlock)) names.emplace_back("@blocking");
-  if (row.has(kAdminFlag) || row.has(kDangerous)) names.emplace_back("@dangerous");
+  if (is_admin || row.has(kDangerous)) names.emplace_back("@dangerous");
   if (!container && concerns_connection(row)) names.emplace_back("@connection");
   if (row.group == CommandGroup::kTransactions) names.emplace_back("@transaction");
   return names;

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/bug.h"
-
 namespace ringhold {
 
 namespace {
@@ -82,7 +80,6 @@ bool UserDirectory::renew(ClientState& client, bool are_first) const {
   }
   const UserEntry* entry =
       client.login == Login::kCertificate ? user_of_certificate(client) : users_->find(client.user);
-  if (entry == nullptr && broken(Bug::kDeletedUserStays)) return true;
   const bool is_same = client.login == Login::kLocal
                            ? !users_->users.contains(client.user)
                            : entry != nullptr && entry->created == client.user_created;
