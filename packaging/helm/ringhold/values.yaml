@@ -84,6 +84,8 @@ tls:
 
 # A Secret whose key `passwords` has lines user:role:password. Clients of the proxies then need no certificate.
 passwordSecret: ""
+# A Secret whose key `users.acl` defines the users of the cluster. Raise its line `# revision N` with each change.
+usersSecret: ""
 
 networkPolicy:
   # Only pods of this release may connect to data servers.

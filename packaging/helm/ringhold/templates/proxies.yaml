@@ -42,6 +42,9 @@ spec:
         {{- with .Values.passwordSecret }}
         - {name: passwords, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
+        {{- with .Values.usersSecret }}
+        - {name: users, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- end }}
       containers:
         - name: proxy
           {{- include "ringhold.container" . | nindent 10 }}
@@ -56,6 +59,9 @@ spec:
             {{- if .Values.passwordSecret }}
             - --client-auth=optional
             - --password-file=/ringhold/passwords/passwords
+            {{- end }}
+            {{- if .Values.usersSecret }}
+            - --acl-file=/ringhold/users/users.acl
             {{- end }}
             {{- include "ringhold.args" $values.extraArgs | indent 12 }}
           env:
@@ -72,6 +78,9 @@ spec:
             - {name: servers, mountPath: /ringhold/servers, readOnly: true}
             {{- if .Values.passwordSecret }}
             - {name: passwords, mountPath: /ringhold/passwords, readOnly: true}
+            {{- end }}
+            {{- if .Values.usersSecret }}
+            - {name: users, mountPath: /ringhold/users, readOnly: true}
             {{- end }}
 ---
 apiVersion: policy/v1
