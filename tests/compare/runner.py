@@ -7,6 +7,7 @@ from dataclasses import replace
 import manual
 import rows_applications
 import rows_backup
+import rows_clients
 import rows_cluster
 import rows_durable
 import rows_handshakes
@@ -23,7 +24,7 @@ from rows import BEFORE, OURS, Group
 
 
 def all_groups():
-    kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_memory, rows_handshakes)
+    kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_handshakes)
     kinds += (rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 

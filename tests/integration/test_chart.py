@@ -12,7 +12,8 @@ from harness.processes import run
 
 CHART = workspace.ROOT / "packaging" / "helm" / "ringhold"
 EVERYTHING = (
-    "tls.source=cert-manager,tls.extraHosts={redis.example.org,192.0.2.7},passwordSecret=users,monitoring.podMonitor=true,monitoring.alerts=true,"
+    "tls.source=cert-manager,tls.extraHosts={redis.example.org,192.0.2.7},passwordSecret=users,usersSecret=acl,"
+    "monitoring.podMonitor=true,monitoring.alerts=true,"
     "monitoring.job=shop,monitoring.labels.release=prometheus,s3.secret=bucket,backup.to=s3://b/new,restore.from=s3://b/old,"
     "networkPolicy.clients[0].podSelector.matchLabels.app=shop,dataServer.nodeSelector.disk=ssd,proxy.extraArgs={--conns,4}"
 )

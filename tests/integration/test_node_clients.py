@@ -1,12 +1,14 @@
 """ioredis and node-redis from the npm registry, as applications use them."""
 
 import os
+import subprocess
 
 from harness import npm, workspace
 from harness.case import case
 from harness.cluster import Cluster, standalone
 from harness.processes import run
 from harness.replicas import ReplicatedCluster
+from harness.wait import eventually
 
 NODE_FOLDER = workspace.ROOT / "tests" / "integration" / "node"
 
@@ -15,15 +17,19 @@ def modules():
     return npm.modules(NODE_FOLDER)
 
 
-def use(program, node):
-    environment = {
+def environment_for(node):
+    return {
+        **os.environ,
         "NODE_PATH": str(modules()),
         "RINGHOLD_PORT": str(node.port),
         "RINGHOLD_CA": node.certs.ca,
         "RINGHOLD_CERT": node.certs.cert("client"),
         "RINGHOLD_KEY": node.certs.key("client"),
     }
-    result = run(["node", NODE_FOLDER / "clients.cjs", program], timeout=60, env={**os.environ, **environment})
+
+
+def use(program, node):
+    result = run(["node", NODE_FOLDER / "clients.cjs", program], timeout=60, env=environment_for(node))
     assert result.returncode == 0 and result.stdout.strip() == "ok", result.stdout + result.stderr
 
 
@@ -67,3 +73,30 @@ def cluster_aware_where_the_first_replica_is_dead(program):
         leader = cluster.leader()
         follower = next(server for server in cluster.servers.values() if server.alive() and server is not leader)
         use(program, follower)
+
+
+@case(timeout=240)
+def the_cache_of_node_redis_follows_a_failover_and_a_resize():
+    modules()
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
+    with (
+        ReplicatedCluster(spare_shards=1) as cluster,
+        subprocess.Popen(["node", NODE_FOLDER / "caching.cjs"], env=environment_for(cluster.proxy), **pipes) as reader,
+        cluster.proxy.redis() as writer,
+    ):
+
+        def read():
+            reader.stdin.write("key:\n")
+            return reader.stdout.readline().strip()
+
+        def change(value):
+            writer.mset({f"key:{number}": value for number in range(200)})
+            eventually(lambda: read() == f"{value} 200", f"the cache has '{value}' for every key", 20)
+
+        change("first")
+        cluster.leader().kill()
+        change("failover")
+        cluster.write(cluster.entries(*cluster.servers))
+        change("moving")
+        cluster.wait_shards("ab")
+        change("moved")

@@ -83,3 +83,15 @@ def servers_one_after_the_other():
         cluster.proxy.start()
         cluster.wait_whole()
         load.check(cluster.proxy)
+
+
+@case(timeout=2400, full_only=True)
+def users_are_refused_until_every_server_can_check_them():
+    made = ReplicatedCluster(1, 2)
+    with with_programs(made, previous_programs(), [made["b1"]]) as cluster, cluster.proxy.connect("admin") as admin:
+        assert "upgrade" in str(reply := admin.command("ACL", "SETUSER", "shop", "on")), reply
+        assert admin.command("ACL", "USERS") == [b"default"]
+        cluster["b1"].stop()
+        cluster["b1"].command[0] = str(workspace.DATASERVER)
+        cluster["b1"].start()
+        eventually(lambda: admin.command("ACL", "SETUSER", "shop", "on") == "OK", "the user is taken", 30)

@@ -21,7 +21,7 @@ FILES_PER_CORE = 1.5
 # These start first, so that no core waits for one of them at the end.
 LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
 # `tests/run sanitize` runs these under ThreadSanitizer: they use a proxy's threads, and those that write files.
-THREADED_FILES = ("pipelines", "reload", "shutdown", "backup", "metrics_figures", "replicas")
+THREADED_FILES = ("pipelines", "reload", "shutdown", "backup", "metrics_figures", "replicas", "tracking")
 
 
 def files_of(plan):

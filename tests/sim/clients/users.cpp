@@ -106,7 +106,7 @@ class Warden final : public Talker {
     if (!registry_.takes_changes || registry_.next_user + 1 >= kUserCount) return;
     if (rng().one_in(3)) {
       const std::string name = fmt::format("n{}", rng().next());
-      return change({"ACL", "SETUSER", name}, [this, name] { registry_.created.insert(name); });
+      return change({"ACL", "SETUSER", name, "(+ping)"}, [this, name] { registry_.created.insert(name); });
     }
     const std::uint64_t user = registry_.next_user++;
     const std::string name = fmt::format("u{}", user);
@@ -177,6 +177,10 @@ void expect_users_after_restart(Site& site) {
     if (server.address == address) cluster.start(server);
   }
   if (users_at(site, address) != users) site.fail("a replica has other users after its restart");
+  cluster.start(cluster.proxies().back());
+  const std::set<std::string> shown = users_at(site, cluster.proxies().back().address);
+  if (!shown.empty() && shown != users)
+    site.fail("a proxy gets older users from a replica that has restarted");
 }
 
 void drill_users(Site& site) {
@@ -212,6 +216,9 @@ void drill_users(Site& site) {
   if (!site.world().run_until([&] { return registry.writes >= wanted; }, std::chrono::seconds(30)))
     site.fail("users cannot write, long after the last fault");
   const std::set<std::string> users = users_at(site, second.address);
+  for (const ReplyValue& line : ask_at(site, second.address, {"ACL", "LIST"}).elements) {
+    if (line.text.find('(') != line.text.rfind('(')) site.fail("a change was made twice: " + line.text);
+  }
   for (const std::string& name : registry.created) {
     if (!users.contains(name)) site.fail(fmt::format("the user {} was acknowledged, and is lost", name));
   }

@@ -131,7 +131,10 @@ bool CallDraw::suits(const CommandRow& row, Inside inside) const {
   if (is_in_script && row.has(kNoScript)) return false;
   if (!options_.writes_sets && row.group == CommandGroup::kSet && row.is_write()) return false;
   if (inside == Inside::kReadOnlyScript && !row.is_read_only()) return false;
-  if (inside == Inside::kTransaction && shows_layout(row) && !options_.reads_layout_in_transactions)
+  // As in Redis, DBSIZE counts expired keys until they are removed, which each replica does in its own time.
+  const bool differs_by_replica =
+      shows_layout(row) || row.id == CommandId::kDbsize || row.rewrite == "DBSIZE";
+  if (inside == Inside::kTransaction && differs_by_replica && !options_.reads_layout_in_transactions)
     return false;
   if (row.routing != Routing::kScatter) return true;
   return situation_.is_at_proxy && (inside == Inside::kPipeline || groups_.front().database.is_whole());

@@ -113,8 +113,8 @@ TEST_CASE("unknown commands are refused in Redis's words") {
 
 TEST_CASE("who calls a command that Redis has is told what Ringhold does not have") {
   CHECK(error_of({"SwapDB", "0"}) == "ERR unknown command 'SwapDB': databases may be on different shards");
-  CHECK(error_of({"client", "pause"}) ==
-        "ERR unknown subcommand 'pause': Ringhold does not have it. Try CLIENT HELP.");
+  CHECK(error_of({"cluster", "links"}) ==
+        "ERR unknown subcommand 'links': Ringhold does not have it. Try CLUSTER HELP.");
   CHECK(error_of({"client|tracking"}) == "ERR unknown command 'client|tracking', with args beginning with: ");
 }
 

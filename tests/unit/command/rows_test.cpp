@@ -94,7 +94,7 @@ TEST_CASE("subcommands follow their container, in alphabetical order, with HELP 
     for (std::size_t i = 1; i < subcommands.size(); ++i) CHECK(subcommands[i - 1].name < subcommands[i].name);
     for (const CommandRow& subcommand : subcommands) CHECK(container_of(subcommand) == row.name);
   }
-  CHECK(subcommands_of(command_row(CommandId::kClient)).size() == 13);
+  CHECK(subcommands_of(command_row(CommandId::kClient)).size() == 19);
   CHECK(subcommands_of(command_row(CommandId::kGet)).empty());
   CHECK(subcommands_of(command_row(CommandId::kClientId)).empty());
 }
@@ -177,7 +177,10 @@ TEST_CASE(
                      "archive|log",    "archive|read",     "archive|snapshot", "archive|topology",
                      "load|begin",     "load|clear",       "load|digest",      "load|end",
                      "load|finish",    "load|scan",        "load|status",      "load|step",
-                     "cluster|drain",  "cluster|undrain"});
+                     "cluster|drain",  "cluster|undrain",  "acl|deluser",      "acl|dryrun",
+                     "acl|getuser",    "acl|load",         "acl|log",          "acl|revoke",
+                     "acl|revoked",    "acl|save",         "acl|setuser",      "acl|unrevoke",
+                     "acl|users",      "client|pause",     "client|unpause",   "monitor"});
   CHECK(open == std::set<std::string_view>{"auth", "hello", "quit", "ready", "reset"});
 }
 

@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "common/session/client_tracker.h"
 #include "tests/unit/session/connection.h"
 
 using namespace ringhold;
@@ -199,7 +200,8 @@ TEST_CASE("every command that the connection answers has a handler, and answers 
       CAPTURE(row.name);
       const bool container = !subcommands_of(row).empty() && row.id != CommandId::kCommand;
       // MULTI, SUBSCRIBE and their kin are their session's.
-      const bool is_of_session = row.group == CommandGroup::kTransactions ||
+      const bool is_of_session = is_about_tracking(row) || row.id == CommandId::kMonitor ||
+                                 row.name.ends_with("pause") || row.group == CommandGroup::kTransactions ||
                                  (row.group == CommandGroup::kPubsub && !row.is_subcommand());
       if (row.routing != Routing::kConnection || container || is_of_session) continue;
       Connection connection;

@@ -22,7 +22,7 @@ namespace {
 
 class FakeStream final : public Stream {
  public:
-  FakeStream() { peer_.role = Role::kClient; }
+  explicit FakeStream(Role role = Role::kClient) { peer_.role = role; }
   void set_handler(StreamHandler* /*handler*/) override {}
   const PeerInfo& peer() const override { return peer_; }
   void flush() override { ++flushes; }
@@ -53,7 +53,14 @@ struct FakeUpstream final : Upstream {
   void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override {
     handler.on_subscription_changed(id, {});
   }
+  void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
+                 SubscriptionHandler& handler) override {
+    subscribe(id, kind, name, handler);
+  }
+  void close_feed(std::uint64_t /*id*/, ChannelKind /*kind*/) override { subscriber = nullptr; }
+  TrackedKeys& tracked_keys() override { return tracked; }
 
+  TrackedKeys tracked;
   std::vector<Ticket> ended;
   std::uint64_t subscription = 0;  // the latest one
   SubscriptionHandler* subscriber = nullptr;
@@ -123,8 +130,8 @@ class SlowSession final : public TestSession {
 
 template <typename Session>
 struct SessionFixture : SessionOwner {
-  SessionFixture() {
-    auto made = std::make_unique<FakeStream>();
+  explicit SessionFixture(Role role = Role::kClient) {
+    auto made = std::make_unique<FakeStream>(role);
     stream = made.get();
     session = std::make_unique<Session>(
         1, Address{"127.0.0.1", 9443}, std::move(made),
@@ -170,6 +177,27 @@ struct Fixture : SessionFixture<DeferringSession> {
  private:
   std::size_t replied_ = 0;
 };
+
+std::string reply_in_role(Role role, std::string_view line) {
+  SessionFixture<SlowSession> fixture(role);
+  fixture.stream->input().append(fmt::format("{}\r\n", line));
+  fixture.session->start();
+  return std::string(fixture.stream->output().view());
+}
+
+TEST_CASE("access: a client without a role may only use the commands that need no authentication") {
+  CHECK(reply_in_role(Role::kNone, "AUTH someone secret").starts_with("-WRONGPASS"));
+  CHECK(reply_in_role(Role::kNone, "RESET") == "+RESET\r\n");
+  CHECK(reply_in_role(Role::kNone, "SET k v").starts_with("-NOAUTH"));
+  CHECK(reply_in_role(Role::kNone, "SHUTDOWN").starts_with("-NOAUTH"));
+}
+
+TEST_CASE("access: a command needs its row's role or a higher one") {
+  CHECK(reply_in_role(Role::kClient, "SET k v") == "+OK\r\n");
+  CHECK(reply_in_role(Role::kClient, "SHUTDOWN").starts_with("-NOPERM"));
+  CHECK(reply_in_role(Role::kAdmin, "SET k v") == "+OK\r\n");
+  CHECK(reply_in_role(Role::kAdmin, "SHUTDOWN") == "+OK\r\n");
+}
 
 const std::string kLargeReply(limits::kReplyBytesExpected, 'x');
 

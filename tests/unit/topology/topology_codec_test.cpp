@@ -96,7 +96,7 @@ TEST_CASE("topology codec: a payload with a good checksum is still not trusted")
     const auto decoded = decode_topology(seal_topology_payload(payload, kTopologyFormat + 1));
     REQUIRE_FALSE(decoded.ok());
     CHECK(decoded.error().message ==
-          "the topology has format 6, but this version of Ringhold reads only up to 5; "
+          "the topology has format 7, but this version of Ringhold reads only up to 6; "
           "update this server");
   }
 }
@@ -143,6 +143,19 @@ TEST_CASE("topology codec: format 5 is format 4 and the revision, and is written
   topology.revision = 263;
   CHECK(encode_topology(topology) == fifth);
   CHECK(decode_topology(fifth).value() == topology);
+}
+
+TEST_CASE("topology codec: format 6 is format 5 and the users, and is written only with some") {
+  FakeRng rng;
+  Topology topology = found_topology({sample().specs()}, rng, /*has_databases=*/true);
+  topology.revision = 1;
+  const std::string fifth = encode_topology(topology);
+  REQUIRE(fifth.starts_with("RHTP\5"));
+  topology.users = "change 1\n";
+  const std::string sixth =
+      seal_topology_payload(fifth.substr(kHeaderBytes) + std::string("\11\0\0\0", 4) + topology.users, 6);
+  CHECK(encode_topology(topology) == sixth);
+  CHECK(decode_topology(sixth).value() == topology);
 }
 
 struct Breakage {

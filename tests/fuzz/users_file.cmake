@@ -1,0 +1,1 @@
+ringhold_fuzzer(users_file LINKS rh_acl)

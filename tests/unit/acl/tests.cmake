@@ -1,0 +1,1 @@
+ringhold_unit_test(acl LINKS rh_acl)
