@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/base/guard.h"
+#include "common/reactor/world.h"
 #include "common/session/reply_stream.h"
 
 namespace ringhold {
