@@ -34,7 +34,7 @@ CommandSet with_subcommands(const CommandRow& row) {
 }  // namespace
 
 const std::map<std::string, CommandSet, std::less<>>& categories() {
-  static const auto kAll = [] {
+  static const auto by_name = [] {
     std::map<std::string, CommandSet, std::less<>> all;
     for (const CommandRow& row : command_rows()) {
       if (row.has(kInternal) || row.is_short_form() || is_rest(row.name)) continue;
@@ -43,7 +43,7 @@ const std::map<std::string, CommandSet, std::less<>>& categories() {
     }
     return all;
   }();
-  return kAll;
+  return by_name;
 }
 
 Result<void> CommandRules::apply(std::string_view rule) {

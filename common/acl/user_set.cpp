@@ -13,9 +13,9 @@ namespace ringhold::acl {
 namespace {
 
 const UserSet::Entry& open_default() {
-  static const UserSet::Entry kEntry{
+  static const UserSet::Entry entry{
       std::make_shared<const User>(*User::from_caller_text("default on nopass ~* &* +@all"))};
-  return kEntry;
+  return entry;
 }
 
 // "CREATED EDITED user NAME RULE...". False if it is not understood.
