@@ -65,9 +65,9 @@ class CachingClient final : public Talker {
   }
 
   void on_open() override {
-    static const std::vector<Command> kModes = {
+    static const std::vector<Command> modes = {
         {}, {"OPTIN"}, {"OPTOUT"}, {"BCAST"}, {"BCAST", "PREFIX", "k", "PREFIX", "x"}};
-    options_ = rng().pick(kModes);
+    options_ = rng().pick(modes);
     if (rng().one_in(3)) options_.emplace_back("NOLOOP");
     options_.insert(options_.begin(), {"CLIENT", "TRACKING", "ON"});
     add({"HELLO", "3"});
