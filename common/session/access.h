@@ -19,7 +19,7 @@ class ClientAccess {
 
   // For a command on keys in its full form. If this is false, why_refused() decides.
   bool is_plainly_allowed(const CommandRow& row, Args args) const {
-    if (client_.role < row.role || awaits_users_) return false;
+    if (client_.role == Role::kNone || client_.role < row.role || awaits_users_) return false;
     return client_.rules == nullptr || (row.group != CommandGroup::kHttp &&
                                         !client_.rules->check({row, args, client_.database_number()}));
   }

@@ -133,9 +133,7 @@ struct SessionFixture : SessionOwner {
   explicit SessionFixture(Role role = Role::kClient) {
     auto made = std::make_unique<FakeStream>(role);
     stream = made.get();
-    session = std::make_unique<Session>(
-        1, Address{"127.0.0.1", 9443}, std::move(made),
-        SessionEnvironment{world, users, identity, stats, slowlog, turns, audit, keys, pause, *this});
+    session = std::make_unique<Session>(1, Address{"127.0.0.1", 9443}, std::move(made), environment);
   }
   void on_session_closed(RespSession& /*session*/) override {}
   void visit(std::optional<std::uint64_t> /*id*/, Visitor visitor, std::function<void(bool)> done) override {
@@ -154,6 +152,7 @@ struct SessionFixture : SessionOwner {
   AuditLog audit;
   KeySample keys;
   Pause pause;
+  SessionEnvironment environment{world, users, identity, stats, slowlog, turns, audit, keys, pause, *this};
   FakeStream* stream = nullptr;
   std::unique_ptr<Session> session;
 };
@@ -187,6 +186,7 @@ std::string reply_in_role(Role role, std::string_view line) {
 
 TEST_CASE("access: a client without a role may only use the commands that need no authentication") {
   CHECK(reply_in_role(Role::kNone, "AUTH someone secret").starts_with("-WRONGPASS"));
+  CHECK(reply_in_role(Role::kNone, "HELLO 3 AUTH someone secret").starts_with("-WRONGPASS"));
   CHECK(reply_in_role(Role::kNone, "RESET") == "+RESET\r\n");
   CHECK(reply_in_role(Role::kNone, "SET k v").starts_with("-NOAUTH"));
   CHECK(reply_in_role(Role::kNone, "SHUTDOWN").starts_with("-NOAUTH"));
@@ -197,6 +197,16 @@ TEST_CASE("access: a command needs its row's role or a higher one") {
   CHECK(reply_in_role(Role::kClient, "SHUTDOWN").starts_with("-NOPERM"));
   CHECK(reply_in_role(Role::kAdmin, "SET k v") == "+OK\r\n");
   CHECK(reply_in_role(Role::kAdmin, "SHUTDOWN") == "+OK\r\n");
+}
+
+TEST_CASE_FIXTURE(Fixture, "access: a row that names no role still needs authentication") {
+  CommandRow row = command_row(CommandId::kGet);
+  row.role = Role::kNone;
+  const std::string_view args[] = {"get", "k"};
+  ClientState stranger;
+  ClientAccess access(environment, stranger, session->replies());
+  CHECK_FALSE(access.is_plainly_allowed(row, args));
+  CHECK(access.why_refused(row, args, {}, /*is_in_transaction=*/false).starts_with("NOAUTH"));
 }
 
 const std::string kLargeReply(limits::kReplyBytesExpected, 'x');
