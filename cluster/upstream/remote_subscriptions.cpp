@@ -11,10 +11,6 @@ namespace ringhold {
 
 namespace {
 
-bool is_about_keys(std::string_view channel) {
-  return channel.starts_with("__keyspace@") || channel.starts_with("__keyevent@");
-}
-
 auto find_tag(const std::map<std::string, std::uint64_t>& tags, std::uint64_t tag) {
   return std::find_if(tags.begin(), tags.end(), [tag](const auto& entry) { return entry.second == tag; });
 }

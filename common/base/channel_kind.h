@@ -3,6 +3,7 @@
 
 #include <compare>
 #include <string>
+#include <string_view>
 
 namespace ringhold {
 
@@ -18,6 +19,11 @@ enum class ChannelKind : char {
 
 inline bool is_feed(ChannelKind kind) {
   return kind == ChannelKind::kPrefix || kind == ChannelKind::kMonitor;
+}
+
+// Whether the channel carries keyspace notifications.
+inline bool is_about_keys(std::string_view channel) {
+  return channel.starts_with("__keyspace@") || channel.starts_with("__keyevent@");
 }
 
 struct ChannelName {

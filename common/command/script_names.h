@@ -43,17 +43,26 @@ struct ScriptCall {
   std::string_view caller;
 };
 
+// Calls visit(row, args) for the commands that a client has sent, given what its session has made of them.
+template <typename Visit>
+void for_each_inner_command(const CommandRow& row, std::span<const std::string_view> args,
+                            const Visit& visit) {
+  const auto look = [&visit](std::span<const std::string_view> command) {
+    if (const CommandRow* inner = find_command_row(command)) visit(*inner, command);
+  };
+  if (!is_transaction(row)) return runs_scripts(row) ? look(ScriptCall(args).command) : visit(row, args);
+  TransactArguments commands(args);
+  for (std::span<const std::string_view> command; commands.next(command);) look(command);
+}
+
 // Calls visit(row, args) for EVAL and its kin, as the client has written them. Precondition:
 // runs_scripts(row).
 template <typename Visit>
 void for_each_script(const CommandRow& row, std::span<const std::string_view> args, Visit&& visit) {
-  const auto look = [&visit](std::span<const std::string_view> command) {
-    const CommandRow* called = find_command(command).row;
-    if (called != nullptr && is_script(*called)) visit(*called, command);
-  };
-  if (row.id != CommandId::kTransactScripts) return look(ScriptCall(args).command);
-  TransactArguments commands(args);
-  for (std::span<const std::string_view> command; commands.next(command);) look(command);
+  for_each_inner_command(row, args,
+                         [&visit](const CommandRow& called, std::span<const std::string_view> command) {
+                           if (is_script(called)) visit(called, command);
+                         });
 }
 
 // Calls visit(std::string_view) for each that is named by its SHA-1.

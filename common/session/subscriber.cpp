@@ -27,7 +27,7 @@ std::string with_prefix(ChannelKind kind, std::string_view word) {
 
 // Whether the channel has the key events of a database that the user may not use.
 bool is_hidden_from(const acl::User& user, std::string_view channel) {
-  if (!channel.starts_with("__keyspace@") && !channel.starts_with("__keyevent@")) return false;
+  if (!is_about_keys(channel)) return false;
   channel.remove_prefix(channel.find('@') + 1);
   const auto database = parse_int64(channel.substr(0, channel.find('_')));
   return database && !user.allows_database(*database);

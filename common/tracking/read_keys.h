@@ -5,18 +5,6 @@
 
 namespace ringhold {
 
-// Calls visit(row, args) for the commands that a client has sent, given what its session has made of them.
-template <typename Visit>
-void for_each_inner_command(const CommandRow& row, std::span<const std::string_view> args,
-                            const Visit& visit) {
-  const auto look = [&visit](std::span<const std::string_view> command) {
-    if (const CommandRow* inner = find_command_row(command)) visit(*inner, command);
-  };
-  if (!is_transaction(row)) return runs_scripts(row) ? look(ScriptCall(args).command) : visit(row, args);
-  TransactArguments commands(args);
-  for (std::span<const std::string_view> command; commands.next(command);) look(command);
-}
-
 // Calls visit(key) for the keys of reads, and for those that scripts declare.
 template <typename Visit>
 void for_each_read_key(const CommandRow& row, std::span<const std::string_view> args, const Visit& visit) {

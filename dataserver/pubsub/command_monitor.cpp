@@ -4,9 +4,9 @@
 
 #include <utility>
 
+#include "common/command/script_names.h"
 #include "common/process/slowlog.h"
 #include "common/tracking/limits.h"
-#include "common/tracking/read_keys.h"
 
 namespace ringhold {
 
