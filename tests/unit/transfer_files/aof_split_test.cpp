@@ -32,14 +32,22 @@ struct SplitFixture : FilesFixture {
     const std::filesystem::directory_iterator all(options.work_dir);
     return static_cast<std::size_t>(std::distance(begin(all), end(all)));
   }
+  // The files of a split that was given up are removed in the background. Call this in a task.
+  void await_removals() {
+    for (int i = 0; i < 10'000 && partitions() > 0; ++i) tasks.sleep(std::chrono::milliseconds(1));
+  }
   // Compares with a replay as a whole. Returns how many partitions there were.
-  std::size_t check_split(const std::string& bytes) {
+  std::size_t check_split(const std::string& bytes, bool is_given_up = false) {
     const std::string path = write("appendonly.aof", bytes);
     const std::string whole = read(path, [this] { CHECK(partitions() == 0); });
     REQUIRE_FALSE(seen.keys.empty());
     const testing::ShrunkLimit small(limits::kReplayBytes, kSmallReplayBytes);
     std::size_t count = 0;
-    const bool is_same = read(path, [&] { count = partitions(); }) == whole;
+    const auto count_partitions = [&] {
+      if (is_given_up) await_removals();
+      count = partitions();
+    };
+    const bool is_same = read(path, count_partitions) == whole;
     CHECK(is_same);
     CHECK(world.run_until([this] { return partitions() == 0; }));
     return count;
@@ -78,7 +86,7 @@ TEST_CASE_FIXTURE(SplitFixture, "split: what cannot be split is replayed as a wh
   CHECK_MENTIONS(seen.warnings, "SORT with patterns");
   std::string chain = many_keys();
   for (int i = 1; i < 1000; ++i) chain += fmt::format(";COPY k{} k{}", i - 1, i);
-  CHECK(check_split(aof_of(chain)) == 0);
+  CHECK(check_split(aof_of(chain), /*is_given_up=*/true) == 0);
   CHECK_MENTIONS(seen.warnings, "tie many of them together");
 }
 
