@@ -234,6 +234,18 @@ constexpr std::array kBugs = {
     BugRow{Bug::kNoloopDropsEntry, "noloop-drops-entry",
            "a client's own write ends the tracking of its next read"},
     BugRow{Bug::kBcastGapSilent, "bcast-gap-silent", "a broadcast that was interrupted invalidates nothing"},
+    BugRow{Bug::kFieldRemovedByClock, "field-removed-by-clock",
+           "fields are removed by a replica's clock, not by log time"},
+    BugRow{Bug::kFieldDeadlineNotShifted, "field-deadline-not-shifted",
+           "a move does not shift the deadlines of fields"},
+    BugRow{Bug::kFieldExpiryInWatch, "field-expiry-in-watch",
+           "the sweep of fields counts as a change for WATCH"},
+    BugRow{Bug::kEmptyHashExists, "empty-hash-exists", "a hash whose fields are all due still exists"},
+    BugRow{Bug::kFlushallHitsTenant, "flushall-hits-tenant", "FLUSHALL clears the databases of tenants"},
+    BugRow{Bug::kChannelShared, "channel-shared", "tenants share their channels"},
+    BugRow{Bug::kTenantInheritsKeys, "tenant-inherits-keys",
+           "a new tenant gets the databases of a removed one"},
+    BugRow{Bug::kNeighbourEvicted, "neighbour-evicted", "a tenant at its quota evicts the keys of others"},
 };
 }  // namespace
 

@@ -155,6 +155,16 @@ enum class Bug {
   kFenceSilent,              // the keys of a slot that has moved stay cached
   kNoloopDropsEntry,         // a client's own write ends the tracking of its next read
   kBcastGapSilent,           // a broadcast that was interrupted invalidates nothing
+  // hash fields
+  kFieldRemovedByClock,      // fields are removed by a replica's clock, not by log time
+  kFieldDeadlineNotShifted,  // a move does not shift the deadlines of fields
+  kFieldExpiryInWatch,       // the sweep of fields counts as a change for WATCH
+  kEmptyHashExists,          // a hash whose fields are all due still exists
+  // tenants
+  kFlushallHitsTenant,  // FLUSHALL clears the databases of tenants
+  kChannelShared,       // tenants share their channels
+  kTenantInheritsKeys,  // a new tenant gets the databases of a removed one
+  kNeighbourEvicted,    // a tenant at its quota evicts the keys of others
 };
 
 struct BugRow {

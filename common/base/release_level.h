@@ -20,6 +20,8 @@
 //      authority; the messages Run and Replies; stamps in the log that follow the one before
 //  10  users: topologies of format 6; the rules of a script's caller
 //      client-side caching: flags of commands, and events without requests; MONITOR
+//      deadlines on hash fields; the commands and options of Redis 7.2 and later; eviction policies
+//      tenants: databases 17 to 48, and their channels and scripts
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -60,6 +62,9 @@ inline constexpr ReleaseLevel kLevelOfLostAuthority = 9;
 inline constexpr ReleaseLevel kLevelOfRuns = 9;
 inline constexpr ReleaseLevel kLevelOfUsers = 10;
 inline constexpr ReleaseLevel kLevelOfTracking = 10;
+inline constexpr ReleaseLevel kLevelOfFieldDeadlines = 10;
+inline constexpr ReleaseLevel kLevelOfRedis74 = 10;
+inline constexpr ReleaseLevel kLevelOfTenants = 10;
 
 inline constexpr ReleaseLevel kOwnLevel = 10;
 

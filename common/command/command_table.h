@@ -75,6 +75,10 @@ enum CommandFlag : std::uint32_t {
   kInternal = 1U << 21U,      // what sessions make of other commands: clients know no such command
   kNotOnKeys = 1U << 22U,     // it changes none, and may be sent again
   kMayBlock = 1U << 23U,      // shown as `blocking`: it waits if its arguments say BLOCK (asks_to_wait)
+
+  // A tenant may use only the commands that have one of these.
+  kTenant = 1U << 24U,          // it reaches nothing but the client's connection and database
+  kTenantFiltered = 1U << 25U,  // its handler confines it to the tenant
 };
 
 // What the log says when a client has sent a command (AuditLog).
