@@ -51,7 +51,7 @@ struct Flags : ServerFlags {
   std::string machine;
   std::string zone;
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
-  std::optional<Eviction> eviction;
+  std::optional<EvictionPolicy> eviction;
   std::string data_dir;
   std::string join;
   bool bootstrap = false;
@@ -97,7 +97,8 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.zone = flags.zone;
   options.archive_log_bytes_max = flags.archive_log_bytes_max;
   // A durable server must not lose keys, so it evicts none by default.
-  options.eviction = flags.eviction.value_or(flags.data_dir.empty() ? Eviction::kLru : Eviction::kNone);
+  options.eviction =
+      flags.eviction.value_or(flags.data_dir.empty() ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kNone);
   options.data_dir = flags.data_dir;
   options.join = flags.join;
   options.bootstrap = flags.bootstrap;
@@ -240,11 +241,22 @@ int run(int argc, char** argv) {
             "What fails together with its machine, such as a rack or a data centre (default: the machine)");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
+  using enum EvictionPolicy;
+  const auto named = [](EvictionPolicy policy) { return std::pair(name_of(policy), std::optional(policy)); };
   line.choice(
       "eviction", flags.eviction,
-      {{"lru", Eviction::kLru}, {"volatile", Eviction::kVolatileLru}, {"none", Eviction::kNone}},
-      "What to evict at --max-memory, least recently used first: any key, expiring keys, or none; default: "
-      "none with --data-dir, else lru");
+      {{"lru", kAllKeysLru},
+       {"volatile", kVolatileLru},
+       {"none", kNone},
+       named(kAllKeysLru),
+       named(kAllKeysLfu),
+       named(kAllKeysRandom),
+       named(kVolatileLru),
+       named(kVolatileLfu),
+       named(kVolatileRandom),
+       named(kVolatileTtl),
+       named(kNone)},
+      "What to evict at --max-memory, as Redis's maxmemory-policy; default: none with --data-dir, else lru");
   line.text(
       "data-dir", flags.data_dir,
       "The directory of the log: every write is on disk, on a majority of the shard's replicas, before it "

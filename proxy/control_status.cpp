@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
 #include "proxy/control.h"
 
@@ -194,10 +195,7 @@ namespace {
 
 // Shards may have different policies; the one that loses most is shown for the cluster.
 const std::string& more_lossy(const std::string& one, const std::string& other) {
-  const auto loss = [](std::string_view policy) {
-    return policy == "allkeys-lru" ? 2 : policy == "volatile-lru" ? 1 : 0;
-  };
-  return loss(other) > loss(one) ? other : one;
+  return parse_eviction_policy(other) > parse_eviction_policy(one) ? other : one;
 }
 
 }  // namespace

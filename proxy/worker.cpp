@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/reactor/beat.h"
@@ -93,7 +94,7 @@ void Worker::add_memory_parameters() {
   };
   config_.add(std::move(memory));
   ConfigParameter policy = config_choice(
-      "maxmemory-policy", {"noeviction", "allkeys-lru", "volatile-lru"},
+      "maxmemory-policy", {kEvictionPolicyNames.begin(), kEvictionPolicyNames.end()},
       [this, is_recent] {
         const std::string reported = host_.cluster_figures().eviction;
         if (is_recent(eviction_.at)) return eviction_.value;

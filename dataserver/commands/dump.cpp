@@ -165,6 +165,7 @@ struct RestoreOptions {
   bool replaces = false;
   bool is_absolute = false;  // the deadline
   std::int64_t idle_seconds = 0;
+  std::optional<std::uint8_t> frequency;
 };
 
 // Nullopt after replying with an error.
@@ -172,7 +173,6 @@ std::optional<RestoreOptions> restore_options(CommandContext& context) {
   constexpr std::int64_t kFrequencyMax = 255;
   RestoreOptions options;
   bool has_idle_time = false;
-  bool has_frequency = false;
   const auto args = context.args;
   for (std::size_t i = 4; i < args.size(); ++i) {
     const bool has_value = i + 1 < args.size();
@@ -180,7 +180,7 @@ std::optional<RestoreOptions> restore_options(CommandContext& context) {
       options.replaces = true;
     } else if (equals_ignore_case(args[i], "absttl")) {
       options.is_absolute = true;
-    } else if (equals_ignore_case(args[i], "idletime") && has_value && !has_frequency) {
+    } else if (equals_ignore_case(args[i], "idletime") && has_value && !options.frequency) {
       const auto seconds = integer_argument(context, args[++i]);
       if (!seconds) return std::nullopt;
       if (*seconds < 0) return refuse(context, "ERR Invalid IDLETIME value, must be >= 0");
@@ -191,7 +191,7 @@ std::optional<RestoreOptions> restore_options(CommandContext& context) {
       if (!frequency) return std::nullopt;
       if (*frequency < 0 || *frequency > kFrequencyMax)
         return refuse(context, "ERR Invalid FREQ value, must be >= 0 and <= 255");
-      has_frequency = true;  // and counts for nothing: there is no LFU policy
+      options.frequency = static_cast<std::uint8_t>(*frequency);
     } else {
       return refuse(context, errors::kSyntax);
     }
@@ -259,6 +259,8 @@ void restore(CommandContext& context) {
     Place place = context.store.find(key, context.now, Use::kWrite);
     if (*deadline != kNoDeadline) context.store.set_deadline(key, place, *deadline);
     mark_unused(*place.entry, options->idle_seconds, context.now);
+    if (options->frequency && context.store.counts_uses())
+      place.entry->touch(context.now, *options->frequency);
   }
   context.reply.ok();
 }

@@ -1,6 +1,7 @@
 // OBJECT … and MEMORY USAGE: how a key is stored.
 #include <cstdint>
 #include <limits>
+#include <string>
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
@@ -63,17 +64,24 @@ void object_encoding(CommandContext& context) {
   if (const Entry* entry = entry_or_reply_null(context)) context.reply.bulk(encoding_name(*entry));
 }
 
+void reply_not_tracked(CommandContext& context, std::string_view why) {
+  context.reply.error(std::string(why) +
+                      " not tracked. Please note that when switching between policies at runtime LRU and LFU "
+                      "data will take some time to adjust.");
+}
+
 void object_freq(CommandContext& context) {
-  if (entry_or_reply_null(context) == nullptr) return;
-  context.reply.error(
-      "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "
-      "switching "
-      "between policies at runtime LRU and LFU data will take some time to adjust.");
+  const Entry* entry = entry_or_reply_null(context);
+  if (entry == nullptr) return;
+  if (context.store.counts_uses()) return context.reply.integer(entry->frequency(context.now));
+  reply_not_tracked(context, "ERR An LFU maxmemory policy is not selected, access frequency");
 }
 
 void object_idletime(CommandContext& context) {
-  if (const Entry* entry = entry_or_reply_null(context))
-    context.reply.integer(entry->idle_ms(context.now) / 1000);
+  const Entry* entry = entry_or_reply_null(context);
+  if (entry == nullptr) return;
+  if (!context.store.counts_uses()) return context.reply.integer(entry->idle_ms(context.now) / 1000);
+  reply_not_tracked(context, "ERR An LFU maxmemory policy is selected, idle time");
 }
 
 // Values are never shared. But Redis has each small integer once for all keys, and says so.

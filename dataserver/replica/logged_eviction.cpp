@@ -11,9 +11,9 @@ namespace ringhold {
 
 bool LoggedEviction::make_room(Replica& replica, std::uint64_t bytes_max, Evictable which) {
   if (under_way_) return true;
-  if (store_.live_bytes() <= bytes_max) return false;
-  const std::vector<NamedKey> keys = store_.least_used(replica.log_time(), store_.live_bytes() - bytes_max,
-                                                       limits::kEvictKeysPerSlice, which);
+  if (store_.live_bytes(which) <= bytes_max) return false;
+  const std::vector<NamedKey> keys = store_.pick_victims(
+      replica.log_time(), store_.live_bytes(which) - bytes_max, limits::kEvictKeysPerSlice, which);
   // Those of one database; others have their turn next.
   Database database;
   std::vector<std::string_view> args = {"unlink"};

@@ -1,4 +1,4 @@
-// LoggedEviction: evicts keys from the store of a leader. The least recently used keys are deleted through
+// LoggedEviction: evicts keys from the store of a leader. They are deleted through
 // the log, so that all replicas delete the same ones, one batch of keys at a time.
 #pragma once
 
@@ -15,8 +15,8 @@ class LoggedEviction final : private ReplicaClient {
  public:
   explicit LoggedEviction(Store& store) : store_(store) {}
 
-  // Deletes keys, over several calls, until live_bytes() is at most `bytes_max`. True while a deletion is in
-  // progress. Precondition: the replica leads.
+  // Deletes keys, over several calls, until live_bytes(which) is at most `bytes_max`. True while a deletion
+  // is in progress. Precondition: the replica leads.
   bool make_room(Replica& replica, std::uint64_t bytes_max, Evictable which);
   bool is_evicting(const NamedKey& key) const;
 

@@ -114,8 +114,8 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, BatchWriter& log) {
   for (int slice = 0; slice < limits::kSlicesInOneStep; ++slice) {
     const MemoryBound memory = scripts_.memory();
     if (!memory.evictable || store_.live_bytes() <= memory.bytes_max) return;
-    const std::vector<NamedKey> keys = store_.least_used(log_time_, store_.live_bytes() - memory.bytes_max,
-                                                         limits::kEvictKeysPerSlice, *memory.evictable);
+    const std::vector<NamedKey> keys = store_.pick_victims(log_time_, store_.live_bytes() - memory.bytes_max,
+                                                           limits::kEvictKeysPerSlice, *memory.evictable);
     if (keys.empty()) return;
     const Database database = keys.front().database;  // others have their turn next
     std::vector<std::string_view> args = {"unlink"};

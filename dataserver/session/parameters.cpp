@@ -12,18 +12,6 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::array<std::pair<Eviction, const char*>, 3> kEvictionNames = {
-    {{Eviction::kNone, "noeviction"},
-     {Eviction::kLru, "allkeys-lru"},
-     {Eviction::kVolatileLru, "volatile-lru"}}};
-
-Eviction eviction_of(std::string_view name) {
-  for (const auto& [eviction, known] : kEvictionNames) {
-    if (name == known) return eviction;
-  }
-  return Eviction::kNone;
-}
-
 // A limit of a packed encoding. Each is also added under its name from before Redis 7.
 void add_encoding_parameter(ConfigTable& config, Store& store, const std::string& name,
                             std::uint32_t EncodingLimits::*limit) {
@@ -70,10 +58,6 @@ void add_stream_node_size(ConfigTable& config, Store& store, bool is_durable) {
 
 }  // namespace
 
-std::string eviction_name(Eviction eviction) {
-  return kEvictionNames.at(static_cast<std::size_t>(eviction)).second;
-}
-
 void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
                     KeyspaceNotifications& notifications) {
   ConfigTable& config = process.config;
@@ -100,10 +84,9 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
       "maxmemory", [&shard] { return shard.memory().configured_bytes(); },
       [&shard](std::uint64_t bytes) { shard.memory().set_bytes_max(bytes); }));
   config.add(config_choice(
-      "maxmemory-policy",
-      {eviction_name(Eviction::kNone), eviction_name(Eviction::kLru), eviction_name(Eviction::kVolatileLru)},
-      [&shard] { return eviction_name(shard.memory().eviction()); },
-      [&shard](std::string_view word) { shard.memory().set_eviction(eviction_of(word)); }));
+      "maxmemory-policy", {kEvictionPolicyNames.begin(), kEvictionPolicyNames.end()},
+      [&shard] { return std::string(name_of(shard.memory().eviction())); },
+      [&shard](std::string_view word) { shard.memory().set_eviction(parse_eviction_policy(word).value()); }));
   add_encoding_parameter(config, store, "hash-max-listpack-entries", &EncodingLimits::hash_entries);
   add_encoding_parameter(config, store, "hash-max-listpack-value", &EncodingLimits::hash_value_bytes);
   add_encoding_parameter(config, store, "set-max-intset-entries", &EncodingLimits::set_integers);

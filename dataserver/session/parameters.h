@@ -12,7 +12,4 @@ namespace ringhold {
 void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
                     KeyspaceNotifications& notifications);
 
-// Redis's name of the eviction policy.
-std::string eviction_name(Eviction eviction);
-
 }  // namespace ringhold

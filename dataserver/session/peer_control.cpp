@@ -274,7 +274,11 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
                    store.whole_figures()};
   if (peer.level >= kLevelOfDatabases) {
     pong.max_memory = shard_.memory().configured_bytes();
-    pong.eviction = eviction_name(shard_.memory().eviction());
+    EvictionPolicy policy = shard_.memory().eviction();
+    // Older proxies would show a policy that they do not know as noeviction.
+    if (peer.level < kLevelOfRedis74 && policy != EvictionPolicy::kNone)
+      policy = evicts_any_key(policy) ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kVolatileLru;
+    pong.eviction = name_of(policy);
   }
   pong.is_busy = shard_.work().is_busy();
   pong.refuses_keys = shard_.work().is_long();

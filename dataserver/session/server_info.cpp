@@ -85,7 +85,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
   info.store.script_bytes = shard_.scripts().script_bytes();
   info.store.lua_bytes = shard_.scripts().memory_bytes();
   info.store.max_memory = shard_.memory().configured_bytes();
-  info.store.eviction = eviction_name(shard_.memory().eviction());
+  info.store.eviction = name_of(shard_.memory().eviction());
   info.store.is_durable = durable_ != nullptr;
   if (const TopologyPtr& topology = shard_.placement().topology().current(); topology != nullptr) {
     info.cluster.enabled = true;

@@ -17,7 +17,14 @@ MemoryLimit::MemoryLimit(const DataServerOptions& options, Store& store, ShardCl
       configured_bytes_(options.max_memory),
       bytes_max_(options.max_memory),
       eviction_(options.eviction),
-      evicts_by_log_(options.is_durable()) {}
+      evicts_by_log_(options.is_durable()) {
+  set_eviction(eviction_);
+}
+
+void MemoryLimit::set_eviction(EvictionPolicy eviction) {
+  eviction_ = eviction;
+  store_.count_all_uses(is_lfu(eviction));
+}
 
 void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
   configured_bytes_ = bytes_max_ = bytes;
@@ -42,8 +49,8 @@ void MemoryLimit::sample() {
 }
 
 bool MemoryLimit::can_evict() const {
-  return (eviction_ == Eviction::kLru && !store_.is_loading()) ||
-         (eviction_ == Eviction::kVolatileLru && store_.evictable(Evictable::kVolatile) > 0);
+  return store_.evictable(evictable()) > 0 ||
+         (evicts_any_key(eviction_) && store_.size() == 0 && !store_.is_loading());
 }
 
 bool MemoryLimit::make_room(std::span<const std::string_view> args) {

@@ -25,11 +25,9 @@ class MemoryLimit {
   // Call it every limits::kHousekeepingInterval. Freed memory may lie in gaps that new values do not fit, so
   // keys may grow only by what the process has left before the kernel kills it.
   void sample();
-  Eviction eviction() const { return eviction_; }
-  void set_eviction(Eviction eviction) { eviction_ = eviction; }
-  Evictable evictable() const {
-    return eviction_ == Eviction::kVolatileLru ? Evictable::kVolatile : Evictable::kAll;
-  }
+  EvictionPolicy eviction() const { return eviction_; }
+  void set_eviction(EvictionPolicy eviction);
+  Evictable evictable() const { return {eviction_}; }
   // Whether keys may be evicted when memory is at its limit.
   bool can_evict() const;
   MemoryBound bound() const { return {bytes_max_, can_evict() ? std::optional(evictable()) : std::nullopt}; }
@@ -52,7 +50,7 @@ class MemoryLimit {
   std::uint64_t configured_bytes_;
   std::uint64_t bytes_max_;
   bool is_lowering_logged_ = false;
-  Eviction eviction_;
+  EvictionPolicy eviction_;
   const bool evicts_by_log_;
 };
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cluster/topology/topology.h"
+#include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/process/authenticator.h"
@@ -20,13 +21,6 @@ enum class Reads : std::uint8_t {
   kLease,   // by the leader's lease: no message, and clocks that run at about the same rate
   kQuorum,  // the leader asks a majority: no assumption about clocks
   kLocal,   // any replica answers from its own state
-};
-
-// The eviction policy: which keys are removed when the store has reached --max-memory.
-enum class Eviction : std::uint8_t {
-  kNone,         // nothing: commands that add data are refused
-  kLru,          // the least recently used keys
-  kVolatileLru,  // the same, but only keys with a deadline; like kNone if there are none
 };
 
 struct DataServerOptions {
@@ -48,7 +42,7 @@ struct DataServerOptions {
   // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.
   std::uint64_t process_memory = 0;
   std::uint64_t script_memory = 0;  // Lua's; 0: limits::kScriptMemoryBytesMax
-  Eviction eviction = Eviction::kLru;
+  EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
   std::string backup_file;                             // empty: there are no backups
   std::chrono::milliseconds backup_interval{300'000};  // 0: only when asked for, and at the end
   std::uint32_t connections_max = limits::kConnectionsMax;

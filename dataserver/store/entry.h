@@ -152,7 +152,8 @@ class Entry {
     flags_ = static_cast<std::uint8_t>(marked ? flags_ | kMarkFlag : flags_ & ~kMarkFlag);
   }
 
-  // When a command last used the key: milliseconds modulo 2^32, a wheel of 49 days.
+  // When a command last used the key: milliseconds modulo 2^32, a wheel of 49 days. If the lowest bit is
+  // set, the next 8 bits are the key's frequency, and the time is only good to half a second.
   std::uint32_t last_used() const { return last_used_; }
   // For how long no command has used it. A clock that was set back must not make a key look unused for weeks.
   std::uint32_t idle_ms(UnixMs now) const {
@@ -160,7 +161,14 @@ class Entry {
     const std::uint32_t idle = static_cast<std::uint32_t>(now) - last_used_;
     return idle > ~kSetBackMax ? 0 : idle;
   }
-  void touch(UnixMs now) { last_used_ = static_cast<std::uint32_t>(now); }
+  void touch(UnixMs now) { last_used_ = static_cast<std::uint32_t>(now) & ~kHasFrequency; }
+  void touch(UnixMs now, std::uint8_t frequency) {
+    last_used_ = (static_cast<std::uint32_t>(now) & ~0x1FFU) | std::uint32_t{frequency} << 1U | kHasFrequency;
+  }
+  // Redis's LFU counter: it grows ever more slowly with the key's uses, and falls by one about every minute.
+  // It begins above 0, so that a new key has some minutes to be used.
+  static constexpr std::uint8_t kFirstFrequency = 5;
+  std::uint8_t frequency(UnixMs now) const;
 
   // The string value; an integer is written into `scratch`.
   std::string_view text(IntText& scratch) const {
@@ -227,6 +235,7 @@ class Entry {
   static constexpr std::size_t kLongKeyAt = kHeaderBytes + sizeof(LongKey);
   static constexpr std::uint8_t kLongKey = 255;
   static constexpr std::size_t kInlineBytesMax = 0xFFFF;
+  static constexpr std::uint32_t kHasFrequency = 1;
   static constexpr unsigned kTypeShift = 0;
   static constexpr unsigned kPayloadShift = 3;
   static_assert(kValueTypes <= 1U << (kPayloadShift - kTypeShift), "the header has no bits for more types");

@@ -59,6 +59,10 @@ void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
   if (sweeping_ && slot.value == sweep_.slot && after != kNoDeadline) {
     earliest_left_ = std::min(earliest_left_, after);
   }
+  if (DatabaseFigures* whole = whole_of(slot)) {
+    if (before == kNoDeadline) ++whole->expires;
+    if (after == kNoDeadline) --whole->expires;
+  }
   for (SlotDeadlines* deadlines : {&deadlines_[slot.value], &all_deadlines_}) {
     if (before != kNoDeadline) {
       --deadlines->count;
@@ -80,6 +84,7 @@ void Store::insert(const HashedKey& key, Place& place) {
     report_creation(key, *place.entry);
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
+  if (DatabaseFigures* whole = whole_of(key.slot)) ++whole->keys;
   change_deadline(key.slot, kNoDeadline, place.entry->deadline());
 }
 
@@ -90,6 +95,7 @@ Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
     report_removal(key, *place.entry, event);
   slots_[key.slot.value].table.erase(heap_, place.bucket);
   --size_;
+  if (DatabaseFigures* whole = whole_of(key.slot)) --whole->keys;
   change_deadline(key.slot, place.entry->deadline(), kNoDeadline);
   return place.entry;
 }
@@ -102,7 +108,7 @@ void Store::set_string(const HashedKey& key, Place& place, const StringValue& va
     erase(key, place, KeyEvent::kOverwritten);
     place = {};
   }
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   if (!place) {
     const Entry::Head head{key.bytes, key.order, deadline, static_cast<std::uint32_t>(now)};
     place.entry = Entry::create_string(heap_, head, value);
@@ -119,7 +125,7 @@ void Store::set_string(const HashedKey& key, Place& place, const StringValue& va
 void Store::set_large_string(const HashedKey& key, Place& place, LargeBytes bytes, UnixMs deadline,
                              UnixMs now) {
   if (place) erase(key, place, KeyEvent::kOverwritten);
-  const GrowthCount count(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth count(*this, key.slot);
   const Entry::Head head{key.bytes, key.order, deadline, static_cast<std::uint32_t>(now)};
   place.entry = Entry::create_large_string(heap_, head, LargeString::create(heap_, std::move(bytes)));
   insert(key, place);
@@ -128,7 +134,7 @@ void Store::set_large_string(const HashedKey& key, Place& place, LargeBytes byte
 char* Store::create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size, UnixMs now) {
   INVARIANT(!place);
   has_streams_ = has_streams_ || type == ValueType::kStream;
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   const Entry::Head head{key.bytes, key.order, kNoDeadline, static_cast<std::uint32_t>(now)};
   place.entry = Entry::create_packed(heap_, head, type, size);
   insert(key, place);
@@ -136,7 +142,7 @@ char* Store::create_packed(const HashedKey& key, Place& place, ValueType type, s
 }
 
 void Store::resize_packed(Slot slot, Place& place, const Entry::Splice& splice) {
-  const GrowthCount bytes(heap_, slots_[slot.value].bytes);
+  const SlotGrowth bytes(*this, slot);
   place.entry = Entry::splice_packed(heap_, place.entry, splice);
   EntryTable::replace(place.bucket, place.entry);
 }
@@ -149,7 +155,7 @@ char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size,
   if (!place) set_string(key, place, StringValue::raw(""), kNoDeadline, now);
   const bool gets_shorter = is_observed(KeyObserver::kChanges) && size < place.entry->text_size();
   if (ValueEdits* edits = before_edit(key, !gets_shorter)) edits->add_write(part.first, part.count);
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   place.entry = Entry::resize_string(heap_, place.entry, static_cast<std::uint32_t>(size));
   EntryTable::replace(place.bucket, place.entry);
   return place.entry->edit_text(part.first, part.count);
@@ -158,7 +164,7 @@ char* Store::resize_string(const HashedKey& key, Place& place, std::size_t size,
 void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
   if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true))
     edits->add({ValueEdit::kDeadline, {static_cast<std::uint64_t>(deadline)}});
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   const UnixMs before = place.entry->deadline();
   place.entry = Entry::set_deadline(heap_, place.entry, deadline);
   EntryTable::replace(place.bucket, place.entry);
@@ -166,12 +172,12 @@ void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
 }
 
 void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   Entry* entry = take_out(key, place, event);
   if (entry->is_being_read()) {
     free_queue_.add(heap_, entry);
   } else if (entry->heap_bytes() >= limits::kFreeLaterBytesMin) {
-    slots_[key.slot.value].bytes -= entry->bytes();
+    add_bytes(key.slot, -entry->bytes());
     free_queue_.add(heap_, entry);
   } else {
     Entry::destroy(heap_, entry);
@@ -179,9 +185,9 @@ void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
 }
 
 void Store::discard(const HashedKey& key, Collection* part) {
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   if (part->bytes() >= limits::kFreeLaterBytesMin) {
-    slots_[key.slot.value].bytes -= part->bytes();
+    add_bytes(key.slot, -part->bytes());
     free_queue_.add(part);
     return;
   }
@@ -197,13 +203,13 @@ void Store::rename(const HashedKey& from, const HashedKey& to, UnixMs now) {
   const UnixMs deadline = source.entry->deadline();
   Entry* entry = nullptr;
   {
-    const GrowthCount bytes(heap_, slots_[from.slot.value].bytes);
+    const SlotGrowth bytes(*this, from.slot);
     entry = take_out(from, source, KeyEvent::kNone);
     // The value leaves this slot's count here and enters the other's below.
-    slots_[from.slot.value].bytes -= entry->bytes();
+    add_bytes(from.slot, -entry->bytes());
   }
-  slots_[to.slot.value].bytes += entry->bytes();
-  const GrowthCount bytes(heap_, slots_[to.slot.value].bytes);
+  add_bytes(to.slot, entry->bytes());
+  const SlotGrowth bytes(*this, to.slot);
   Place target;
   target.entry = Entry::take(heap_, {to.bytes, to.order, deadline, static_cast<std::uint32_t>(now)}, entry);
   insert(to, target);
@@ -217,7 +223,7 @@ void Store::copy(const HashedKey& from, const HashedKey& to, UnixMs now) {
 }
 
 void Store::insert_copy(const HashedKey& key, const Entry& entry, UnixMs now) {
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   const Entry::Head head{key.bytes, key.order, entry.deadline(), static_cast<std::uint32_t>(now)};
   Place target;
   target.entry = Entry::copy(heap_, head, entry);
@@ -228,18 +234,31 @@ void Store::insert_copy(const HashedKey& key, const Entry& entry, UnixMs now) {
 
 // Database 0 has whatever the others have not.
 DatabaseFigures Store::figures(Database database) const {
-  DatabaseFigures figures{.database = database};
-  const bool is_rest = !database.is_whole();
-  const std::size_t first = is_rest ? kSlotCount : first_slot(database);
-  const std::size_t end = std::min<std::size_t>(is_rest ? kAllSlots : end_slot(database), slots_.size());
-  for (std::size_t slot = first; slot < end; ++slot) {
-    figures.keys += slots_[slot].table.count();
-    figures.expires += deadlines_[slot].count;
-    figures.bytes += slots_[slot].bytes;
+  if (database.is_whole()) {
+    const DatabaseFigures& whole = whole_[database.number - 1U];
+    return {database, whole.keys, whole.expires, whole.bytes};
   }
-  if (!is_rest) return figures;
-  return {database, size_ - figures.keys, all_deadlines_.count - figures.expires,
-          live_bytes() - figures.bytes};
+  DatabaseFigures rest{database, size_, all_deadlines_.count, live_bytes()};
+  for (const DatabaseFigures& whole : whole_) {
+    rest.keys -= whole.keys;
+    rest.expires -= whole.expires;
+    rest.bytes -= whole.bytes;
+  }
+  return rest;
+}
+
+void Store::count_slot(Slot slot, std::int64_t sign) {
+  const auto factor = static_cast<std::uint64_t>(sign);
+  const SlotKeys& keys = slots_[slot.value];
+  const SlotDeadlines& deadlines = deadlines_[slot.value];
+  size_ += factor * keys.table.count();
+  all_deadlines_.count += factor * deadlines.count;
+  all_deadlines_.sum += factor * deadlines.sum;
+  if (DatabaseFigures* whole = whole_of(slot)) {
+    whole->keys += factor * keys.table.count();
+    whole->expires += factor * deadlines.count;
+    whole->bytes += factor * keys.bytes;
+  }
 }
 
 std::vector<DatabaseFigures> Store::whole_figures() const {

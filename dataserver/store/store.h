@@ -14,11 +14,13 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <bitset>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -41,6 +43,7 @@
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
 #include "dataserver/store/key_observer.h"
+#include "dataserver/store/random_sequence.h"
 #include "dataserver/store/scan_position.h"
 #include "dataserver/store/value_edits.h"
 
@@ -222,6 +225,7 @@ class Store {
   std::uint64_t size() const { return size_; }
   std::uint32_t slot_size(Slot slot) const { return has(slot) ? slots_[slot.value].table.count() : 0; }
   std::uint64_t slot_bytes(Slot slot) const { return has(slot) ? slots_[slot.value].bytes : 0; }
+  // These are running counts: no slot is looked at.
   DatabaseFigures figures(Database database) const;
   // Of all whole databases that have keys.
   std::vector<DatabaseFigures> whole_figures() const;
@@ -258,16 +262,23 @@ class Store {
 
   // How many keys may go.
   std::uint64_t evictable(Evictable which) const {
-    return is_loading() ? 0 : which == Evictable::kAll ? size_ : deadlines();
+    if (is_loading() || which.policy == EvictionPolicy::kNone) return 0;
+    if (which.database || spared_.any()) return evictable_by_database(which);
+    return evicts_any_key(which.policy) ? size_ : deadlines();
   }
-  // Removes keys, the least recently used first, until live_bytes() is at most `bytes_max` or `keys_max` are
-  // gone, which it returns. An approximation of exact LRU: see eviction.h.
-  std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max,
-                          Evictable which = Evictable::kAll);
-
+  // Removes keys until live_bytes(which) is at most `bytes_max` or `keys_max` are gone, and returns how many.
+  std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which = {});
   // Keys that evict_slice would remove to free `bytes`; they stay.
-  std::vector<NamedKey> least_used(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
-                                   Evictable which = Evictable::kAll);
+  std::vector<NamedKey> pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
+                                     Evictable which = {});
+  // Keys of these databases are evicted only if Evictable names their database.
+  void spare_from_eviction(DatabaseSet databases) { spared_ = databases; }
+
+  // LFU policies need Entry::frequency, which is kept up where either of these two settings asks for it.
+  void count_all_uses(bool counts);
+  void count_uses_in(DatabaseSet databases);
+  // Of the selected database.
+  bool counts_uses() const { return counts_all_uses_ || counted_.has(database_); }
 
   // At once for everybody, whatever their size; the memory comes back by free_slice. A backup that is running
   // still shows the keys.
@@ -335,7 +346,10 @@ class Store {
   std::uint64_t freeing_bytes() const { return free_queue_.bytes() + dropped_.bytes(); }
   // Without those.
   std::uint64_t live_bytes() const { return used_bytes() - freeing_bytes(); }
-  // The same, by counting everything again. For tests.
+  std::uint64_t live_bytes(Evictable which) const {
+    return which.database ? figures(*which.database).bytes : live_bytes();
+  }
+  // used_bytes(), by counting everything again. For tests.
   std::uint64_t recount_bytes() const;
   std::size_t entry_bytes(const Entry& entry) const { return entry.bytes() + sizeof(EntryTable::Bucket); }
 
@@ -369,6 +383,22 @@ class Store {
     bool is_before(const HashedKey& key) const {
       return slot < key.slot.value || (slot == key.slot.value && order <= key.order.value);
     }
+  };
+
+  // Adds to a slot's bytes what the heap grows, or shrinks, by in its lifetime.
+  class SlotGrowth {
+   public:
+    SlotGrowth(Store& store, Slot slot) : store_(store), slot_(slot), before_(store.used_bytes()) {}
+    ~SlotGrowth() {
+      if (store_.used_bytes() != before_) store_.add_bytes(slot_, store_.used_bytes() - before_);
+    }
+    SlotGrowth(const SlotGrowth&) = delete;
+    SlotGrowth& operator=(const SlotGrowth&) = delete;
+
+   private:
+    Store& store_;
+    Slot slot_;
+    std::uint64_t before_;
   };
 
   struct Subscription {
@@ -409,6 +439,18 @@ class Store {
   // Whole databases have tables from when they are first used.
   bool has(Slot slot) const { return slot.value < slots_.size(); }
   void make_whole_databases();
+  // Null for a slot of database 0.
+  DatabaseFigures* whole_of(Slot slot) {
+    return slot.value < kSlotCount ? nullptr : &whole_[database_of(slot).number - 1U];
+  }
+  // The sum wraps around, so -bytes subtracts.
+  void add_bytes(Slot slot, std::uint64_t bytes) {
+    slots_[slot.value].bytes += bytes;
+    if (DatabaseFigures* whole = whole_of(slot)) whole->bytes += bytes;
+  }
+  // Adds all that a slot holds to the counts of the store and of its database, or with `sign` -1 subtracts
+  // it.
+  void count_slot(Slot slot, std::int64_t sign);
   HashedKey hash_anew(std::string_view key, Database database) const {
     const Slot slot = slot_of(key, database);
     return {key, slot, HashOrder::of(key, seed(slot))};
@@ -428,7 +470,10 @@ class Store {
   [[gnu::noinline]] Place find_due(HashedKey key, Place place, UnixMs now, Use use);
   Place hit(Place place, UnixMs now, Use use) {
     if (use != Use::kWrite) ++stats_.hits;
-    if (use == Use::kRead || use == Use::kWrite) place.entry->touch(now);
+    if (use != Use::kRead && use != Use::kWrite) return place;
+    if (counts_any_uses_) [[unlikely]]
+      return count_use(place, now);
+    place.entry->touch(now);
     return place;
   }
   void insert(const HashedKey& key, Place& place);
@@ -439,12 +484,12 @@ class Store {
   void count_deadline(Slot slot, UnixMs before, UnixMs after);
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
   bool next_due_slot(UnixMs now);
-  bool may_evict_from(std::uint32_t slot, Evictable which) const {
-    return which == Evictable::kAll || deadlines_[slot].count > 0;
-  }
-  void sample_for_eviction(UnixMs now, Evictable which);
+  [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
+  std::uint64_t evictable_by_database(Evictable which) const;
+  bool may_evict_from(std::uint32_t slot, Evictable which) const;
+  void sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool);
   // The next that is to go, where it still stands and was not used since it was met; none: look at others.
-  std::optional<std::pair<HashedKey, Place>> take_oldest(UnixMs now, Evictable which);
+  std::optional<std::pair<HashedKey, Place>> take_victim(UnixMs now, Evictable which);
   void sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice);
   // Of the selected database.
   std::pair<HashedKey, Place> key_at(std::uint64_t index) const;
@@ -458,6 +503,7 @@ class Store {
   std::vector<SlotDeadlines> deadlines_{kSlotCount};
   std::uint64_t size_ = 0;
   SlotDeadlines all_deadlines_;
+  std::array<DatabaseFigures, kWholeDatabases> whole_;  // the sums of their slots, from database 1 on
   FreeQueue free_queue_;
   DroppedTables dropped_;  // until the running backup has seen their keys
   StoreStats stats_;
@@ -466,7 +512,12 @@ class Store {
   // The bound that this slot will have when it has been swept: of what the sweep has left, and what is new.
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
-  EvictionPool eviction_;
+  std::map<std::optional<Database>, EvictionPool> eviction_pools_;  // by Evictable::database
+  DatabaseSet spared_;
+  DatabaseSet counted_;
+  bool counts_all_uses_ = false;
+  bool counts_any_uses_ = false;
+  RandomSequence chance_{0};  // for frequencies and ranks, on which replicas need not agree
   BackupObserver* backup_ = nullptr;
   std::vector<Subscription> subscriptions_;
   KeyObserver::Topics observed_ = 0;  // the topics of all subscriptions, and kBackupTopic
@@ -536,7 +587,7 @@ void Store::walk_some(std::size_t count, Visit&& visit) {
 
 template <typename Make>
 void Store::unpack(const HashedKey& key, Place& place, Make&& make) {
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   Collection* collection = make(heap_);
   place.entry = Entry::set_collection(heap_, place.entry, collection);
   EntryTable::replace(place.bucket, place.entry);
@@ -545,7 +596,7 @@ void Store::unpack(const HashedKey& key, Place& place, Make&& make) {
 template <typename Edit>
 auto Store::edit(const HashedKey& key, Edit&& edit) {
   before_edit(key, /*can_be_described=*/false);
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   return edit(heap_);
 }
 
@@ -553,7 +604,7 @@ template <typename Describe, typename Edit>
 auto Store::edit(const HashedKey& key, Describe&& describe, Edit&& edit) {
   if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true)) [[unlikely]]
     describe(*edits);
-  const GrowthCount bytes(heap_, slots_[key.slot.value].bytes);
+  const SlotGrowth bytes(*this, key.slot);
   return edit(heap_);
 }
 

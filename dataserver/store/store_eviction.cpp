@@ -1,4 +1,8 @@
 // The part of Store that makes room. See eviction.h.
+#include <algorithm>
+#include <set>
+#include <utility>
+
 #include "common/base/bug.h"
 #include "dataserver/store/store.h"
 
@@ -7,19 +11,82 @@ namespace ringhold {
 namespace {
 
 bool may_evict(const Entry& entry, Evictable which) {
-  return which == Evictable::kAll || entry.has_deadline();
+  return evicts_any_key(which.policy) || entry.has_deadline();
+}
+
+// The key with the highest rank goes first.
+std::uint64_t eviction_rank(const Entry& entry, EvictionPolicy policy, UnixMs now, RandomSequence& chance) {
+  const std::uint32_t idle = entry.idle_ms(now);
+  switch (policy) {
+    case EvictionPolicy::kAllKeysLru:
+    case EvictionPolicy::kVolatileLru:
+      return broken(Bug::kNewestEvicted) ? ~idle : idle;
+    case EvictionPolicy::kAllKeysLfu:
+    case EvictionPolicy::kVolatileLfu:
+      return ~std::uint64_t{entry.frequency(now)} << 32U | idle;
+    case EvictionPolicy::kVolatileTtl:
+      return ~static_cast<std::uint64_t>(entry.deadline());
+    case EvictionPolicy::kAllKeysRandom:
+    case EvictionPolicy::kVolatileRandom:
+    case EvictionPolicy::kNone:
+      break;
+  }
+  return chance.next();
 }
 
 }  // namespace
 
+void Store::count_all_uses(bool counts) {
+  counts_all_uses_ = counts;
+  count_uses_in(counted_);
+}
+
+void Store::count_uses_in(DatabaseSet databases) {
+  counted_ = databases;
+  counts_any_uses_ = counts_all_uses_ || counted_.any();
+}
+
+// A use counts with Redis's odds at its default lfu-log-factor: 100 uses give about 10, a million 255.
+Place Store::count_use(Place place, UnixMs now) {
+  constexpr std::uint64_t kLogFactor = 10;
+  if (!counts_uses()) {
+    place.entry->touch(now);
+    return place;
+  }
+  std::uint8_t frequency = place.entry->frequency(now);
+  const auto above = static_cast<std::uint64_t>(std::max(frequency - Entry::kFirstFrequency, 0));
+  if (frequency < UINT8_MAX && chance_.below(above * kLogFactor + 1) == 0) ++frequency;
+  place.entry->touch(now, frequency);
+  return place;
+}
+
+std::uint64_t Store::evictable_by_database(Evictable which) const {
+  const bool is_any = evicts_any_key(which.policy);
+  const auto count_in = [&](Database database) {
+    const DatabaseFigures one = figures(database);
+    return is_any ? one.keys : one.expires;
+  };
+  if (which.database) return count_in(*which.database);
+  std::uint64_t count = is_any ? size_ : deadlines();
+  spared_.for_each([&](Database database) { count -= count_in(database); });
+  return count;
+}
+
+bool Store::may_evict_from(std::uint32_t slot, Evictable which) const {
+  if (evicts_any_key(which.policy) ? slots_[slot].table.empty() : deadlines_[slot].count == 0) return false;
+  return which.database || !spared_.has(database_of(Slot{static_cast<std::uint16_t>(slot)}));
+}
+
 // Offers the next keys of the sweep to the pool.
-void Store::sample_for_eviction(UnixMs now, Evictable which) {
+void Store::sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool) {
+  const std::uint32_t first = which.database ? first_slot(*which.database) : 0;
+  const std::size_t end = which.database ? end_slot(*which.database) : slots_.size();
   std::size_t met = 0;
   std::size_t looks = 0;
   const auto is_enough = [&] { return met >= EvictionPool::kSamples || looks >= EvictionPool::kLooks; };
-  for (std::uint32_t slots = 0; !is_enough() && slots <= slots_.size(); ++slots) {
-    ScanPosition& at = eviction_.sweep;
-    if (at.slot >= slots_.size()) at = {};
+  for (std::uint32_t slots = 0; !is_enough() && slots <= end - first; ++slots) {
+    ScanPosition& at = pool.sweep;
+    if (at.slot < first || at.slot >= end) at = {first, 0};
     if (!may_evict_from(at.slot, which)) {
       at = at.next_slot();
       continue;
@@ -31,9 +98,8 @@ void Store::sample_for_eviction(UnixMs now, Evictable which) {
       const Entry& entry = *EntryTable::entry_of(*bucket);
       if (!may_evict(entry, which)) continue;
       ++met;
-      const std::uint32_t idle = entry.idle_ms(now);
-      eviction_.offer({broken(Bug::kNewestEvicted) ? ~idle : idle, entry.last_used(), at.slot,
-                       EntryTable::order_of(*bucket, seed)});
+      pool.offer({eviction_rank(entry, which.policy, now, chance_), entry.last_used(), at.slot,
+                  EntryTable::order_of(*bucket, seed)});
     }
     if (bucket != nullptr) {
       const ScanPosition next = ScanPosition::of(at.slot, EntryTable::order_of(*bucket, seed));
@@ -45,43 +111,53 @@ void Store::sample_for_eviction(UnixMs now, Evictable which) {
   }
 }
 
-std::optional<std::pair<HashedKey, Place>> Store::take_oldest(UnixMs now, Evictable which) {
-  sample_for_eviction(now, which);
-  const auto oldest = eviction_.take();
-  if (!oldest) return std::nullopt;
-  const std::uint64_t seed = seed_of(oldest->slot);
-  auto* bucket = slots_[oldest->slot].table.first_from(oldest->order, seed);
-  if (bucket == nullptr || EntryTable::order_of(*bucket, seed) != oldest->order) return std::nullopt;
+std::optional<std::pair<HashedKey, Place>> Store::take_victim(UnixMs now, Evictable which) {
+  EvictionPool& pool = eviction_pools_[which.database];
+  if (std::exchange(pool.policy, which.policy) != which.policy) pool.clear();
+  sample_for_eviction(now, which, pool);
+  const auto victim = pool.take();
+  if (!victim || !may_evict_from(victim->slot, which)) return std::nullopt;
+  const std::uint64_t seed = seed_of(victim->slot);
+  auto* bucket = slots_[victim->slot].table.first_from(victim->order, seed);
+  if (bucket == nullptr || EntryTable::order_of(*bucket, seed) != victim->order) return std::nullopt;
   Entry* entry = EntryTable::entry_of(*bucket);
-  if (entry->last_used() != oldest->last_used || !may_evict(*entry, which)) return std::nullopt;
-  const Slot slot{static_cast<std::uint16_t>(oldest->slot)};
-  return std::pair(HashedKey{entry->key(), slot, oldest->order}, Place{entry, bucket});
+  if (entry->last_used() != victim->last_used || !may_evict(*entry, which)) return std::nullopt;
+  const Slot slot{static_cast<std::uint16_t>(victim->slot)};
+  return std::pair(HashedKey{entry->key(), slot, victim->order}, Place{entry, bucket});
 }
 
 std::size_t Store::evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which) {
   std::size_t evicted = 0;
   // Where candidates turn out to be gone, or in use again, others take their place.
   std::size_t tries = keys_max + EvictionPool::kSize;
-  while (live_bytes() > bytes_max && evicted < keys_max && evictable(which) > 0 && tries-- > 0) {
-    const auto oldest = take_oldest(now, which);
-    if (!oldest) continue;
-    erase(oldest->first, oldest->second, KeyEvent::kEvicted);
+  while (live_bytes(which) > bytes_max && evicted < keys_max && evictable(which) > 0 && tries-- > 0) {
+    const auto victim = take_victim(now, which);
+    if (!victim) continue;
+    erase(victim->first, victim->second, KeyEvent::kEvicted);
     ++evicted;
   }
   stats_.evicted += evicted;
   return evicted;
 }
 
-std::vector<NamedKey> Store::least_used(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
-                                        Evictable which) {
+std::vector<NamedKey> Store::pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
+                                          Evictable which) {
   std::vector<NamedKey> keys;
+  std::set<const Entry*> picked;
+  std::size_t repeats = 0;
   std::uint64_t found = 0;
   std::size_t tries = keys_max + EvictionPool::kSize;
-  while (found < bytes && keys.size() < keys_max && evictable(which) > 0 && tries-- > 0) {
-    const auto oldest = take_oldest(now, which);
-    if (!oldest) continue;
-    found += entry_bytes(*oldest->second.entry);
-    keys.push_back({database_of(oldest->first.slot), std::string(oldest->first.bytes)});
+  keys_max = std::min(keys_max, evictable(which));
+  while (found < bytes && keys.size() < keys_max && tries-- > 0) {
+    const auto victim = take_victim(now, which);
+    if (!victim) continue;
+    // Where few keys may go, the sweep comes round to those that it has picked.
+    if (!picked.insert(victim->second.entry).second) {
+      if (++repeats > EvictionPool::kSize) break;
+      continue;
+    }
+    found += entry_bytes(*victim->second.entry);
+    keys.push_back({database_of(victim->first.slot), std::string(victim->first.bytes)});
   }
   return keys;
 }

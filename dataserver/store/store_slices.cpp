@@ -155,16 +155,13 @@ void Store::take_slot(Slot slot, Store& from) {
   // The same memory, in another store's account.
   from.heap_.leave(source.bytes);
   heap_.enter(source.bytes);
-  from.size_ -= source.table.count();
-  size_ += source.table.count();
+  from.count_slot(slot, -1);
+  count_slot(slot, -1);
   // An empty table may have kept its buckets.
   free_queue_.add(keys.table.detach(), keys.bytes);
   keys = std::exchange(source, {});
   SlotDeadlines& deadlines = deadlines_[slot.value] = std::exchange(from.deadlines_[slot.value], {});
-  from.all_deadlines_.count -= deadlines.count;
-  from.all_deadlines_.sum -= deadlines.sum;
-  all_deadlines_.count += deadlines.count;
-  all_deadlines_.sum += deadlines.sum;
+  count_slot(slot, 1);
   all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadlines.earliest);
   if (backup_ == nullptr) return;
   // They have come after the moment that the backup shows.
@@ -177,11 +174,8 @@ void Store::clear_slot(Slot slot) {
   SlotKeys& keys = slots_[slot.value];
   if (keys.table.empty()) return;
   ++changes_;
-  SlotDeadlines& deadlines = deadlines_[slot.value];
-  size_ -= keys.table.count();
-  all_deadlines_.count -= deadlines.count;
-  all_deadlines_.sum -= deadlines.sum;
-  deadlines = {};
+  count_slot(slot, -1);
+  deadlines_[slot.value] = {};
   if (backup_ != nullptr && walk_.slot <= slot.value) {
     const HashOrder unseen{walk_.slot == slot.value ? walk_.order : 0};
     const EntryTable::Bucket* first = keys.table.first_from(unseen, seed(slot));

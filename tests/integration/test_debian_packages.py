@@ -223,7 +223,7 @@ def completion_in_bash():
     assert tab("ringhold -n 3 --timeout=5s cluster pla") == ["plan"]
     assert tab("ringhold -p 1 impo") == ["import"] and tab("ringhold backup dir --fo") == ["--follow"]
     assert tab(f"ringhold restore {unpacked()}/et") == [str(unpacked() / "etc")]
-    assert tab("ringhold-dataserver --eviction v") == ["volatile"]
+    assert tab("ringhold-dataserver --eviction volatile-t") == ["volatile-ttl"]
     assert str(unpacked() / "etc" / "ringhold" / "proxy.toml") in tab(f"ringhold-proxy --config {unpacked()}/etc/ringhold/")
 
 

@@ -5,6 +5,7 @@ import time
 
 from harness.case import FULL, SANITIZED, Skip, case, expect_limit, note
 from harness.cluster import Cluster, dataserver, standalone
+from harness.replicas import ReplicatedCluster
 from harness.wait import eventually
 
 MB = 1 << 20
@@ -175,8 +176,8 @@ def bound_at_run_time():
         client.config_set("maxmemory", "0")
         assert client.set("more", "value")
         assert client.info("memory")["used_memory"] < used
-        output = server.redis_cli("CONFIG", "SET", "maxmemory-policy", "volatile-ttl", who="admin").stdout
-        assert "noeviction, allkeys-lru" in output, output
+        output = server.redis_cli("CONFIG", "SET", "maxmemory-policy", "newest", who="admin").stdout
+        assert "noeviction, volatile-ttl" in output, output
 
 
 @case(timeout=60)
@@ -190,3 +191,33 @@ def the_system_refuses_memory():
         connection.send_command("SETRANGE", "large", 500 * MB, "x")
         assert server.wait_end() == 1
     assert "fatal: out of memory" in server.log() and "invariant" not in server.log()
+
+
+@case(timeout=120)
+def lfu_keeps_and_shows_hot_keys():
+    """Keys that were read often outlive a flood of newer ones, and redis-cli --hotkeys finds them through a proxy."""
+    with ReplicatedCluster(3, 1, flags=("--max-memory", "4mb", "--eviction", "allkeys-lfu")) as cluster, cluster.proxy.redis() as client:
+        client.mset({"hot": 1, "cold": 1})
+        for _ in range(300):
+            client.get("hot")
+        client.restore("given", 0, client.dump("hot"), frequency=100)
+        assert client.object("freq", "given") in (99, 100)
+        write(client, "flood", 12)
+        assert client.mget("hot", "cold") == [b"1", None]
+        found = [line.split()[-1].strip('"') for line in cluster.proxy.redis_cli("--hotkeys").stdout.splitlines() if "keyname:" in line]
+        assert found[:2] == ["given", "hot"], found
+
+
+@case(timeout=120)
+def every_policy_can_be_set_at_a_proxy():
+    """Each policy keeps the bound of a cache; only the volatile ones leave all keys without a deadline."""
+    with Cluster(1) as cluster, cluster.proxy.redis("admin") as client:
+        for policy in ("allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl"):
+            client.flushall()
+            client.config_set("maxmemory", "2mb")
+            client.config_set("maxmemory-policy", policy)
+            count = write(client, "lasting", 1, 10_000)
+            for i in range(400):
+                client.set(f"page:{i}", "x" * 10_000, ex=1000)
+            assert client.dbsize() < 210, policy
+            assert (len(client.keys("lasting:*")) == count) == policy.startswith("volatile"), policy

@@ -24,7 +24,7 @@ std::size_t memory_cap(const Plan& plan) {
 // Eviction takes any key. A log of the level before keeps that release's faults; its replicas must still
 // agree, and start again.
 bool has_no_certain_keys(const Plan& plan) {
-  return plan.eviction != Eviction::kNone || plan.first_level < kOwnLevel;
+  return plan.eviction != EvictionPolicy::kNone || plan.first_level < kOwnLevel;
 }
 
 // Later ones would mostly follow from it.

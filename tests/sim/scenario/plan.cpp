@@ -339,7 +339,7 @@ Plan make_everything_plan(std::uint64_t seed) {
   if (rng.one_in(8)) {
     plan.large_bytes = static_cast<std::uint64_t>(rng.between(100'000, 500'000));
     plan.max_memory = static_cast<std::uint64_t>(rng.between(2, 5)) * limits::kMiB;
-    plan.eviction = rng.one_in(3) ? Eviction::kLru : Eviction::kNone;
+    plan.eviction = rng.one_in(3) ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kNone;
     plan.duration_ms /= 2;
   } else if (plan.replicas > 0 && rng.one_in(8)) {
     plan.first_level = kOwnLevel - 1;

@@ -82,7 +82,7 @@ struct Plan {
   std::uint32_t mixed_clients = 0;
   std::uint64_t large_bytes = 0;  // of some of their values
   std::uint64_t max_memory = 0;   // of each data server
-  Eviction eviction = Eviction::kNone;
+  EvictionPolicy eviction = EvictionPolicy::kNone;
   // Transactions ask how values are laid out (OBJECT ENCODING, SSCAN), so replicas keep different replies.
   bool keeps_layout_replies = false;
   ReleaseLevel first_level = kOwnLevel;  // of each data server, until it starts again

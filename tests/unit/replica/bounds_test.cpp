@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: a batch ends at --max-memory, at the sa
 }
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: with eviction, keys go between the commands of a batch") {
-  leader->memory = {kBound, Evictable::kAll};
+  leader->memory = {kBound, Evictable{}};
   std::vector<Words> commands = repeated({"SETRANGE", "*", "80000", "x"});
   commands.push_back({"SADD", "s", "a", "b", "c", "d", "e", "f", "g", "h"});
   commands.push_back({"SPOP", "s", "4"});

@@ -23,7 +23,7 @@ struct ByHand : ClusterWorld {
     SimLoop& loop = server(i).process->add_loop("main");
     options.addr = server(i).address;
     options.name = server(i).shard;
-    options.eviction = Eviction::kNone;
+    options.eviction = EvictionPolicy::kNone;
     sim.start_or_end([&] {
       sim.run_on(loop, [&] {
         server(i).program = std::make_unique<DataServer>(loop.world(), options);
