@@ -474,6 +474,9 @@ inline constexpr auto kFreePause = std::chrono::milliseconds(1);
 // The most items that CONFIG SET allows for a packed collection, which counts them in 16 bits, two for each
 // pair.
 inline constexpr std::int64_t kPackedItemsMax = 16383;
+// The latest deadline of a hash's field, in the year 4199. It is Redis's, which refuses files with later
+// ones.
+inline constexpr std::int64_t kFieldDeadlineMax = (std::int64_t{1} << 46U) - 1;
 // Eviction removes this many keys in one slice (about 2 ms), before a command or between two turns.
 inline constexpr std::size_t kEvictKeysPerSlice = 2000;
 // If memory exceeds its limit by more than 1/16, commands wait until eviction has caught up.

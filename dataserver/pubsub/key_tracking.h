@@ -42,7 +42,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void before_drop(Slot slot) override;
   void on_event(KeyEvent event, const HashedKey& /*key*/) override {
-    is_by_server_ = event == KeyEvent::kExpired || event == KeyEvent::kEvicted;
+    is_by_server_ = is_expiry(event) || event == KeyEvent::kEvicted;
   }
   void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
   void note_for_broadcast(const HashedKey& key, std::uint64_t writer);

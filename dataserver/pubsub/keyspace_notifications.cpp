@@ -17,6 +17,9 @@ constexpr auto kScriptPause = std::chrono::milliseconds(5);
 
 std::pair<std::string_view, KeyEventClass> name_and_class(KeyEvent event) {
   switch (event) {
+    case KeyEvent::kFieldsExpired:
+      return {"hexpired", KeyEventClass::kHash};
+    case KeyEvent::kLastFieldExpired:
     case KeyEvent::kDel:
       return {"del", KeyEventClass::kGeneric};
     case KeyEvent::kEvicted:
@@ -62,7 +65,9 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   // A durable shard evicts by deleting.
   if (what == KeyEvent::kDel && shard_.is_evicting(name)) what = KeyEvent::kEvicted;
   const auto [event, which] = name_and_class(what);
-  add(event, which, std::move(name), events_.size());
+  const std::size_t position = events_.size();
+  add(event, which, std::move(name), position);
+  if (is_expiry(what) && events_.size() > position) events_.back().which = KeyEventClass::kExpired;
 }
 
 void KeyspaceNotifications::insert(std::string_view name, KeyEventClass which, const HashedKey& key,

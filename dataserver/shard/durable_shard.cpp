@@ -182,7 +182,7 @@ bool DurableShard::needs_log(const Call& call) {
   // A read that is too new is refused like a write: else it would work only now and then.
   if (!row.is_read_only() || level_of(call) > log_level() || replica_->reads_by_log(call.sender, call.slot))
     return true;
-  if (store_.deadlines() == 0) return false;
+  if (store_.lasting_keys() == store_.size()) return false;
   const UnixMs logged = replica_->log_time();
   const UnixMs now = log_time();
   if (row.routing == Routing::kScatter || row.keys.patterns) return may_see_due_keys(store_, logged, now);

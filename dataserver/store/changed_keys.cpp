@@ -9,8 +9,19 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "dataserver/store/field_deadlines.h"
 
 namespace ringhold {
+
+namespace {
+
+UnixMs watched_field_deadline(std::string_view state) {
+  if (std::count(state.begin(), state.end(), '.') != 3) return kNoDeadline;
+  state = state.substr(0, state.rfind('.'));
+  return parse_int64(state.substr(state.rfind('.') + 1)).value_or(kNoDeadline);
+}
+
+}  // namespace
 
 void ChangedKeys::next_command(UnixMs now) {
   if (now > until_) return end();
@@ -73,8 +84,14 @@ bool ChangedKeys::exists(const HashedKey& key, UnixMs now) const {
   return entry != nullptr && !store_.is_due(*entry, database_of(key.slot), now);
 }
 
+// ERA.COMMAND.EXISTS, or ERA.COMMAND.DEADLINE.1 for a hash whose next field expires then.
 std::string ChangedKeys::state_of(std::string_view key, UnixMs now) {
-  return with_moment(exists(store_.hash(key), now) ? "1" : "0", moment());
+  const HashedKey hashed = store_.hash(key);
+  if (!exists(hashed, now)) return with_moment("0", moment());
+  const Entry& entry = *store_.peek(hashed);
+  const UnixMs time = store_.expiry_time(store_.database(), now);
+  const UnixMs next = entry.has_field_deadlines() ? FieldDeadlines(entry).first_after(time) : kNoDeadline;
+  return next == kNoDeadline ? with_moment("1", moment()) : fmt::format("{}.{}.{}.1", era_, command_, next);
 }
 
 std::string ChangedKeys::with_moment(std::string_view state, const Moment& moment) {
@@ -98,6 +115,7 @@ bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, Uni
   const HashedKey hashed = store_.hash(key);
   const bool has_gone = state.ends_with("1") && !exists(hashed, now);
   if (has_gone && !broken(Bug::kWatchOverlooksExpiry)) return false;
+  if (has_passed(watched_field_deadline(state), store_.expiry_time(store_.database(), now))) return false;
   const auto changed = changed_.find(id_of(hashed));
   if (broken(Bug::kWatchCheckedBeforeLog) && changed != changed_.end() && changed->second + 1 == command_)
     return true;

@@ -39,6 +39,12 @@ class LargeString;
 
 // "This key does not expire." Stored deadlines are never negative.
 inline constexpr UnixMs kNoDeadline = -1;
+constexpr bool has_passed(UnixMs deadline, UnixMs now) {
+  return deadline != kNoDeadline && deadline <= now;
+}
+constexpr UnixMs earlier_deadline(UnixMs one, UnixMs other) {
+  return one == kNoDeadline || (other != kNoDeadline && other < one) ? other : one;
+}
 
 // The top 44 bits of a key's hash: entries of a slot are ordered by it. Its first bits, the tag, stand in the
 // table's bucket.
@@ -141,7 +147,17 @@ class Entry {
     if (has_deadline()) std::memcpy(&deadline, base() + key_end(), sizeof(deadline));
     return deadline;
   }
-  bool is_due(UnixMs now) const { return has_deadline() && deadline() <= now; }
+  // Whether it is a hash in the form that has a deadline, or none, for each field (field_deadlines.h). It
+  // keeps that form for good, so the answer does not depend on when due fields are removed.
+  bool has_field_deadlines() const { return was_grown() && type() == ValueType::kHash; }
+  // When the key is gone: at its own deadline, or with its last field. kNoDeadline if it lasts.
+  UnixMs ends_at() const { return has_field_deadlines() ? end_of_hash() : deadline(); }
+  // False if neither the key nor a field is due. Most keys need one test of their flags.
+  bool may_be_due(UnixMs now) const {
+    return (flags_ & (kDeadlineFlag | kGrownFlag)) != 0 &&
+           (has_field_deadlines() || (has_deadline() && deadline() <= now));
+  }
+  bool is_due(UnixMs now) const { return has_passed(ends_at(), now); }
   // The string was changed in place by APPEND or the like (OBJECT ENCODING says raw, as in Redis).
   bool was_grown() const { return (flags_ & kGrownFlag) != 0; }
   void mark_grown() { flags_ = static_cast<std::uint8_t>(flags_ | kGrownFlag); }
@@ -241,7 +257,7 @@ class Entry {
   static_assert(kValueTypes <= 1U << (kPayloadShift - kTypeShift), "the header has no bits for more types");
   static constexpr unsigned kMarkFlag = 1U << 5U;
   static constexpr unsigned kDeadlineFlag = 1U << 6U;
-  static constexpr unsigned kGrownFlag = 1U << 7U;
+  static constexpr unsigned kGrownFlag = 1U << 7U;  // in a hash: has_field_deadlines()
   // All that decides, with the key, where the fields are.
   struct Shape {
     ValueType type = ValueType::kString;
@@ -278,6 +294,7 @@ class Entry {
   std::size_t payload_bytes() const { return shape().payload_bytes(); }
   std::size_t own_bytes() const { return shape().entry_bytes(key_end()); }
   std::string_view other_text(IntText& scratch) const;
+  UnixMs end_of_hash() const;
   Shape shape() const;
   HeapRef heap_ref() const {
     HeapRef ref{};

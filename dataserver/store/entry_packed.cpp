@@ -49,6 +49,7 @@ Entry* Entry::copy_collection(CountedHeap& heap, const Head& head, const Entry& 
   if (from.is_packed()) {
     Entry* entry = create_packed(heap, head, from.type(), from.packed().size());
     copy_bytes(entry->mutable_packed(), from.packed());
+    if (from.was_grown()) entry->mark_grown();
     return entry;
   }
   Shape shape = from.shape();
@@ -63,7 +64,8 @@ Entry* Entry::splice_packed(CountedHeap& heap, Entry* entry, const Splice& splic
   const std::size_t old_size = entry->packed().size();
   INVARIANT(splice.at + splice.removed <= old_size);
   const std::size_t size = old_size - splice.removed + splice.added;
-  const Shape shape = packed_shape(entry->type(), entry->key_end(), entry->deadline(), size);
+  Shape shape = packed_shape(entry->type(), entry->key_end(), entry->deadline(), size);
+  shape.grown = entry->was_grown();
   const bool is_inline = entry->payload() == Payload::kInline && shape.payload == Payload::kInline;
   return is_inline ? splice_inline(heap, entry, shape, splice)
                    : splice_apart(heap, entry, shape, size, splice);

@@ -5,15 +5,13 @@
 #include "common/base/copy_bytes.h"
 #include "common/base/long_double.h"
 #include "common/base/text.h"
+#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/hash_editor.h"
 #include "dataserver/store/keys_ahead.h"
 
 namespace ringhold::hashes {
 
 namespace {
-
-MemberTable& table_of(const Entry& entry) {
-  return static_cast<MemberCollection*>(entry.collection())->members();
-}
 
 void put_member(CountedHeap& heap, MemberTable& table, std::string_view field, std::string_view value,
                 bool& is_new) {
@@ -27,50 +25,21 @@ void put_member(CountedHeap& heap, MemberTable& table, std::string_view field, s
   }
 }
 
-// One hash that is being changed.
-class HashEditor {
- public:
-  HashEditor(Store& store, std::string_view key, UnixMs now)
-      : store_(store), place_(store.find(key, now, Use::kWrite, key_)), now_(now) {}
+}  // namespace
 
-  bool is_other_type() const { return place_ && place_.entry->type() != ValueType::kHash; }
-  Fields fields() const { return place_ ? Fields(*place_.entry) : Fields(); }
-
-  // Returns whether the field is new.
-  bool put(std::string_view field, std::string_view value) {
-    if (!place_) create();
-    const bool is_short = std::max(field.size(), value.size()) <= store_.options().encoding.hash_value_bytes;
-    return is_short && !is_table() ? put_packed(field, value) : put_in_table(field, value);
-  }
-  // Field, value, field, value. Returns how many fields are new.
-  std::size_t put_all(std::span<const std::string_view> pairs);
-  // Returns whether it was there. The hash is gone with its last field.
-  bool remove(std::string_view field);
-
- private:
-  bool is_table() const { return !place_.entry->is_packed(); }  // precondition: it exists
-  void create() {
+bool HashEditor::put(std::string_view field, std::string_view value) {
+  if (!place_)
     Packed::put_count(store_.create_packed(key_, place_, ValueType::kHash, Packed::kHeaderBytes, now_), 0);
-  }
-  void unpack();
-  bool put_packed(std::string_view field, std::string_view value);
-  bool put_in_table(std::string_view field, std::string_view value);
-  void append(const StringValue& field, const StringValue& value);
-  bool remove_packed(std::string_view field);
-  bool remove_from_table(std::string_view field);
+  const bool is_short = std::max(field.size(), value.size()) <= store_.options().encoding.hash_value_bytes;
+  return is_short && !is_table() ? put_packed(field, value) : put_in_table(field, value);
+}
 
-  Store& store_;
-  HashedKey key_;
-  Place place_;
-  UnixMs now_;
-};
-
-[[gnu::noinline, gnu::flatten]] std::size_t HashEditor::put_all(std::span<const std::string_view> pairs) {
+[[gnu::noinline, gnu::flatten]] std::size_t HashEditor::replace_all(std::span<const std::string_view> pairs) {
   std::size_t count = 0;
   MembersAhead ahead(store_, key_.bytes, pairs, 2);
   for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
     ahead.step();
-    if (put(pairs[i], pairs[i + 1])) ++count;
+    if (replace(pairs[i], pairs[i + 1])) ++count;
   }
   return count;
 }
@@ -84,6 +53,11 @@ void HashEditor::unpack() {
       bool unused = false;
       put_member(heap, collection->members(), field.text(field_text), value.text(value_text), unused);
     });
+    if (!has_deadlines()) return collection;
+    FieldDeadlines(*place_.entry)
+        .for_each([&](std::string_view field, std::string_view /*value*/, UnixMs deadline) {
+          put_deadline(heap, *collection, field, deadline);
+        });
     return collection;
   });
 }
@@ -96,13 +70,13 @@ void HashEditor::unpack() {
       [&](ValueEdits& edits) {
         edits.add({ValueEdit::kPutMember, {}, field, value});
       },
-      [&](CountedHeap& heap) { put_member(heap, table_of(*place_.entry), field, value, is_new); });
+      [&](CountedHeap& heap) { put_member(heap, large().members(), field, value, is_new); });
   return is_new;
 }
 
 bool HashEditor::put_packed(std::string_view field, std::string_view value) {
   const StringValue packed_value = StringValue::encode(value);
-  const PackedItems items = Packed(place_.entry->packed()).items();
+  const PackedItems items = Fields(*place_.entry).items();
   const std::size_t value_at = find_value(items, field);
   if (value_at == items.size()) {
     append(StringValue::encode(field), packed_value);
@@ -118,7 +92,8 @@ bool HashEditor::put_packed(std::string_view field, std::string_view value) {
 
 [[gnu::noinline]] void HashEditor::append(const StringValue& field, const StringValue& value) {
   const std::size_t count = fields().size();
-  const std::size_t end = place_.entry->packed().size();
+  const std::size_t end = Packed::kHeaderBytes + fields().items().size();
+  if (has_deadlines()) append_deadlines(1);
   char* payload = store_.splice_packed(
       key_, place_, {.at = end, .removed = 0, .added = packed_size(field) + packed_size(value)});
   pack(pack(payload + end, field), value);
@@ -145,6 +120,9 @@ bool HashEditor::remove_packed(std::string_view field) {
   const std::size_t count = fields().size();
   const std::size_t at = items.previous(value_at);
   const std::size_t end = items.next(value_at);
+  if (has_deadlines())
+    store_.splice_packed(key_, place_,
+                         {.at = FieldDeadlines(*place_.entry).offset_of(field), .removed = sizeof(UnixMs)});
   char* payload =
       store_.splice_packed(key_, place_, {.at = Packed::kHeaderBytes + at, .removed = end - at, .added = 0});
   Packed::put_count(payload, 2 * (count - 1));
@@ -152,7 +130,7 @@ bool HashEditor::remove_packed(std::string_view field) {
 }
 
 bool HashEditor::remove_from_table(std::string_view field) {
-  MemberTable& table = table_of(*place_.entry);
+  MemberTable& table = large().members();
   const MemberTable::Place found = table.find(field);
   if (!found) return false;
   store_.edit(
@@ -160,11 +138,12 @@ bool HashEditor::remove_from_table(std::string_view field) {
       [&](ValueEdits& edits) {
         edits.add({ValueEdit::kRemoveMember, {}, field});
       },
-      [&](CountedHeap& heap) { table.erase(heap, found); });
+      [&](CountedHeap& heap) {
+        if (has_deadlines()) put_deadline(heap, large(), field, kNoDeadline);
+        table.erase(heap, found);
+      });
   return true;
 }
-
-}  // namespace
 
 std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
   const MemberTable::Place place = table_->find(field);
@@ -177,8 +156,8 @@ std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
                                  UnixMs now) {
   HashEditor hash(store, key, now);
   if (hash.is_other_type()) return {Status::kWrongType};
-  if (pairs.size() != 2) return {Status::kOk, hash.put_all(pairs)};
-  return {Status::kOk, hash.put(pairs[0], pairs[1]) ? 1U : 0U};
+  if (pairs.size() != 2) return {Status::kOk, hash.replace_all(pairs)};
+  return {Status::kOk, hash.replace(pairs[0], pairs[1]) ? 1U : 0U};
 }
 
 CountResult set_if_absent(Store& store, std::string_view key, std::string_view field, std::string_view value,

@@ -38,6 +38,12 @@ enum class Status : std::uint8_t {
   return at == items.size() ? at : at + packed_size(wanted);
 }
 
+// The count and the items of a packed hash that has_field_deadlines().
+inline std::string_view without_deadlines(std::string_view payload) {
+  payload.remove_suffix(Packed(payload).count() / 2 * sizeof(UnixMs));
+  return payload;
+}
+
 // The fields of a hash with their values, for reading.
 class Fields {
  public:
@@ -45,6 +51,8 @@ class Fields {
   explicit Fields(const Entry& entry) {
     if (entry.is_packed()) {
       packed_ = entry.packed();
+      if (entry.has_field_deadlines()) [[unlikely]]
+        packed_ = without_deadlines(packed_);
     } else {
       table_ = &static_cast<MemberCollection*>(entry.collection())->members();
     }
@@ -90,6 +98,7 @@ struct CountResult {
   std::size_t count = 0;
 };
 // Sets fields to values (field, value, field, value, ...; at least one pair); the count is that of new ones.
+// They lose their deadlines, which the increments below keep.
 CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs, UnixMs now);
 // Sets nothing, and counts 0, if the field is there.
 CountResult set_if_absent(Store& store, std::string_view key, std::string_view field, std::string_view value,

@@ -18,11 +18,17 @@ enum class KeyEvent : std::uint8_t {
   kDel,
   kEvicted,
   kExpired,
+  kFieldsExpired,
+  kLastFieldExpired,  // follows kFieldsExpired; for clients, it is a deletion
   kSet,
   kNew,
   kMiss,
   kOverwritten,  // the key is removed only to get another value at once: for clients, it is not new then
 };
+constexpr bool is_expiry(KeyEvent event) {
+  return event == KeyEvent::kExpired || event == KeyEvent::kFieldsExpired ||
+         event == KeyEvent::kLastFieldExpired;
+}
 // The classes by which clients choose events: the letters of notify-keyspace-events.
 enum class KeyEventClass : char {
   kGeneric = 'g',
@@ -63,7 +69,8 @@ class KeyObserver {
   // kChanges: so are those of one slot, which has moved or is being replaced.
   virtual void before_drop(Slot /*slot*/) {}
 
-  // kWrites: the key is created, or gets another value or deadline. A removal is no write.
+  // kWrites: the key is created, or gets another value or deadline. A removal is no write, nor is the expiry
+  // of fields.
   virtual void on_write(const HashedKey& /*key*/) {}
 
   // kReadyKeys: the key was created, or it is a stream that got an entry or is being removed.
@@ -83,7 +90,7 @@ class KeyEventQueue : public KeyObserver {
                       std::size_t position) = 0;
   // The number of events that wait to be sent. It grows during a command.
   virtual std::size_t size() const = 0;
-  // Precondition: position < size()
+  // Every expiry counts as kExpired here. Precondition: position < size()
   virtual KeyEventClass class_at(std::size_t position) const = 0;
 };
 

@@ -3,9 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "dataserver/store/collection.h"
 #include "dataserver/store/member_table.h"
+#include "dataserver/store/sorted_set.h"
 
 namespace ringhold {
 
@@ -16,20 +18,37 @@ class MemberCollection final : public Collection {
   MemberTable& members() { return members_; }
   const MemberTable& members() const { return members_; }
 
+  // The fields that have deadlines, with these as scores. Null unless Entry::has_field_deadlines().
+  SortedSet* deadlines() const { return deadlines_; }
+  void make_deadlines(CountedHeap& heap) { deadlines_ = make_counted<SortedSet>(heap, members_.seed()); }
+
   std::size_t size() const override { return members_.size(); }
-  std::size_t bytes() const override { return size_class(sizeof(*this)) + members_.bytes(); }
-  std::size_t recount_bytes() const override { return size_class(sizeof(*this)) + members_.recount_bytes(); }
+  std::size_t bytes() const override {
+    return size_class(sizeof(*this)) + members_.bytes() + (deadlines_ != nullptr ? deadlines_->bytes() : 0);
+  }
+  std::size_t recount_bytes() const override {
+    return size_class(sizeof(*this)) + members_.recount_bytes() +
+           (deadlines_ != nullptr ? deadlines_->recount_bytes() : 0);
+  }
   Collection* clone(CountedHeap& heap) const override {
     auto* copy = make_counted<MemberCollection>(heap, members_.seed());
     members_.clone_to(heap, copy->members_);
+    if (deadlines_ != nullptr) copy->deadlines_ = static_cast<SortedSet*>(deadlines_->clone(heap));
     return copy;
   }
-  bool free_some(CountedHeap& heap, std::size_t& steps) override { return members_.free_some(heap, steps); }
+  bool free_some(CountedHeap& heap, std::size_t& steps) override {
+    if (deadlines_ != nullptr) {
+      if (!deadlines_->free_some(heap, steps)) return false;
+      std::exchange(deadlines_, nullptr)->dispose(heap);
+    }
+    return members_.free_some(heap, steps);
+  }
   void dispose(CountedHeap& heap) override { release_counted(heap, this); }
   ReaderList& readers() override { return members_.readers(); }
 
  private:
   MemberTable members_;
+  SortedSet* deadlines_ = nullptr;
 };
 
 }  // namespace ringhold

@@ -35,4 +35,11 @@ void MemberReader::before_change(std::uint64_t hash, std::string_view name,
   keep(bytes_of(*added.first));
 }
 
+std::optional<std::string_view> MemberReader::find(std::string_view name) const {
+  const std::uint64_t hash = members_.hash(name);
+  if (const auto aside = aside_.find(PositionView{hash, name}); aside != aside_.end()) return aside->second;
+  const MemberTable::Place place = members_.find(name, hash);
+  return place ? std::optional(place.element->value()) : std::nullopt;
+}
+
 }  // namespace ringhold

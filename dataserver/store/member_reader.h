@@ -25,6 +25,9 @@ class MemberReader final : public SlowReader {
   template <typename Visit>
   bool read(std::size_t bytes_max, Visit&& visit);
 
+  // The value that a member had when it began. Precondition: read() was never called.
+  std::optional<std::string_view> find(std::string_view name) const;
+
   // For the table: the member is about to change or to go or, without a value, to come.
   void before_change(std::uint64_t hash, std::string_view name, std::optional<std::string_view> value);
 

@@ -266,7 +266,7 @@ void MemberTable::clone_to(CountedHeap& heap, MemberTable& to) const {
 bool MemberTable::free_some(CountedHeap& heap, std::size_t& steps) {
   const GrowthCount count(heap, bytes_);
   if (directory_ == nullptr) return true;
-  if (freeing_.slots == 0) freeing_.slots = slots();
+  if (freeing_.slots == 0) freeing_.slots = static_cast<std::uint32_t>(slots());
   while (freeing_.slots > 0) {
     Leaf* leaf = directory_[freeing_.slots - 1];
     if (freeing_.table.buckets == nullptr) {
@@ -283,7 +283,7 @@ bool MemberTable::free_some(CountedHeap& heap, std::size_t& steps) {
       heap.release_apart(freeing_.table.buckets, freeing_.table.size * sizeof(TagTable::Bucket));
       freeing_.table = {};
     }
-    freeing_.slots -= slots_of(*leaf);
+    freeing_.slots -= static_cast<std::uint32_t>(slots_of(*leaf));
     heap.release(leaf, size_class(sizeof(Leaf)));
   }
   heap.release(directory_, size_class(slots() * sizeof(Leaf*)));

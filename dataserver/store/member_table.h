@@ -133,9 +133,9 @@ class MemberTable {
   std::uint32_t depth_ = 0;     // of the directory
   std::uint32_t deepest_ = 0;   // leaves of that depth
   struct Freeing {
-    std::size_t slots = 0;      // of the directory, to go: the first ones; 0 before free_some has begun
-    TagTable::Detached table;   // of the last one of them
+    TagTable::Detached table;   // of the last slot that is to go
     std::uint32_t buckets = 0;  // of it, to go: the first ones
+    std::uint32_t slots = 0;    // of the directory, to go: the first ones; 0 before free_some has begun
   };
   Freeing freeing_;
   ReaderList readers_;

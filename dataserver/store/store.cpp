@@ -44,21 +44,9 @@ Place Store::miss(std::string_view key, Slot slot, Use use) {
   return {};
 }
 
-Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
-  if (!is_due(*place.entry, database_of(key.slot), now)) return hit(place, now, use);
-  if (place.entry->deadline() <= kept_after_) {
-    erase(key, place, KeyEvent::kExpired);
-    ++stats_.expired;
-  }
-  return miss(key.bytes, key.slot, use);
-}
-
 // --- changes of one key ---
 
 void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
-  if (sweeping_ && slot.value == sweep_.slot && after != kNoDeadline) {
-    earliest_left_ = std::min(earliest_left_, after);
-  }
   if (DatabaseFigures* whole = whole_of(slot)) {
     if (before == kNoDeadline) ++whole->expires;
     if (after == kNoDeadline) --whole->expires;
@@ -67,14 +55,21 @@ void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
     if (before != kNoDeadline) {
       --deadlines->count;
       deadlines->sum -= static_cast<std::uint64_t>(before);
-      if (deadlines->count == 0) deadlines->earliest = kNever;
+      if (deadlines->empty()) deadlines->earliest = kNever;
     }
     if (after != kNoDeadline) {
       ++deadlines->count;
       deadlines->sum += static_cast<std::uint64_t>(after);
-      deadlines->earliest = std::min(deadlines->earliest, after);
     }
   }
+  lower_earliest(slot, after);
+}
+
+void Store::lower_earliest(Slot slot, UnixMs deadline) {
+  if (deadline == kNoDeadline) return;
+  if (sweeping_ && slot.value == sweep_.slot) earliest_left_ = std::min(earliest_left_, deadline);
+  deadlines_[slot.value].earliest = std::min(deadlines_[slot.value].earliest, deadline);
+  all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadline);
 }
 
 // Puts place.entry into its table.
@@ -84,6 +79,7 @@ void Store::insert(const HashedKey& key, Place& place) {
     report_creation(key, *place.entry);
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
+  if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, 1);
   if (DatabaseFigures* whole = whole_of(key.slot)) ++whole->keys;
   change_deadline(key.slot, kNoDeadline, place.entry->deadline());
 }
@@ -95,6 +91,7 @@ Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
     report_removal(key, *place.entry, event);
   slots_[key.slot.value].table.erase(heap_, place.bucket);
   --size_;
+  if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, -1);
   if (DatabaseFigures* whole = whole_of(key.slot)) --whole->keys;
   change_deadline(key.slot, place.entry->deadline(), kNoDeadline);
   return place.entry;
@@ -166,7 +163,10 @@ void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
     edits->add({ValueEdit::kDeadline, {static_cast<std::uint64_t>(deadline)}});
   const SlotGrowth bytes(*this, key.slot);
   const UnixMs before = place.entry->deadline();
+  const bool is_timed_hash = place.entry->has_field_deadlines();
+  if (is_timed_hash) count_timed_hash(key.slot, *place.entry, -1);
   place.entry = Entry::set_deadline(heap_, place.entry, deadline);
+  if (is_timed_hash) count_timed_hash(key.slot, *place.entry, 1);
   EntryTable::replace(place.bucket, place.entry);
   change_deadline(key.slot, before, deadline);
 }
@@ -254,6 +254,8 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
   size_ += factor * keys.table.count();
   all_deadlines_.count += factor * deadlines.count;
   all_deadlines_.sum += factor * deadlines.sum;
+  all_deadlines_.hashes += factor * deadlines.hashes;
+  all_deadlines_.only_fields += factor * deadlines.only_fields;
   if (DatabaseFigures* whole = whole_of(slot)) {
     whole->keys += factor * keys.table.count();
     whole->expires += factor * deadlines.count;
@@ -271,9 +273,9 @@ std::vector<DatabaseFigures> Store::whole_figures() const {
 }
 
 std::int64_t Store::average_ttl_ms(UnixMs now) const {
-  const auto [earliest, count, sum] = all_deadlines_;
+  const std::uint64_t count = all_deadlines_.count;
   if (count == 0) return 0;
-  const auto left = static_cast<std::int64_t>(sum - count * static_cast<std::uint64_t>(now));
+  const auto left = static_cast<std::int64_t>(all_deadlines_.sum - count * static_cast<std::uint64_t>(now));
   return std::max<std::int64_t>(0, left / static_cast<std::int64_t>(count));
 }
 

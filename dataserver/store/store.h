@@ -166,11 +166,13 @@ class Store {
   DatabaseSet held() const { return held_; }
   // Whether a key of that database with this deadline is absent at `now`. Use it instead of comparing times.
   bool is_over(UnixMs deadline, Database database, UnixMs now) const {
-    return deadline <= now && (deadline <= 0 || !held_.has(database));
+    return deadline <= expiry_time(database, now);
   }
   bool is_due(const Entry& entry, Database database, UnixMs now) const {
-    return entry.has_deadline() && is_over(entry.deadline(), database, now);
+    return entry.is_due(expiry_time(database, now));
   }
+  // Deadlines of that database are over up to this time.
+  UnixMs expiry_time(Database database, UnixMs now) const { return held_.has(database) ? 0 : now; }
 
   // The level of the log whose entries are applied: old ones must do to the keys what they did at first.
   // Without a log it is kOwnLevel.
@@ -213,6 +215,8 @@ class Store {
   // Frees what an edit has cut off the key's collection, in slices if it is much.
   void discard(const HashedKey& key, Collection* part);
   void set_deadline(const HashedKey& key, Place& place, UnixMs deadline);  // kNoDeadline removes it
+  // For HashEditor: the hash has the form with deadlines now, and a field gets this one, or kNoDeadline.
+  void record_field_deadline(Slot slot, Entry& entry, UnixMs deadline);
   void erase(const HashedKey& key, Place place, KeyEvent event = KeyEvent::kDel);
   // Moves or copies the value and the deadline of `from`, which exists, over whatever `to` has. The keys
   // differ, and their slots have the same seed: in a cluster, they are in one slot or one whole database.
@@ -235,7 +239,7 @@ class Store {
   bool has_streams() const { return has_streams_; }
   // Up to `count_max` keys, views valid until the store changes.
   std::vector<std::string_view> keys_in_slot(Slot slot, std::size_t count_max) const;
-  // Whether the key's time is over at `now`, but was not at `before`.
+  // Whether the key's time is over at `now`, but was not at `before`; or it still has a field that is due.
   bool is_due_since(std::string_view key, Slot slot, UnixMs before, UnixMs now) const {
     return has(slot) && deadlines_[slot.value].earliest <= now && is_due_key(key, slot, before, now);
   }
@@ -354,6 +358,10 @@ class Store {
   std::size_t entry_bytes(const Entry& entry) const { return entry.bytes() + sizeof(EntryTable::Bucket); }
 
   std::uint64_t deadlines() const { return all_deadlines_.count; }
+  // How many hashes Entry::has_field_deadlines().
+  std::uint64_t timed_hashes() const { return all_deadlines_.hashes; }
+  // How many keys have neither that nor a deadline. No expiry changes this number.
+  std::uint64_t lasting_keys() const { return size_ - deadlines() - all_deadlines_.only_fields; }
   std::int64_t average_ttl_ms(UnixMs now) const;
   const StoreStats& stats() const { return stats_; }
   void reset_stats() { stats_ = {}; }
@@ -370,9 +378,12 @@ class Store {
     std::uint64_t bytes = 0;  // of the table and its entries
   };
   struct SlotDeadlines {
-    UnixMs earliest = kNever;  // a lower bound: no key of the slot is due before
+    UnixMs earliest = kNever;  // a lower bound: no key or field of the slot is due before
     std::uint64_t count = 0;
-    std::uint64_t sum = 0;  // modulo 2^64, which is enough for the average of what is left
+    std::uint64_t sum = 0;          // modulo 2^64, which is enough for the average of what is left
+    std::uint64_t hashes = 0;       // that Entry::has_field_deadlines()
+    std::uint64_t only_fields = 0;  // those of them that have no deadline of their own
+    bool empty() const { return count == 0 && hashes == 0; }
   };
   // Where a backup stands: all entries before it have been visited. Entries from it on that need no visit are
   // marked.
@@ -482,6 +493,12 @@ class Store {
     if (before != after) count_deadline(slot, before, after);
   }
   void count_deadline(Slot slot, UnixMs before, UnixMs after);
+  void lower_earliest(Slot slot, UnixMs deadline);
+  // Counts a hash that has_field_deadlines(), or with `sign` -1 ceases to.
+  [[gnu::noinline]] void count_timed_hash(Slot slot, const Entry& entry, std::int64_t sign);
+  void erase_due(const HashedKey& key, Place place);
+  // Removes up to `count_max` due fields of a hash that is not due itself, and returns how many.
+  std::size_t expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max);
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
@@ -539,7 +556,7 @@ inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
   EntryTable::Bucket* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
   if (bucket == nullptr) return miss(key.bytes, key.slot, use);
   Entry* entry = EntryTable::entry_of(*bucket);
-  if (entry->is_due(now)) [[unlikely]]
+  if (entry->may_be_due(now)) [[unlikely]]
     return find_due(key, {entry, bucket}, now, use);
   return hit({entry, bucket}, now, use);
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -28,7 +29,7 @@ ExpirySlice Store::expire_slice(UnixMs now, std::size_t budget) {
 
 // Goes round from where the last sweep ended, so that no slot is starved.
 bool Store::next_due_slot(UnixMs now) {
-  if (all_deadlines_.count == 0 || all_deadlines_.earliest > now) return false;
+  if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
   const auto slots = static_cast<std::uint32_t>(slots_.size());
   UnixMs earliest = kNever;
   for (std::uint32_t i = 1; i <= slots; ++i) {
@@ -54,14 +55,20 @@ void Store::sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice) {
   while (bucket != nullptr && slice.examined < budget) {
     ++slice.examined;
     Entry* entry = EntryTable::entry_of(*bucket);
-    if (!entry->is_due(now)) {
-      if (entry->has_deadline()) earliest_left_ = std::min(earliest_left_, entry->deadline());
+    if (const UnixMs first = first_deadline(*entry); !has_passed(first, now)) {
+      earliest_left_ = earlier_deadline(earliest_left_, first);
       bucket = table.next(bucket);
       continue;
     }
     const HashOrder order = EntryTable::order_of(*bucket, seed);
-    erase({entry->key(), slot, order}, {entry, bucket}, KeyEvent::kExpired);
-    ++slice.expired;
+    const HashedKey key{entry->key(), slot, order};
+    Place place{entry, bucket};
+    if (entry->is_due(now)) {
+      erase_due(key, place);
+      ++slice.expired;
+    } else {
+      slice.examined += expire_fields(key, place, now, budget - slice.examined + 1) - 1;
+    }
     bucket = table.first_from(order, seed);
   }
   sweeping_ = bucket != nullptr;
@@ -107,18 +114,18 @@ bool Store::is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs no
   auto* bucket = slots_[slot.value].table.find(HashOrder::of(key, seed(slot)), key);
   if (bucket == nullptr) return false;
   const Entry* entry = EntryTable::entry_of(*bucket);
-  return entry->is_due(now) && !entry->is_due(before);
+  return has_passed(first_deadline(*entry), now) && !entry->is_due(before);
 }
 
 bool Store::has_due_since(UnixMs before, UnixMs now) const {
-  if (all_deadlines_.count == 0 || all_deadlines_.earliest > now) return false;
+  if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
   return std::any_of(deadlines_.begin(), deadlines_.end(), [before, now](const SlotDeadlines& slot) {
     return slot.earliest > before && slot.earliest <= now;
   });
 }
 
 bool Store::may_have_due(UnixMs now) const {
-  if (all_deadlines_.count == 0 || all_deadlines_.earliest > now) return false;
+  if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
   return std::any_of(deadlines_.begin(), deadlines_.end(),
                      [now](const SlotDeadlines& slot) { return slot.earliest <= now; });
 }

@@ -52,6 +52,8 @@ struct ValueEdit {
     kRemoveConsumer = 19,  // ; ; consumer
     kPutPending = 20,      // ID, consumer's number, delivered at, deliveries
     kRemovePending = 21,   // ID
+    // Hashes, from kLevelOfFieldDeadlines on. kPutMember keeps a deadline.
+    kFieldDeadline = 22,  // deadline, or kNoDeadline; field
   };
 
   Kind kind = kDeadline;

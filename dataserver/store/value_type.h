@@ -67,4 +67,21 @@ constexpr const ValueTypeRow& type_row(ValueType type) {
   return kValueTypeRows[static_cast<std::size_t>(type)];
 }
 
+// How a value's items are to be read (dataserver/backup/value_items.h), and its byte in files and messages.
+struct ItemForm {
+  static constexpr std::uint8_t kHashWithDeadlines = 64 + static_cast<std::uint8_t>(ValueType::kHash);
+
+  ValueType type = ValueType::kString;
+  bool has_field_deadlines = false;
+
+  static ItemForm of_byte(std::uint8_t byte) {
+    return byte == kHashWithDeadlines ? ItemForm{ValueType::kHash, true}
+                                      : ItemForm{static_cast<ValueType>(byte)};
+  }
+  std::uint8_t byte() const {
+    return has_field_deadlines ? kHashWithDeadlines : static_cast<std::uint8_t>(type);
+  }
+  bool is_known() const { return static_cast<std::size_t>(type) < kValueTypes; }
+};
+
 }  // namespace ringhold

@@ -1,0 +1,65 @@
+// HashEditor: one hash while a command changes it. Its fields: hashes.cpp; their deadlines: hash_editor.cpp.
+#pragma once
+
+#include <cstddef>
+#include <span>
+#include <string_view>
+
+#include "dataserver/store/hashes.h"
+
+namespace ringhold::hashes {
+
+class HashEditor {
+ public:
+  HashEditor(Store& store, std::string_view key, UnixMs now, Use use = Use::kWrite)
+      : store_(store), place_(store.find(key, now, use, key_)), now_(now) {}
+  // For a hash that exists, with any fields that are due.
+  HashEditor(Store& store, const HashedKey& key, Place place) : store_(store), key_(key), place_(place) {}
+
+  bool is_other_type() const { return place_ && place_.entry->type() != ValueType::kHash; }
+  Fields fields() const { return place_ ? Fields(*place_.entry) : Fields(); }
+  Place place() const { return place_; }
+
+  // These two return whether the field is new. Only put() keeps its deadline.
+  bool put(std::string_view field, std::string_view value);
+  bool replace(std::string_view field, std::string_view value) {
+    const bool is_new = put(field, value);
+    if (has_deadlines()) [[unlikely]]
+      persist(field);
+    return is_new;
+  }
+  // Field, value, field, value. Returns how many fields are new.
+  std::size_t replace_all(std::span<const std::string_view> pairs);
+  // Returns whether it was there. The hash is gone with its last field.
+  bool remove(std::string_view field);
+
+  // Precondition of these three: the field exists.
+  UnixMs deadline(std::string_view field) const;
+  // Afterwards Entry::has_field_deadlines() is true, even if the deadline is kNoDeadline.
+  void set_deadline(std::string_view field, UnixMs deadline);
+  [[gnu::noinline]] void persist(std::string_view field);
+
+ private:
+  // Precondition of these three: the hash exists.
+  bool is_table() const { return !place_.entry->is_packed(); }
+  bool has_deadlines() const { return place_.entry->has_field_deadlines(); }
+  MemberCollection& large() const { return *static_cast<MemberCollection*>(place_.entry->collection()); }
+
+  void unpack();
+  bool put_packed(std::string_view field, std::string_view value);
+  bool put_in_table(std::string_view field, std::string_view value);
+  void append(const StringValue& field, const StringValue& value);
+  bool remove_packed(std::string_view field);
+  bool remove_from_table(std::string_view field);
+  // Appends kNoDeadline to the packed payload `count` times.
+  void append_deadlines(std::size_t count);
+  static void put_deadline(CountedHeap& heap, MemberCollection& hash, std::string_view field,
+                           UnixMs deadline);
+
+  Store& store_;
+  HashedKey key_;
+  Place place_;
+  UnixMs now_ = 0;
+};
+
+}  // namespace ringhold::hashes

@@ -1,0 +1,73 @@
+// The part of Store that removes one key, or fields of one hash, whose time is over.
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/bug.h"
+#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/hash_editor.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
+  const UnixMs time = expiry_time(database_of(key.slot), now);
+  if (place.entry->is_due(time)) {
+    if (place.entry->is_due(kept_after_)) {
+      erase_due(key, place);
+      ++stats_.expired;
+    }
+    return miss(key.bytes, key.slot, use);
+  }
+  if (place.entry->has_field_deadlines()) expire_fields(key, place, std::min(time, kept_after_), SIZE_MAX);
+  return place ? hit(place, now, use) : miss(key.bytes, key.slot, use);
+}
+
+void Store::erase_due(const HashedKey& key, Place place) {
+  if (place.entry->ends_at() == place.entry->deadline()) return erase(key, place, KeyEvent::kExpired);
+  notify_event(KeyEvent::kFieldsExpired, key);
+  erase(key, place, KeyEvent::kLastFieldExpired);
+}
+
+// Each replica does this in its own time, so it counts neither as a write nor as a command's change.
+std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max) {
+  constexpr std::size_t kNamesAtOnce = 256;
+  const std::size_t count = std::min(FieldDeadlines(*place.entry).count_due(now), count_max);
+  if (count == 0) return 0;
+  const std::string name(key.bytes);  // they may be in the entry, which moves
+  key.bytes = name;
+  const std::uint64_t changes = changes_;
+  const KeyObserver::Topics observed = observed_;
+  if (!broken(Bug::kFieldExpiryInWatch)) observed_ &= ~KeyObserver::Topics{KeyObserver::kWrites};
+  notify_event(KeyEvent::kFieldsExpired, key);
+  hashes::HashEditor hash(*this, key, place);
+  for (std::size_t done = 0; done < count; done += kNamesAtOnce) {
+    const std::vector<std::string> fields =
+        FieldDeadlines(*place.entry).due_fields(now, std::min(count - done, kNamesAtOnce));
+    for (const std::string& field : fields) hash.remove(field);
+    place = hash.place();
+  }
+  observed_ = observed;
+  changes_ = changes;
+  return count;
+}
+
+void Store::record_field_deadline(Slot slot, Entry& entry, UnixMs deadline) {
+  if (!entry.has_field_deadlines()) {
+    entry.mark_grown();
+    count_timed_hash(slot, entry, 1);
+  }
+  lower_earliest(slot, deadline);
+}
+
+void Store::count_timed_hash(Slot slot, const Entry& entry, std::int64_t sign) {
+  for (SlotDeadlines* deadlines : {&deadlines_[slot.value], &all_deadlines_}) {
+    deadlines->hashes += static_cast<std::uint64_t>(sign);
+    if (!entry.has_deadline()) deadlines->only_fields += static_cast<std::uint64_t>(sign);
+    if (deadlines->empty()) deadlines->earliest = kNever;
+  }
+  if (sign > 0) lower_earliest(slot, FieldDeadlines(entry).first());
+}
+
+}  // namespace ringhold
