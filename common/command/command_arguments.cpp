@@ -96,6 +96,9 @@ Result<void> add_streams(std::span<const std::string_view> args, std::vector<std
 }  // namespace
 
 ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args) {
+  const auto is_novalues = [](std::string_view word) { return equals_ignore_case(word, "novalues"); };
+  if (row.id == CommandId::kHscan && std::any_of(args.begin() + 3, args.end(), is_novalues))
+    return kLevelOfRedis74;
   constexpr std::size_t kPlainArguments = 4;
   if (row.id != CommandId::kSet || args.size() <= kPlainArguments) return row.level;
   const bool compares = std::any_of(args.begin() + 3, args.end(),

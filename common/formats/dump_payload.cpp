@@ -77,7 +77,8 @@ void Writer::begin(Type value_type, std::size_t items) {
 }
 
 std::string Writer::finish() && {
-  little(rdb::kVersion, kVersionBytes);
+  const bool is_timed = bytes().starts_with(static_cast<char>(rdb::Form::kTimedHash));
+  little(is_timed ? rdb::kVersionOfTimedHashes : rdb::kVersion, kVersionBytes);
   little(rdb::crc64(bytes()), kChecksumBytes);
   return take();
 }

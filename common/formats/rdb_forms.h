@@ -8,6 +8,8 @@ namespace ringhold::rdb {
 
 // The version that Ringhold writes: that of Redis 7.0.
 inline constexpr std::uint16_t kVersion = 10;
+// That of Redis 7.4, for the payload of a hash whose fields have deadlines.
+inline constexpr std::uint16_t kVersionOfTimedHashes = 12;
 // From this version on, a DUMP payload is Valkey's.
 inline constexpr std::uint16_t kFirstValkeyVersion = 80;
 

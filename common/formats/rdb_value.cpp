@@ -2,13 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <bit>
 #include <charconv>
 #include <cmath>
 #include <limits>
-#include <utility>
-#include <vector>
 
+#include "common/base/text.h"
 #include "common/formats/compact_forms.h"
 #include "common/formats/rdb_extensions.h"
 
@@ -17,30 +17,6 @@ namespace ringhold::rdb {
 namespace {
 
 constexpr std::string_view kBadScore = "a score is not a number";
-
-// The fields of a hash that may turn out to have a deadline.
-class HeldFields {
- public:
-  void add(const Item& item, bool has_deadline) {
-    bytes_ += sizeof(Field) + item.name.size() + item.value.size();
-    has_deadline_ = has_deadline_ || has_deadline || bytes_ > kTimedHashBytesMax;
-    if (!has_deadline_) fields_.emplace_back(item.name, item.value);
-  }
-
-  bool give_to(ValueVisitor& visitor) const {
-    if (has_deadline_) return visitor.unfit(Unfit::kFieldDeadlines, "fields of the hash have deadlines");
-    for (const auto& [name, value] : fields_) {
-      if (!visitor.item({name, value})) return false;
-    }
-    return true;
-  }
-
- private:
-  using Field = std::pair<std::string, std::string>;
-  std::vector<Field> fields_;
-  std::size_t bytes_ = 0;
-  bool has_deadline_ = false;
-};
 
 class ValueParser {
  public:
@@ -71,8 +47,9 @@ class ValueParser {
         return read_compact(Listpack(whole(), in_.options().scope));
       case Form::kEarlyTimedHash:
       case Form::kTimedHash:
-      case Form::kValkeyTimedHash:
         return read_timed_hash();
+      case Form::kValkeyTimedHash:
+        return read_valkey_timed_hash();
       case Form::kEarlyTimedHashInListpack:
       case Form::kTimedHashInListpack:
         return read_timed_listpack();
@@ -163,32 +140,43 @@ class ValueParser {
     }
   }
 
+  void give_timed_field(bool has_deadline, std::int64_t deadline) {
+    give({.name = name_.view(),
+          .value = value_.view(),
+          .may_expire = true,
+          .deadline = has_deadline ? std::clamp<std::int64_t>(deadline, 1, limits::kFieldDeadlineMax) : -1});
+  }
+
+  // In Redis's forms, 0 stands for no deadline, and 1 for the earliest.
   void read_timed_hash() {
-    constexpr std::uint64_t kValkeyNever = std::numeric_limits<std::uint64_t>::max();
-    if (form_ == Form::kTimedHash) in_.skip(sizeof(std::int64_t));  // the earliest deadline
-    HeldFields fields;
+    const std::uint64_t earliest = form_ == Form::kTimedHash ? in_.little(sizeof(std::int64_t)) : 1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
-      bool has_deadline = form_ != Form::kValkeyTimedHash && in_.length() != 0;
+      const std::uint64_t time = in_.length();
+      read_item(Type::kHash);
+      give_timed_field(time != 0, static_cast<std::int64_t>(earliest + time - 1));
+    }
+  }
+
+  void read_valkey_timed_hash() {
+    for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
       read_item(Type::kHash);
       value_.keep();
-      if (form_ == Form::kValkeyTimedHash) has_deadline = in_.little(sizeof(std::int64_t)) != kValkeyNever;
-      fields.add({name_.view(), value_.view()}, has_deadline);
+      const auto deadline = static_cast<std::int64_t>(in_.little(sizeof(std::int64_t)));
+      give_timed_field(deadline != -1, deadline);
     }
-    if (in_.ok()) stop_unless(fields.give_to(visitor_), in_);
   }
 
   void read_timed_listpack() {
     // The earliest deadline decides nothing: it stays after HPERSIST.
     if (form_ == Form::kTimedHashInListpack) in_.skip(sizeof(std::int64_t));
     Listpack items(whole());
-    HeldFields fields;
-    Text deadline;
-    while (items.next(name_)) {
-      if (!items.next(value_) || !items.next(deadline)) return in_.fail(Listpack::kMistake);
-      fields.add({name_.view(), value_.view()}, deadline.view() != "0");
+    Text time;
+    while (in_.ok() && items.next(name_)) {
+      const auto deadline = items.next(value_) && items.next(time) ? parse_int64(time.view()) : std::nullopt;
+      if (!deadline) return in_.fail(Listpack::kMistake);
+      give_timed_field(*deadline != 0, *deadline);
     }
     if (!items.ok()) in_.fail(Listpack::kMistake);
-    if (in_.ok()) stop_unless(fields.give_to(visitor_), in_);
   }
 
   void give_stream() {

@@ -11,18 +11,17 @@
 
 namespace ringhold::rdb {
 
-// A hash in a form that allows deadlines is held until it is known to have none. Redis and Valkey write large
-// hashes in such a form only if a field has a deadline, so beyond this size one is assumed.
-inline constinit limits::Knob kTimedHashBytesMax = 64 * limits::kMiB;
-
 // One element of a collection; `value` is used by hashes, `score` by sorted sets.
 struct Item {
   std::string_view name;
   std::string_view value = {};
   double score = 0;
+  // Whether the hash is in a form that allows deadlines. One that is out of range becomes the nearest.
+  bool may_expire = false;
+  std::int64_t deadline = -1;  // ms, from 1 to limits::kFieldDeadlineMax; -1: none
 };
 
-enum class Unfit : std::uint8_t { kFieldDeadlines, kOtherType, kTooLarge };
+enum class Unfit : std::uint8_t { kOtherType, kTooLarge };
 
 // A value causes calls of only one of these functions, and an empty collection none. Views are valid during
 // the call. False stops the reading: the input fails.
@@ -32,7 +31,7 @@ class ValueVisitor {
   virtual bool string_piece(std::string_view piece, bool is_last) = 0;
   virtual bool item(const Item& item) = 0;
   virtual bool stream(const Stream& stream) = 0;
-  // The value was skipped. `detail` is a clause, such as "its fields have deadlines".
+  // The value was skipped. `detail` is a clause, such as "the stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
 };
 

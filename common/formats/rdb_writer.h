@@ -17,6 +17,7 @@ class Writer {
  public:
   void opcode(Opcode opcode) { out_ += static_cast<char>(opcode); }
   void type(Type type) { out_ += static_cast<char>(type); }
+  void form(Form form) { out_ += static_cast<char>(form); }
   void length(std::uint64_t length);
   void text(std::string_view text);
   void score(double score);
@@ -24,6 +25,10 @@ class Writer {
   void big(std::uint64_t value, unsigned bytes);
   void raw(std::string_view bytes) { out_ += bytes; }
   void library(std::string_view code);
+  // A value of Form::kTimedHash, which needs Redis 7.4: its head, and then each field. A deadline of -1 is
+  // none.
+  void timed_hash(std::uint64_t fields, std::int64_t earliest);
+  void timed_field(std::string_view name, std::string_view value, std::int64_t deadline);
 
   std::string_view bytes() const { return out_; }
   // Leaves the writer empty.
@@ -31,6 +36,7 @@ class Writer {
 
  private:
   std::string out_;
+  std::int64_t earliest_ = 0;  // of the last timed_hash
 };
 
 // Packs the entries of a stream into nodes.

@@ -1,7 +1,6 @@
 #include "dataserver/backup/apply_edits.h"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <cmath>
 #include <limits>
@@ -10,8 +9,9 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "dataserver/backup/backup_records.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
-#include "dataserver/store/hashes.h"
+#include "dataserver/store/hash_editor.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/sets.h"
 #include "dataserver/store/streams.h"
@@ -68,12 +68,20 @@ bool edit_set(Store& store, std::string_view key, const ValueEdit& edit) {
   return edit.kind == ValueEdit::kRemoveMember && sets::remove(store, key, member, kNoTime) == 1U;
 }
 
-bool edit_hash(Store& store, std::string_view key, const ValueEdit& edit) {
-  if (edit.kind == ValueEdit::kRemoveMember)
-    return hashes::remove(store, key, {&edit.name, 1}, kNoTime).count == 1;
-  if (edit.kind != ValueEdit::kPutMember) return false;
-  hashes::set(store, key, std::array{edit.name, edit.value}, kNoTime);
-  return true;
+bool edit_hash(hashes::HashEditor hash, const ValueEdit& edit, UnixMs later) {
+  switch (edit.kind) {
+    case ValueEdit::kPutMember:
+      hash.put(edit.name, edit.value);
+      return true;
+    case ValueEdit::kRemoveMember:
+      return hash.remove(edit.name);
+    case ValueEdit::kFieldDeadline:
+      if (!hash.fields().find(edit.name)) return false;
+      hash.set_deadline(edit.name, shifted_field_deadline(static_cast<UnixMs>(edit.numbers[0]), later));
+      return true;
+    default:
+      return false;
+  }
 }
 
 bool edit_zset(zsets::Zset zset, const ValueEdit& edit) {
@@ -183,7 +191,7 @@ bool apply_edit(Store& store, const HashedKey& key, const ValueEdit& edit, UnixM
     case ValueType::kZset:
       return edit_zset({store, key.bytes, kNoTime}, edit);
     case ValueType::kHash:
-      return edit_hash(store, key.bytes, edit);
+      return edit_hash({store, key, place}, edit, later);
     case ValueType::kStream:
       return edit_stream({store, key.bytes, kNoTime, Use::kWrite}, edit, later);
   }

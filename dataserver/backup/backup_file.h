@@ -1,6 +1,6 @@
 // The outer format of a backup file: a file header, chunks, and a footer, each verified before it is decoded.
 //
-//   "RINGHOLD" | u32 version | u32 0              the file header, 16 bytes; versions 1 to 5 are read
+//   "RINGHOLD" | u32 version | u32 0              the file header, 16 bytes; versions 1 to 6 are read
 //   u32 length | u8 kind | u64 checksum | body    a chunk: `length` bytes of body
 //
 // All numbers are little-endian. From version 3 on, bodies are compressed where that helps: their kind has
@@ -13,7 +13,7 @@
 // offset. The last chunk is the footer: a file without it was cut off.
 //
 // A file is written in the oldest version that can express its content: 4 if there are keys in whole
-// databases, 5 if there have been streams.
+// databases, 5 if there have been streams, 6 if there are hashes with deadlines on fields.
 //
 // Bodies are cereal portable binary archives: see backup_records.h. The reader returns a body only after its
 // checksum was verified.
@@ -29,7 +29,8 @@
 
 namespace ringhold {
 
-inline constexpr std::uint32_t kBackupVersion = 5;
+inline constexpr std::uint32_t kBackupVersion = 6;
+inline constexpr std::uint32_t kBackupVersionFieldDeadlines = 6;
 inline constexpr std::uint32_t kBackupVersionDatabases = 4;
 inline constexpr std::uint32_t kBackupVersionOneDatabase = 3;
 inline constexpr std::uint32_t kBackupVersionMin = 1;  // the oldest version that can be read

@@ -128,6 +128,7 @@ void BackupJob::begin_walk() {
                 "the store has to say whether it has had values of the new type, as it does for streams");
   static_assert(kValueTypeRows.back().backup_version <= kBackupVersion);
   if (store_.has_streams()) version = type_row(ValueType::kStream).backup_version;
+  if (store_.timed_hashes() > 0) version = kBackupVersionFieldDeadlines;
   writer_.emplace(pending_, version);
   keys_ = set_aside_keys_ = 0;
   next_value_ = 1;
@@ -156,7 +157,7 @@ void BackupJob::take_point() {
 
 BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
   const UnixMs deadline = broken(Bug::kDeadlineLost) ? kNoDeadline : entry.deadline();
-  return {entry.type(), deadline, entry.idle_ms(point_) / 1000, database};
+  return {entry.type(), deadline, entry.idle_ms(point_) / 1000, database, entry.has_field_deadlines()};
 }
 
 bool BackupJob::is_left_out(const Entry& entry, Database database) const {
@@ -169,7 +170,7 @@ Walked BackupJob::write_entry(const Entry& entry, Database database) {
   const BackupKey about = about_key(entry, database);
   const bool is_large = entry.bytes() > limits::kBackupPartBytes;
   if (is_large && entry.payload() == Payload::kTable) {
-    large_.emplace_back(next_value_++, about, entry, held_);
+    large_.emplace_back(next_value_++, about, entry, held_, fields_due_at(database));
     return Walked::kEnough;
   }
   if (is_large) {
@@ -177,7 +178,8 @@ Walked BackupJob::write_entry(const Entry& entry, Database database) {
     return Walked::kEnough;
   }
   encoder_.begin_record(about, entry.key());
-  visit_items(entry, [this](std::string_view item) { encoder_.item(item); });
+  visit_items(
+      entry, [this](std::string_view item) { encoder_.item(item); }, fields_due_at(database));
   encoder_.end_record();
   if (encoder_.bytes() >= limits::kBackupChunkBytes) seal_entries();
   return encoder_.empty() ? Walked::kEnough : Walked::kGoOn;
@@ -212,10 +214,13 @@ void BackupJob::write_in_parts(const Entry& entry, const BackupKey& about) {
   // A field stays with its value, a member with its score.
   const std::size_t together = type_row(entry.type()).has_pairs ? 2 : 1;
   std::size_t items = 0;
-  visit_items(entry, [&](std::string_view item) {
-    if (items++ % together == 0 && parts.full()) parts.write(*writer_, pending_, /*is_last=*/false);
-    parts.item(item);
-  });
+  visit_items(
+      entry,
+      [&](std::string_view item) {
+        if (items++ % together == 0 && parts.full()) parts.write(*writer_, pending_, /*is_last=*/false);
+        parts.item(item);
+      },
+      fields_due_at(about.database));
   parts.write(*writer_, pending_, /*is_last=*/true);
   pile_up();
 }

@@ -137,6 +137,7 @@ class BackupJob final : private BackupObserver {
   // Makes this moment the one that the file shows.
   void take_point();
   bool is_left_out(const Entry& entry, Database database) const;
+  UnixMs fields_due_at(Database database) const { return held_databases_.has(database) ? 0 : point_; }
   Walked write_entry(const Entry& entry, Database database);
   void write_in_parts(const Entry& entry, const BackupKey& about);
   // Writes the next part of the first pending large value.
@@ -179,8 +180,8 @@ class BackupJob final : private BackupObserver {
   DatabaseSet held_databases_;  // likewise: see Store::set_loading
   // Large values that are being written, because it is their turn or they were about to change.
   struct Large {
-    Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held)
-        : parts(number, about, entry.key()), items(entry, held) {}
+    Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held, UnixMs now)
+        : parts(number, about, entry.key()), items(entry, held, now) {}
     PartWriter parts;
     ItemReader items;
   };

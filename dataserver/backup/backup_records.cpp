@@ -24,7 +24,7 @@ constexpr std::uint8_t kInWholeDatabase = 128;  // added to the type
 constexpr std::size_t kItemBytesMin = sizeof(std::uint32_t);
 
 void write_key(ArchiveWriter& archive, const BackupKey& about, std::string_view key) {
-  const auto type = static_cast<std::uint8_t>(about.type);
+  const std::uint8_t type = about.form().byte();
   if (about.database.is_whole()) {
     archive.number(static_cast<std::uint8_t>(type | kInWholeDatabase));
     archive.number(about.database.number);
@@ -44,8 +44,8 @@ void read_key(ArchiveReader& archive, BackupRecord& record) {
     if (!record.database.is_whole() || record.database.number > kWholeDatabases)
       throw cereal::Exception("a key has an unknown database");
   }
-  if (type >= kValueTypes) throw cereal::Exception("a value has an unknown type");
-  record.type = static_cast<ValueType>(type);
+  record.set_form(ItemForm::of_byte(type));
+  if (!record.form().is_known()) throw cereal::Exception("a value has an unknown type");
   record.deadline = archive.number<std::int64_t>();
   // One that has overflowed in a move of an earlier release, for which the key had expired.
   if (record.deadline < std::numeric_limits<UnixMs>::min() / 2) record.deadline = kLongAgo;

@@ -13,6 +13,7 @@
 //             | run name
 //   kFooter   u64 keys | u64 chunks before this one | u64 bytes before this one
 //
+// Type 68 is a hash whose fields may have deadlines: see field_items.h.
 // Types: 0 string, 1 list, 2 set, 3 sorted set, 4 hash, 5 stream. Items: a string's bytes, in one run or, in
 // parts, several; a list's items from the head; a set's members; a hash's fields and values in turn; a sorted
 // set's members and scores in turn, a score being the 8 bytes of its IEEE 754 double, little-endian; of a
@@ -56,6 +57,13 @@ struct BackupKey {
   UnixMs deadline = kNoDeadline;
   std::uint32_t idle_s = 0;
   Database database = {};
+  bool has_field_deadlines = false;  // see dataserver/backup/field_items.h
+
+  ItemForm form() const { return {type, has_field_deadlines}; }
+  void set_form(ItemForm form) {
+    type = form.type;
+    has_field_deadlines = form.has_field_deadlines;
+  }
 };
 
 struct BackupRecord : BackupKey {

@@ -3,12 +3,24 @@
 #include <cstring>
 
 #include "common/base/check.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/store/member_collection.h"
 #include "dataserver/store/sorted_set.h"
 
 namespace ringhold {
 
-ItemReader::ItemReader(const Entry& entry, std::size_t& held) : type_(entry.type()) {
+namespace {
+
+double stored_score(std::string_view value) {
+  double score = 0;
+  INVARIANT(value.size() == sizeof(score));
+  std::memcpy(&score, value.data(), sizeof(score));
+  return score;
+}
+
+}  // namespace
+
+ItemReader::ItemReader(const Entry& entry, std::size_t& held, UnixMs now) : type_(entry.type()), now_(now) {
   Collection* value = entry.collection();
   switch (type_) {
     case ValueType::kString:
@@ -20,6 +32,8 @@ ItemReader::ItemReader(const Entry& entry, std::size_t& held) : type_(entry.type
     case ValueType::kSet:
     case ValueType::kHash:
       reader_.emplace<MemberReader>(static_cast<MemberCollection&>(*value).members(), held);
+      if (entry.has_field_deadlines())
+        deadlines_.emplace(static_cast<MemberCollection&>(*value).deadlines()->members(), held);
       return;
     case ValueType::kZset:
       reader_.emplace<MemberReader>(static_cast<SortedSet&>(*value).members(), held);
@@ -46,16 +60,21 @@ bool ItemReader::read(std::size_t bytes_max, const VisitItem& visit) {
     case ValueType::kHash:
       break;
   }
-  return std::get<MemberReader>(reader_).read(bytes_max,
-                                              [this, &visit](std::string_view name, std::string_view value) {
-                                                visit(name);
-                                                if (type_ == ValueType::kHash) visit(value);
-                                                if (type_ != ValueType::kZset) return;
-                                                double score = 0;
-                                                INVARIANT(value.size() == sizeof(score));
-                                                std::memcpy(&score, value.data(), sizeof(score));
-                                                visit(score_item(score).view());
-                                              });
+  return std::get<MemberReader>(reader_).read(
+      bytes_max, [&](std::string_view name, std::string_view value) { visit_member(name, value, visit); });
+}
+
+void ItemReader::visit_member(std::string_view name, std::string_view value, const VisitItem& visit) const {
+  if (deadlines_) {
+    const std::optional<std::string_view> score = deadlines_->find(name);
+    const UnixMs deadline = score ? static_cast<UnixMs>(stored_score(*score)) : kNoDeadline;
+    if (has_passed(deadline, now_)) return;
+    visit(encode_field_item({name, deadline}));
+  } else {
+    visit(name);
+  }
+  if (type_ == ValueType::kHash) visit(value);
+  if (type_ == ValueType::kZset) visit(score_item(stored_score(value)).view());
 }
 
 }  // namespace ringhold

@@ -32,10 +32,11 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   if (first && (keeps ? store_.peek(key) != nullptr : !seen_->add(record.key, record.database)))
     return Error{"it contains a key twice"};
   if (!keeps && !first && !record.items.empty()) drop_checked_items(store_, key);
-  if (Result<void> added = add_items(store_, record.type, record.key, record.items, now_); !added)
+  // At time 0, so that no field expires before its hash is whole.
+  if (Result<void> added = add_items(store_, record.form(), record.key, record.items, 0); !added)
     return added;
   if (!last) return {};
-  Place place = store_.find(key, now_, Use::kWrite);
+  Place place = store_.find(key, 0, Use::kWrite);
   if (!place) return Error{"a list, set, sorted set or hash without content"};
   if (record.deadline != kNoDeadline) store_.set_deadline(key, place, record.deadline);
   place.entry->touch(now_ - std::int64_t{record.idle_s} * 1000);

@@ -3,8 +3,10 @@
 #include <bit>
 #include <cmath>
 
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/chunked_list.h"
+#include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/member_collection.h"
@@ -50,7 +52,15 @@ void visit_list(const Entry& entry, const VisitItem& visit) {
   });
 }
 
-void visit_hash(const Entry& entry, const VisitItem& visit) {
+void visit_hash(const Entry& entry, const VisitItem& visit, UnixMs now) {
+  if (entry.has_field_deadlines()) {
+    return FieldDeadlines(entry).for_each(
+        [&](std::string_view field, std::string_view value, UnixMs deadline) {
+          if (has_passed(deadline, now)) return;
+          visit(encode_field_item({field, deadline}));
+          visit(value);
+        });
+  }
   if (entry.is_packed()) return visit_packed(entry, visit);
   const MemberTable& fields = members_of(entry);
   for (auto place = fields.first(); place; place = fields.next(place)) {
@@ -127,9 +137,11 @@ Result<void> add_zset(Store& store, std::string_view key, const std::vector<std:
   return {};
 }
 
-Result<void> add_hash(Store& store, std::string_view key, const std::vector<std::string>& items, UnixMs now) {
+Result<void> add_hash(Store& store, ItemForm form, std::string_view key,
+                      const std::vector<std::string>& items, UnixMs now) {
   if (items.size() % 2 != 0) return Error{"a hash has a field without a value"};
   if (items.empty()) return {};
+  if (form.has_field_deadlines) return add_timed_fields(store, key, items, now);
   const std::vector<std::string_view> pairs(items.begin(), items.end());
   if (hashes::set(store, key, pairs, now).count != items.size() / 2)
     return Error{"a hash has the same field twice"};
@@ -152,7 +164,7 @@ std::size_t count_members(ValueType type, const std::vector<std::string>& items)
   return type_row(type).has_pairs ? items.size() / 2 : items.size();
 }
 
-void visit_items(const Entry& entry, const VisitItem& visit) {
+void visit_items(const Entry& entry, const VisitItem& visit, UnixMs now) {
   switch (entry.type()) {
     case ValueType::kString:
       IntText scratch;
@@ -164,17 +176,17 @@ void visit_items(const Entry& entry, const VisitItem& visit) {
     case ValueType::kZset:
       return visit_zset(entry, visit);
     case ValueType::kHash:
-      return visit_hash(entry, visit);
+      return visit_hash(entry, visit, now);
     case ValueType::kStream:
       return visit_stream(entry, visit);
   }
 }
 
-Result<void> add_items(Store& store, ValueType type, std::string_view key,
+Result<void> add_items(Store& store, ItemForm form, std::string_view key,
                        const std::vector<std::string>& items, UnixMs now, Repeats repeats) {
   const Place place = store.find(key, now, Use::kWrite);
-  if (place && place.entry->type() != type) return Error{"a key has values of two types"};
-  switch (type) {
+  if (place && place.entry->type() != form.type) return Error{"a key has values of two types"};
+  switch (form.type) {
     case ValueType::kString:
       return add_string(store, key, items, now);
     case ValueType::kList:
@@ -184,7 +196,7 @@ Result<void> add_items(Store& store, ValueType type, std::string_view key,
     case ValueType::kZset:
       return add_zset(store, key, items, now);
     case ValueType::kHash:
-      return add_hash(store, key, items, now);
+      return add_hash(store, form, key, items, now);
     case ValueType::kStream:
       return add_stream(store, key, items, now);
   }

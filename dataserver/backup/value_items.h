@@ -27,8 +27,8 @@ std::size_t count_members(ValueType type, const std::vector<std::string>& items)
 
 using VisitItem = std::function<void(std::string_view)>;
 
-// Visits all items of the value.
-void visit_items(const Entry& entry, const VisitItem& visit);
+// Visits all items of the value, but for fields that are due at `now`.
+void visit_items(const Entry& entry, const VisitItem& visit, UnixMs now = 0);
 
 // What becomes of a member that a set has twice (store/repeated_members.h).
 enum class Repeats : std::uint8_t {
@@ -38,7 +38,7 @@ enum class Repeats : std::uint8_t {
 
 // Adds items to the value of a key, which has this type or does not exist; for a string, appends bytes.
 // Errors: a score that is not a number, a field without a value, a field or a scored member twice.
-Result<void> add_items(Store& store, ValueType type, std::string_view key,
+Result<void> add_items(Store& store, ItemForm form, std::string_view key,
                        const std::vector<std::string>& items, UnixMs now,
                        Repeats repeats = Repeats::kByLevel);
 

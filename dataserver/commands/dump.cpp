@@ -2,7 +2,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -14,6 +13,8 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/dump_streams.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/hash_editor.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/set_members.h"
@@ -28,6 +29,15 @@ namespace {
 
 constexpr std::string_view kBadData = "ERR Bad data format";
 
+void write_timed_hash(const Entry& entry, dumps::Writer& writer) {
+  const FieldDeadlines fields(entry);
+  writer.form(rdb::Form::kTimedHash);
+  writer.timed_hash(hashes::Fields(entry).size(), fields.first());
+  fields.for_each([&writer](std::string_view field, std::string_view value, UnixMs deadline) {
+    writer.timed_field(field, value, deadline);
+  });
+}
+
 void write_items(CommandContext& context, std::string_view key, const Entry& entry, dumps::Writer& writer) {
   IntText scratch;
   const auto write = [&writer, &scratch](const StringValue& item) { writer.text(item.text(scratch)); };
@@ -41,6 +51,8 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
       });
     }
     case ValueType::kHash: {
+      if (entry.has_field_deadlines() && FieldDeadlines(entry).first() != kNoDeadline)
+        return write_timed_hash(entry, writer);
       const hashes::Fields fields(entry);
       writer.begin(dumps::Type::kHash, fields.size());
       return fields.for_each([&write](const StringValue& field, const StringValue& value) {
@@ -81,7 +93,16 @@ struct PayloadSize final : rdb::ValueVisitor {
     constexpr std::size_t kMemberBytes = 32;
     bytes += item.name.size() + item.value.size() + (is_list ? 1 : kMemberBytes);
     has_value = true;
+    if (item.may_expire) count_timed_field(item);
     return true;
+  }
+  // Releases below kLevelOfFieldDeadlines also refuse a large hash that merely has such a form. These numbers
+  // are theirs.
+  void count_timed_field(const dumps::Item& item) {
+    constexpr std::size_t kFieldBytes = 64;
+    constexpr std::size_t kHeldBytesMax = 64 * limits::kMiB;
+    timed_bytes += kFieldBytes + item.name.size() + item.value.size();
+    has_deadlines = has_deadlines || item.deadline != kNoDeadline || timed_bytes > kHeldBytesMax;
   }
   bool stream(const rdb::Stream& stream) override {
     const auto size = restored_stream_bytes(stream, field_bytes_max);
@@ -99,6 +120,8 @@ struct PayloadSize final : rdb::ValueVisitor {
   bool is_list;
   std::uint64_t field_bytes_max;
   std::uint64_t bytes = 0;
+  std::uint64_t timed_bytes = 0;
+  bool has_deadlines = false;
   bool has_value = false;
   std::string refusal = std::string(kBadData);  // if there is no value
 };
@@ -120,7 +143,7 @@ class Builder final : public rdb::ValueVisitor {
     const std::span<const std::string_view> name(&item.name, 1);
     if (list_) list_->push(ListEnd::kBack, name);
     if (zset_) zset_->add(item.name, item.score);
-    if (type_ == dumps::Type::kHash) hashes::set(store_, key_, std::array{item.name, item.value}, now_);
+    if (type_ == dumps::Type::kHash) add_field(item);
     if (type_ == dumps::Type::kSet) sets::add(store_, key_, name, now_);
     return true;
   }
@@ -131,6 +154,13 @@ class Builder final : public rdb::ValueVisitor {
   bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
 
  private:
+  void add_field(const dumps::Item& item) {
+    if (has_passed(item.deadline, store_.expiry_time(store_.database(), now_))) return;
+    hashes::HashEditor hash(store_, key_, now_);
+    hash.replace(item.name, item.value);
+    if (item.deadline != kNoDeadline) hash.set_deadline(item.name, item.deadline);
+  }
+
   Store& store_;
   std::string_view key_;
   UnixMs now_;
@@ -157,6 +187,8 @@ std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Re
   // damage.
   if (!payload.read(size) || !size.has_value)
     return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
+  if (size.has_deadlines && context.store.level() < kLevelOfFieldDeadlines)
+    return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
   if (!context.bounds.allows_value(size.bytes)) return refuse(context, kOutOfMemory);
   return type;
 }
@@ -257,6 +289,10 @@ void restore(CommandContext& context) {
     const Result<void> built = payload.read(builder);
     INVARIANT(built.ok());  // the first pass has read the same bytes
     Place place = context.store.find(key, context.now, Use::kWrite);
+    if (!place) {  // all its fields have expired
+      if (before) context.store.notify_event(KeyEvent::kDel, key);
+      return context.reply.ok();
+    }
     if (*deadline != kNoDeadline) context.store.set_deadline(key, place, *deadline);
     mark_unused(*place.entry, options->idle_seconds, context.now);
     if (options->frequency && context.store.counts_uses())

@@ -4,37 +4,18 @@
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/expire_rule.h"
 #include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
 
 namespace {
 
-// Under which a new deadline is taken.
-struct ExpireRule {
-  bool nx = false;
-  bool xx = false;
-  bool gt = false;
-  bool lt = false;
-
-  bool allows(UnixMs old_deadline, UnixMs deadline) const {
-    const bool never = old_deadline == kNoDeadline;
-    if (nx && !never) return false;
-    if (xx && never) return false;
-    if (gt && (never || deadline <= old_deadline)) return false;
-    return !lt || never || deadline < old_deadline;
-  }
-};
-
 // Empty after replying with an error.
 std::optional<ExpireRule> parse_rule(CommandContext& context) {
   ExpireRule rule;
   for (const std::string_view word : context.args.subspan(3)) {
-    bool* flag = equals_ignore_case(word, "nx")   ? &rule.nx
-                 : equals_ignore_case(word, "xx") ? &rule.xx
-                 : equals_ignore_case(word, "gt") ? &rule.gt
-                 : equals_ignore_case(word, "lt") ? &rule.lt
-                                                  : nullptr;
+    bool* flag = rule.flag_of(word);
     if (flag == nullptr) return refuse(context, fmt::format("ERR Unsupported option {}", until_nul(word)));
     *flag = true;
   }

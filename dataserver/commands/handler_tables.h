@@ -30,6 +30,7 @@ extern constinit const HandlerTable kExpiryHandlers;
 extern constinit const HandlerTable kFunctionsHandlers;
 extern constinit const HandlerTable kGeoHandlers;
 extern constinit const HandlerTable kGeoSearchHandlers;
+extern constinit const HandlerTable kHashExpiryHandlers;
 extern constinit const HandlerTable kHashListingHandlers;
 extern constinit const HandlerTable kHashesHandlers;
 extern constinit const HandlerTable kHyperloglogHandlers;
@@ -61,15 +62,16 @@ extern constinit const HandlerTable kZsetTakesHandlers;
 extern constinit const HandlerTable kZsetsHandlers;
 
 inline constexpr std::array kHandlerTables = {
-    &kBitfieldHandlers,    &kBitmapsHandlers,       &kDumpHandlers,         &kExpiryHandlers,
-    &kFunctionsHandlers,   &kGeoHandlers,           &kGeoSearchHandlers,    &kHashListingHandlers,
-    &kHashesHandlers,      &kHyperloglogHandlers,   &kKeysHandlers,         &kKeyspaceHandlers,
-    &kLcsHandlers,         &kListMovesHandlers,     &kListsHandlers,        &kLposHandlers,
-    &kObjectHandlers,      &kRestHandlers,          &kScriptingHandlers,    &kSetAlgebraHandlers,
-    &kSetPicksHandlers,    &kSetsHandlers,          &kSortHandlers,         &kStreamGroupsHandlers,
-    &kStreamInfoHandlers,  &kStreamPendingHandlers, &kStreamReadsHandlers,  &kStreamsHandlers,
-    &kStringPartsHandlers, &kStringsHandlers,       &kTransactionsHandlers, &kWaitingHandlers,
-    &kZsetAlgebraHandlers, &kZsetRangesHandlers,    &kZsetTakesHandlers,    &kZsetsHandlers,
+    &kBitfieldHandlers,     &kBitmapsHandlers,     &kDumpHandlers,          &kExpiryHandlers,
+    &kFunctionsHandlers,    &kGeoHandlers,         &kGeoSearchHandlers,     &kHashExpiryHandlers,
+    &kHashListingHandlers,  &kHashesHandlers,      &kHyperloglogHandlers,   &kKeysHandlers,
+    &kKeyspaceHandlers,     &kLcsHandlers,         &kListMovesHandlers,     &kListsHandlers,
+    &kLposHandlers,         &kObjectHandlers,      &kRestHandlers,          &kScriptingHandlers,
+    &kSetAlgebraHandlers,   &kSetPicksHandlers,    &kSetsHandlers,          &kSortHandlers,
+    &kStreamGroupsHandlers, &kStreamInfoHandlers,  &kStreamPendingHandlers, &kStreamReadsHandlers,
+    &kStreamsHandlers,      &kStringPartsHandlers, &kStringsHandlers,       &kTransactionsHandlers,
+    &kWaitingHandlers,      &kZsetAlgebraHandlers, &kZsetRangesHandlers,    &kZsetTakesHandlers,
+    &kZsetsHandlers,
 };
 
 }  // namespace ringhold::handlers

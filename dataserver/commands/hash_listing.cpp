@@ -78,10 +78,10 @@ void scan_field_table(CommandContext& context, const MemberTable& table, std::ui
   const auto next = scan_members(table, cursor, options.count, [&](const Element& element) {
     if (options.matches(element.name())) found.push_back(&element);
   });
-  reply_scan_head(context, next, found.size() * 2);
+  reply_scan_head(context, next, found.size() * (options.has_values ? 2 : 1));
   for (const Element* element : found) {
     context.reply.bulk(element->name());
-    context.reply.bulk(element->value());
+    if (options.has_values) context.reply.bulk(element->value());
   }
 }
 
@@ -94,10 +94,10 @@ void scan_packed(CommandContext& context, const Fields& fields, const ScanOption
   };
   std::size_t found = 0;
   for_each_match([&found](const StringValue&, const StringValue&) { ++found; });
-  reply_scan_head(context, 0, found * 2);
-  for_each_match([&context](const StringValue& field, const StringValue& value) {
+  reply_scan_head(context, 0, found * (options.has_values ? 2 : 1));
+  for_each_match([&](const StringValue& field, const StringValue& value) {
     reply_item(context, field);
-    reply_item(context, value);
+    if (options.has_values) reply_item(context, value);
   });
 }
 
@@ -142,7 +142,7 @@ void hscan(CommandContext& context) {
   const auto fields = fields_or_error(context, context.args[1]);
   if (!fields) return;
   if (fields->empty()) return reply_scan_head(context, 0, 0);
-  const auto options = scan_options(context, 3, ScanOf::kMembers);
+  const auto options = scan_options(context, 3, ScanOf::kFields);
   if (!options) return;
   if (const MemberTable* table = fields->table()) {
     scan_field_table(context, *table, *cursor, *options);

@@ -26,7 +26,8 @@ std::string_view encoding_name(const Entry& entry) {
     case ValueType::kZset:
       return entry.is_packed() ? "listpack" : "skiplist";
     case ValueType::kHash:
-      return entry.is_packed() ? "listpack" : "hashtable";
+      if (!entry.is_packed()) return "hashtable";
+      return entry.has_field_deadlines() ? "listpackex" : "listpack";
     case ValueType::kStream:
       return "stream";
   }

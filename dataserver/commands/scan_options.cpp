@@ -32,22 +32,26 @@ std::optional<Glob> pattern_argument(CommandContext& context, std::string_view t
 
 std::optional<ScanOptions> scan_options(CommandContext& context, std::size_t first, ScanOf of) {
   ScanOptions options;
-  for (std::size_t i = first; i < context.args.size(); i += 2) {
+  for (std::size_t i = first; i < context.args.size(); ++i) {
     const std::string_view word = context.args[i];
     const bool has_value = i + 1 < context.args.size();
     if (has_value && equals_ignore_case(word, "count")) {
-      const auto count = integer_argument(context, context.args[i + 1]);
+      const auto count = integer_argument(context, context.args[++i]);
       if (!count) return std::nullopt;
       if (*count >= 1) {
         options.count = std::min(static_cast<std::size_t>(*count), limits::kScanKeysMax);
         continue;
       }
     } else if (has_value && equals_ignore_case(word, "match")) {
-      options.pattern = pattern_argument(context, context.args[i + 1]);
+      options.pattern = pattern_argument(context, context.args[++i]);
       if (!options.pattern) return std::nullopt;
       continue;
     } else if (has_value && of == ScanOf::kKeys && equals_ignore_case(word, "type")) {
-      options.type = context.args[i + 1];
+      options.type = context.args[++i];
+      continue;
+    } else if (equals_ignore_case(word, "novalues")) {
+      if (of != ScanOf::kFields) return refuse(context, "ERR NOVALUES option can only be used in HSCAN");
+      options.has_values = false;
       continue;
     }
     return refuse(context, errors::kSyntax);

@@ -46,8 +46,8 @@ void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet&
   const Entry* entry = context.store.peek(key);
   if (entry == nullptr || context.store.is_due(*entry, database_of(key.slot), context.now))
     return context.reply.null();
-  ValueDigest digest(entry->type());
-  visit_items(*entry, [&digest](std::string_view item) { digest.add(item); });
+  const ValueDigest digest = ValueDigest::of(*entry, context.now);
+  if (digest.has_expired()) return context.reply.null();
   context.reply.array(2);
   context.reply.integer(static_cast<std::int64_t>(digest.value()));
   context.reply.integer(entry->deadline());

@@ -18,7 +18,7 @@ WireWriter begin_operation(ByteBuffer& operations, StepOperation::Kind kind) {
 void StepWriter::write_key(const BackupKey& about, std::string_view name) {
   WireWriter out(operations_);
   out.u8(about.database.number);
-  out.u8(static_cast<std::uint8_t>(about.type));
+  out.u8(about.form().byte());
   out.varint(static_cast<std::uint64_t>(about.deadline) + 1);
   out.varint(about.idle_s);
   out.bytes(name);
@@ -101,12 +101,11 @@ void StepReader::read_database(StepOperation& operation) {
 
 void StepReader::read_key(StepOperation& operation) {
   read_database(operation);
-  const std::uint8_t type = in_.u8();
-  operation.about.type = static_cast<ValueType>(type);
+  operation.about.set_form(ItemForm::of_byte(in_.u8()));
   operation.about.deadline = static_cast<UnixMs>(in_.varint() - 1);
   operation.about.idle_s = static_cast<std::uint32_t>(in_.varint());
   operation.text = in_.bytes();
-  if (type >= kValueTypes || operation.about.deadline < kNoDeadline) is_valid_ = false;
+  if (!operation.about.form().is_known() || operation.about.deadline < kNoDeadline) is_valid_ = false;
 }
 
 void StepReader::read_items(StepOperation& operation) {

@@ -10,8 +10,10 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/scatter_traits.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/store/hash_editor.h"
 
 namespace ringhold {
 
@@ -87,9 +89,22 @@ class StepRunner {
     return !is_kept;
   }
 
+  bool are_all_fields_due(const StepOperation& operation) const {
+    const UnixMs time = store_.expiry_time(operation.about.database, context_.now);
+    for (std::size_t i = 0; i < operation.items.size(); i += 2) {
+      const std::optional<FieldItem> field = decode_field_item(operation.items[i]);
+      if (!field || !has_passed(field->deadline, time)) return false;
+    }
+    return true;
+  }
+
   Result<void> load_key(const HashedKey& key, const StepOperation& operation) {
     const BackupKey& about = operation.about;
     Place place = store_.find(key, context_.now, Use::kWrite);
+    if (about.has_field_deadlines && are_all_fields_due(operation)) {
+      ++job_.counts.expired;
+      return {};
+    }
     if (!is_wanted(about, place)) return {};
     if (about.type == ValueType::kString && operation.items.size() == 1) {
       store_.set_string(key, place, StringValue::encode(operation.items.front()), about.deadline,
@@ -113,6 +128,9 @@ class StepRunner {
         return Error{"too many large values are open"};
       erase_if_present(store_, temporary, KeyEvent::kNone);
       job_.open_values[name] = 0;
+      // One more field keeps the hash from expiring between its parts, which would look like a loss.
+      if (operation.about.has_field_deadlines)
+        hashes::HashEditor(store_, temporary.bytes, context_.now).put(temporary.bytes, "");
     }
     const auto open = job_.open_values.find(name);
     if (open == job_.open_values.end() || open->second != part.items_before)
@@ -123,7 +141,18 @@ class StepRunner {
     open->second += operation.items.size();
     if (!part.is_last) return {};
     job_.open_values.erase(open);
+    return close_value(temporary, key, operation);
+  }
+
+  Result<void> close_value(const HashedKey& temporary, const HashedKey& key, const StepOperation& operation) {
     if (!store_.find(temporary, context_.now, Use::kWrite)) return Error{"it has no content"};
+    if (operation.about.has_field_deadlines) {
+      hashes::remove(store_, temporary.bytes, {&temporary.bytes, 1}, context_.now);
+      if (store_.peek(temporary) == nullptr) {
+        ++job_.counts.expired;
+        return {};
+      }
+    }
     if (!is_wanted(operation.about, store_.find(key, context_.now, Use::kWrite))) {
       erase_if_present(store_, temporary, KeyEvent::kNone);
       return {};
@@ -137,7 +166,7 @@ class StepRunner {
     items_.assign(operation.items.begin(), operation.items.end());
     const std::uint64_t value_bytes_max = store_.options().value_bytes_max;
     store_.set_value_bytes_max(limits::kStringBytesMax);
-    Result<void> added = add_items(store_, operation.about.type, key.bytes, items_, context_.now);
+    Result<void> added = add_items(store_, operation.about.form(), key.bytes, items_, context_.now);
     store_.set_value_bytes_max(value_bytes_max);
     if (!added) erase_if_present(store_, key, KeyEvent::kNone);
     return added;
@@ -239,11 +268,15 @@ bool is_loadable(const CommandRow& row) {
 }
 
 Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context) {
+  constexpr const char* kMalformed = "a step is malformed";
   StepRunner runner(job, served, context);
   for (StepOperation operation; step.next(operation);) {
+    // Replicas of earlier releases cannot read it.
+    if (operation.about.has_field_deadlines && context.store.level() < kLevelOfFieldDeadlines)
+      return Error{kMalformed};
     if (Result<void> done = runner.run(operation); !done) return done;
   }
-  return step.ok() ? Result<void>() : Error{"a step is malformed"};
+  return step.ok() ? Result<void>() : Error{kMalformed};
 }
 
 void drop_open_values(LoadJob& job, Store& store) {

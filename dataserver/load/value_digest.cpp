@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "common/base/checksum.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/store/hyperloglog.h"
@@ -19,6 +20,12 @@ std::uint64_t digest_of_string(std::string_view text) {
 }
 
 }  // namespace
+
+ValueDigest ValueDigest::of(const Entry& entry, UnixMs now) {
+  ValueDigest digest({entry.type(), entry.has_field_deadlines()}, now);
+  visit_items(entry, [&digest](std::string_view item) { digest.add(item); });
+  return digest;
+}
 
 void ValueDigest::add(std::string_view item) {
   const std::uint64_t place = items_++;
@@ -38,6 +45,14 @@ void ValueDigest::add(std::string_view item) {
     case ValueType::kHash:
       break;
   }
+  if (has_field_deadlines_ && place % 2 == 0) {
+    const FieldItem field = decode_field_item(item).value_or(FieldItem{item});
+    deadline_ = field.deadline;
+    // A field without a deadline counts the same in both forms of a hash.
+    if (deadline_ == kNoDeadline) item = field.name;
+    if (has_passed(deadline_, now_)) ++due_fields_;
+  }
+  if (has_passed(deadline_, now_)) return;
   if (place % 2 == 0) {
     before_ = checksum(item);
     return;

@@ -215,6 +215,10 @@ void SlotMigrator::carry_out(MoveStep step) {
       });
     }
     case MoveStep::kCopy: {
+      if (target_level_ < kLevelOfFieldDeadlines && shard_.store().timed_hashes() > 0) {
+        give_up_attempt("the other shard does not know deadlines on hash fields yet: upgrade its servers");
+        return end_step();
+      }
       SlotCopy::Piece piece = copy_->next(shard_.log_time());
       if (copy_->is_walked() && !walked_at_) walked_at_ = world_.clock.turn_time();
       return send_keys(std::move(piece), placement_.is_handing_over() && copy_->is_done());
@@ -274,13 +278,17 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
           if (step == MoveStep::kOpen && copy_ != nullptr) copy_->set_target_level(result.level);
           if (step == MoveStep::kCopy) pause_for_clients();
         } else {
-          log::warn("migration refused; this shard will try again: {}", result.message);
-          mover_.on_refused();
-          is_paused_ = true;
+          give_up_attempt(result.message);
         }
         end_step();
         reconcile();
       });
+}
+
+void SlotMigrator::give_up_attempt(std::string_view why) {
+  log::warn("migration refused; this shard will try again: {}", why);
+  mover_.on_refused();
+  is_paused_ = true;
 }
 
 // Clients get two thirds of the time, also at the target, which may import from several shards at once. The

@@ -41,6 +41,7 @@ class SlotMigrator final : public ShardObserver {
   void send_keys(SlotCopy::Piece piece, bool is_last);
   // `encode` adds to the fields that all steps have in common.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& encode);
+  void give_up_attempt(std::string_view why);
   void pause_for_clients();
   // Whether changed keys are left, and can be sent in time at this pace. Precondition: walked_at_
   bool catches_up(std::chrono::microseconds per_piece) const;

@@ -53,7 +53,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && suits_a_reader_per_batch(*entry);
   if (entry == nullptr || !is_complete_) return;
   Before& before = place->second;
-  before.type = entry->type();
+  before.form = {entry->type(), entry->has_field_deadlines()};
   before.deadline = entry->deadline();
   if (is_table) {
     before.reader = std::make_unique<ItemReader>(*entry, held_);
@@ -94,7 +94,7 @@ void BatchUndo::restore(const NamedKey& name, const Before& before) {
   BackupRecord record;
   record.database = name.database;
   record.key = name.name;
-  record.type = before.type;
+  record.set_form(before.form);
   record.deadline = before.deadline;
   for (bool is_first = true, has_more = true; has_more; is_first = false) {
     record.items.clear();

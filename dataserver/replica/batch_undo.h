@@ -39,7 +39,7 @@ class BatchUndo final : private KeyObserver {
   struct Before {
     Entry* copy = nullptr;  // in heap_
     std::unique_ptr<ItemReader> reader;
-    ValueType type = ValueType::kString;
+    ItemForm form;
     UnixMs deadline = kNoDeadline;
   };
 

@@ -11,6 +11,7 @@
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/packed.h"
 #include "dataserver/store/set_members.h"
 #include "dataserver/store/stream_value.h"
@@ -56,7 +57,7 @@ std::uint64_t digest_of_stream(const StreamValue& stream, std::uint64_t seed) {
 }
 
 // `count`: as clients count. Only the items of a list have an order that all encodings share.
-std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64_t seed) {
+std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64_t seed, UnixMs now = 0) {
   const std::uint64_t digest = digest_mix(seed, count);
   if (count == 0 || count > limits::kDigestItemsMax || digest % count >= limits::kDigestItemsAlways)
     return digest;
@@ -66,19 +67,22 @@ std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64
     std::size_t place = 0;
   } seen;
   const ValueType type = entry.type();
-  visit_items(entry, [&seen, type, seed](std::string_view item) {
-    const bool is_second = type_row(type).has_pairs && seen.place % 2 == 1;
-    const ScoreItem zero = score_item(0);
-    // The two zeros are one score.
-    if (is_second && type == ValueType::kZset && item == score_item(-0.0).view()) item = zero.view();
-    seen.before = digest_of_text(item, is_second || type == ValueType::kList ? seen.before ^ seed : seed);
-    seen.sum += seen.before;
-    ++seen.place;
-  });
+  visit_items(
+      entry,
+      [&seen, type, seed](std::string_view item) {
+        const bool is_second = type_row(type).has_pairs && seen.place % 2 == 1;
+        const ScoreItem zero = score_item(0);
+        // The two zeros are one score.
+        if (is_second && type == ValueType::kZset && item == score_item(-0.0).view()) item = zero.view();
+        seen.before = digest_of_text(item, is_second || type == ValueType::kList ? seen.before ^ seed : seed);
+        seen.sum += seen.before;
+        ++seen.place;
+      },
+      now);
   return digest_mix(digest, seen.sum);
 }
 
-std::uint64_t digest_of_key(const Entry& entry, std::uint64_t seed) {
+std::uint64_t digest_of_key(const Entry& entry, std::uint64_t seed, UnixMs now) {
   seed = digest_mix(digest_of_text(entry.key(), seed), static_cast<std::uint64_t>(entry.type()));
   seed = digest_mix(seed, static_cast<std::uint64_t>(entry.deadline()));
   const auto count = [&entry](std::size_t packed_items_each) {
@@ -92,7 +96,9 @@ std::uint64_t digest_of_key(const Entry& entry, std::uint64_t seed) {
     case ValueType::kList:
       return digest_of_items(entry, count(1), seed);
     case ValueType::kHash:
-      return digest_of_items(entry, count(2), seed);
+      return digest_of_items(
+          entry, count(2) - (entry.has_field_deadlines() ? FieldDeadlines(entry).count_due(now) : 0), seed,
+          now);
     case ValueType::kSet:
       return digest_of_items(entry, SetMembers(entry, /*seed=*/0).size(), seed);
     case ValueType::kZset:
@@ -106,7 +112,7 @@ std::uint64_t digest_of_key(const Entry& entry, std::uint64_t seed) {
 class BatchDigest {
  public:
   BatchDigest(const Store& store, UnixMs now, std::uint64_t seed)
-      : store_(store), now_(now), seed_(seed), digest_(digest_mix(seed, store.size() - store.deadlines())) {}
+      : store_(store), now_(now), seed_(seed), digest_(digest_mix(seed, store.lasting_keys())) {}
 
   std::uint64_t value() const { return digest_; }
 
@@ -127,7 +133,7 @@ class BatchDigest {
     const auto add = [this, &is_found](const Entry& entry) {
       if (entry.is_due(now_)) return;
       is_found = true;
-      digest_ += digest_of_key(entry, seed_);
+      digest_ += digest_of_key(entry, seed_, now_);
     };
     for (ScanPosition at{slot, digest_mix(seed_, 2) & ScanPosition::kHashMax}; !is_found && at.slot == slot;)
       at = store_.scan(at, 1, add, slot + 1);
@@ -143,7 +149,7 @@ class BatchDigest {
     for (const std::uint32_t at : positions_) {
       const Slot slot = slot_of(args[at], database);
       const Entry* entry = store_.peek({args[at], slot, HashOrder::of(args[at], store_.seed(slot))});
-      if (entry != nullptr && !entry->is_due(now_)) digest_ += digest_of_key(*entry, seed_);
+      if (entry != nullptr && !entry->is_due(now_)) digest_ += digest_of_key(*entry, seed_, now_);
     }
   }
 

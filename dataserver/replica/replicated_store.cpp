@@ -243,6 +243,12 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   const bool is_read = found.row->is_read_only() && !is_logged_as_writes;
   // Reads are in the log only for their order: only the replica that proposed them needs the result.
   if (taker == nullptr && is_read) return true;
+  if (broken(Bug::kFieldRemovedByClock) && found.row->group == CommandGroup::kHash &&
+      store_.timed_hashes() > 0) {
+    store_.keep_due_after(world_.clock.wall_ms());
+    store_.find(store_.hash(args_[1], command.database), world_.clock.wall_ms(), Use::kWrite);
+    store_.keep_due_after(log_time_);
+  }
   const bool is_by_clock = broken(Bug::kIdleByOwnClock) && found.row->id == CommandId::kXautoclaim;
   const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
   reply_.clear();

@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "dataserver/backup/apply_edits.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
@@ -239,9 +240,10 @@ bool SlotMoves::take_record(BackupRecord& record, bool is_first, bool is_last, c
   const bool moves_times = store_.level() >= kLevelOfMovedTimes;
   if (record.type == ValueType::kStream && moves_times && arriving.later != 0)
     shift_stream_times(record.items, arriving.later);
+  if (record.has_field_deadlines) shift_field_deadlines(record.items, arriving.later);
   // As replicas of earlier releases do: the step fails.
   const Repeats repeats = store_.level() < kLevelOfOneOrder ? Repeats::kRefuse : Repeats::kByLevel;
-  if (!add_items(keys, record.type, record.key, record.items, 0, repeats)) return false;
+  if (!add_items(keys, record.form(), record.key, record.items, 0, repeats)) return false;
   if (!is_last) return true;
   Place place = keys.find(key, 0, Use::kWrite);
   if (!place) return false;

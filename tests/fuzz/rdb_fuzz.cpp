@@ -8,6 +8,7 @@
 
 #include "common/base/check.h"
 #include "common/formats/crc64.h"
+#include "dataserver/backup/field_items.h"
 #include "transfer/base/limits.h"
 #include "transfer/files/rdb_export.h"
 #include "transfer/files/rdb_records.h"
@@ -26,7 +27,13 @@ struct Digest final : RecordSink {
     if (record.is_first)
       sum = rdb::crc64(record.key,
                        sum + record.database + record.idle_s + static_cast<std::uint64_t>(record.deadline));
-    for (const std::string_view item : record.items) sum = rdb::crc64(item, sum);
+    for (std::size_t i = 0; i < record.items.size(); ++i) {
+      // A hash without any deadline is exported in the plain form.
+      const std::string_view item = record.items[i];
+      const FieldItem field =
+          record.has_field_deadlines && i % 2 == 0 ? decode_field_item(item).value() : FieldItem{item};
+      sum = rdb::crc64(field.deadline == kNoDeadline ? field.name : item, sum);
+    }
     INVARIANT(file->take(record).ok());
     return {};
   }

@@ -12,6 +12,7 @@ from harness.redis_releases import RELEASES, RealRedis
 from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
+from harness.timed_hashes import fill_timed_hashes, timed_hashes
 from harness.transfer import Transfer, at, done, expect_words, ms_of, now_ms, refused
 
 MB = 1_000_000
@@ -122,3 +123,16 @@ def full_disk():
             assert not list(disk.iterdir())
     finally:
         namespaces.unmount(disk)
+
+
+@case(timeout=120, full_only=True)
+def redis_8_takes_deadlines_of_fields():
+    """From the file, and from DUMP."""
+    file = new_file()
+    with standalone() as source:
+        fill_timed_hashes(source)
+        done(source, "export", file)
+        with loaded(file, "redis8") as reader:
+            assert timed_hashes(reader) == timed_hashes(source)
+            send(reader, ("RESTORE", "small", 0, *send(source, ("DUMP", "small")), "REPLACE"))
+            assert timed_hashes(reader) == timed_hashes(source)

@@ -12,6 +12,7 @@ from harness.redis_releases import RELEASES, RealRedis
 from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
+from harness.timed_hashes import fill_timed_hashes, timed_hashes
 from harness.transfer import Transfer, done, expect_words, now_ms, printed, refused
 from harness.wait import eventually
 
@@ -135,13 +136,13 @@ def misfits_are_named():
 
 
 @case(timeout=120, full_only=True, variants={release: release for release in RELEASES if release != "redis7"})
-def deadlines_of_fields_do_not_fit(release):
+def deadlines_of_fields(release):
     with RealRedis(release, *APPEND_ONLY) as source, standalone() as target:
-        send(source, ("HSET", "plain", "f", 1), ("HSET", "timed", "f", 1, "g", 2), ("HEXPIRE", "timed", 3600, "FIELDS", 1, "f"))
+        fill_timed_hashes(source)
+        send(source, ("HSETEX", "small", "EX", 3600, "FIELDS", 1, 0, 1), ("HINCRBYFLOAT", "small", 0, 1.5), ("HPERSIST", "table", "FIELDS", 1, 1))
         for path in (source.save(), source.folder / "appendonlydir"):
-            assert reasons(refused(target, "import", path, "--replace")) == {("0", "timed"): "field-deadlines"}
-            done(target, "import", path, "--skip", "field-deadlines", "--replace")
-            assert set(contents(target)) == {(0, b"plain")}
+            done(target, "import", path, "--replace")
+            assert timed_hashes(target) == timed_hashes(source), path
 
 
 # --- Damage ---

@@ -14,6 +14,7 @@ from harness.relay import Relay
 from harness.replicas import ReplicatedCluster
 from harness.resp import ReplyError, encode
 from harness.second_door import cluster_with_second_door
+from harness.timed_hashes import fill_timed_hashes, timed_hashes
 from harness.transfer import Transfer, done, expect_words, now_ms, refused
 from harness.wait import eventually, holds_for
 
@@ -411,17 +412,20 @@ def second_importer_comes_too_late():
 @case(timeout=120, full_only=True, variants={name: name for name in RELEASES if name != "redis7"})
 def deadlines_of_fields(release):
     with RealRedis(release, *AT_ONCE) as source, standalone() as target:
-        send(source, ("HSET", "early", "f", 1, "g", 2), ("HEXPIRE", "early", 3600, "FIELDS", 1, "f"), ("HSET", "late", "f", 1), *plain_keys(10))
-        expect_words(refused(target, "import", source.url, "--follow")["error"], "early", "--skip field-deadlines")
-        importer = follow(target, source.url, "--skip", "field-deadlines")
-        send(source, ("HEXPIRE", "late", 3600, "FIELDS", 1, "f"))
+        fill_timed_hashes(source)
+        done(target, "import", source.url, "--scan")
+        assert timed_hashes(target) == timed_hashes(source)
+        importer = follow(target, source.url, "--replace")
+        send(source, ("RESTORE", "small", 0, ask(source, "DUMP", "table"), "REPLACE"), ("HSETEX", "small", "EX", 3600, "FIELDS", 1, 0, 1))
+        send(source, ("HINCRBYFLOAT", "small", 0, 1.5), ("HGETEX", "small", "PERSIST", "FIELDS", 1, 1), ("HGETEX", "table", "EX", 999, "FIELDS", 1, 2))
+        send(source, ("HEXPIRE", "table", 500, "LT", "FIELDS", 2, 4, 5), ("HPEXPIRE", "table", 20, "FIELDS", 1, 6))
+        eventually(lambda: ask(source, "HLEN", "table") == 599, "a field expires at the source")
         expect_arrives(importer, source, target)
-        importer.kill()
-        send(source, ("HSET", "early", "h", 3), ("HSET", "late", "h", 3))
-        expect_arrives(importer.start(), source, target)
-        assert ask(target, "EXISTS", "early", "late") == 0
-        assert done(target, "verify", source.url, "--skip", "field-deadlines")["skipped"] == 2
+        assert timed_hashes(target) == timed_hashes(source)
         finish(importer, target)
+        done(target, "verify", source.url)
+        send(target, ("HEXPIRE", "table", 5000, "FIELDS", 1, 1))
+        assert "table" in str(refused(target, "verify", source.url))
 
 
 @case(timeout=120, full_only=True)

@@ -60,8 +60,8 @@ Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span&
     const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
     const auto add = [&](const Entry& entry) {
       if (replay.store().is_due(entry, database, replay.log_time())) return;
-      ValueDigest digest(entry.type());
-      visit_items(entry, [&digest](std::string_view item) { digest.add(item); });
+      const ValueDigest digest =
+          ValueDigest::of(entry, replay.store().expiry_time(database, replay.log_time()));
       sum += checksum(entry.key(), digest.value() + static_cast<std::uint64_t>(entry.deadline()) + slot);
     };
     replay.store().scan({slot, 0}, SIZE_MAX, add, slot + 1);

@@ -86,7 +86,7 @@ Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string&
     items.assign(record.items.begin(), record.items.end());
     const UnixMs deadline = record.deadline == 0 ? kLongAgo : record.deadline;
     taken = sink.take({source_database(record.database), record.key, record.type, deadline, record.idle_s,
-                       items, first, last});
+                       items, first, last, record.has_field_deadlines});
     return taken;
   };
   const auto summary = read_backup(

@@ -35,10 +35,20 @@ struct Record {
   std::span<const std::string_view> items;
   bool is_first = true;
   bool is_last = true;
+  bool has_field_deadlines = false;  // see dataserver/backup/field_items.h
+
+  ItemForm form() const { return {type, has_field_deadlines}; }
+  void set_form(ItemForm form) {
+    type = form.type;
+    has_field_deadlines = form.has_field_deadlines;
+  }
 };
 
 // Why something of a source does not fit into Ringhold.
 enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction };
+// The detail of kFieldDeadlines.
+inline constexpr std::string_view kFieldDeadlinesUnknown =
+    "its shard does not know deadlines on fields yet: upgrade all its servers";
 // As --skip names it.
 std::string_view misfit_name(Misfit reason);
 std::optional<Misfit> parse_misfit(std::string_view name);

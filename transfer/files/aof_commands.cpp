@@ -34,15 +34,13 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 Result<void> AofCommands::translate(CommandWords words) {
   switch (rewrite_redis_write(words, now_, rewritten_)) {
     case WriteKind::kWrite:
+    case WriteKind::kFieldDeadlines:
       break;
     case WriteKind::kIgnored:
       // A later EVALSHA needs it.
       if (words.size() == 3 && equals_ignore_case(words[0], "script") && equals_ignore_case(words[1], "load"))
         break;
       return {};
-    case WriteKind::kFieldDeadlines:
-      return sink_.take_misfit(database_, words[1], Misfit::kFieldDeadlines,
-                               "fields of this hash were given deadlines");
     case WriteKind::kUnknown:
       return take_unknown(words);
   }

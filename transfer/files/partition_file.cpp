@@ -46,7 +46,7 @@ Result<void> PartitionFile::take(const Record& record) {
                   .database = record.database,
                   .idle_s = record.idle_s,
                   .kind = Head::Kind::kRecord,
-                  .type_or_reason = static_cast<std::uint8_t>(record.type),
+                  .type_or_reason = record.form().byte(),
                   .is_first = static_cast<std::uint8_t>(record.is_first),
                   .is_last = static_cast<std::uint8_t>(record.is_last)};
   return write(head, {&record.key, 1}, record.items);
@@ -136,12 +136,13 @@ Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
     case Head::Kind::kRecord:
       return sink.take({.database = head.database,
                         .key = words[1],
-                        .type = static_cast<ValueType>(head.type_or_reason),
+                        .type = ItemForm::of_byte(head.type_or_reason).type,
                         .deadline = head.deadline,
                         .idle_s = head.idle_s,
                         .items = words.subspan(2),
                         .is_first = head.is_first != 0,
-                        .is_last = head.is_last != 0});
+                        .is_last = head.is_last != 0,
+                        .has_field_deadlines = ItemForm::of_byte(head.type_or_reason).has_field_deadlines});
     case Head::Kind::kLibrary:
       return sink.take_library(words[1]);
     case Head::Kind::kMisfit:

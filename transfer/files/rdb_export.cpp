@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/formats/crc64.h"
 #include "common/formats/rdb_writer.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 
 namespace ringhold::transfer {
@@ -120,14 +121,27 @@ struct ExportedValue {
   std::uint64_t count = 0;
   rdb::Writer body;
   ExportedStream stream;
+  std::vector<std::string> timed_items;  // of a hash: its form depends on all deadlines
+  UnixMs earliest = kNoDeadline;         // of these
 
   bool add(const Record& record) {
     count += exported_count(record);
+    if (record.has_field_deadlines) return add_timed_items(record);
     if (record.type != ValueType::kStream) return export_items(record, body);
     for (const std::string_view item : record.items) {
       if (!stream.add(item)) return false;
     }
     if (record.is_last) stream.finish(body);
+    return true;
+  }
+
+  bool add_timed_items(const Record& record) {
+    for (std::size_t i = 0; i < record.items.size(); i += 2) {
+      const std::optional<FieldItem> field = decode_field_item(record.items[i]);
+      if (!field) return false;
+      earliest = earlier_deadline(earliest, field->deadline);
+    }
+    timed_items.insert(timed_items.end(), record.items.begin(), record.items.end());
     return true;
   }
 };
@@ -149,7 +163,9 @@ class RdbFileExport final : public RdbExport {
     INVARIANT(record.database != kOneRedisSource);
     if (type_row(record.type).has_pairs && record.items.size() % 2 != 0)
       return cannot_export(record.key, "its items are not in pairs");
-    if (!record.is_first || !record.is_last || record.type == ValueType::kStream) return take_part(record);
+    if (!record.is_first || !record.is_last || record.type == ValueType::kStream ||
+        record.has_field_deadlines)
+      return take_part(record);
     if (begin_key(record, exported_count(record)) && !export_items(record, out_))
       return cannot_export(record.key, "its items are malformed");
     return flush_if_full();
@@ -173,6 +189,15 @@ class RdbFileExport final : public RdbExport {
   }
 
   std::string warning() const override {
+    if (!first_timed_hash_) return stream_warning();
+    return fmt::format(
+        "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; Valkey cannot read "
+        "it{}{}",
+        *first_timed_hash_, unportable_streams_ > 0 ? ". Also, " : "", stream_warning());
+  }
+
+ private:
+  std::string stream_warning() const {
     if (unportable_streams_ == 0) return {};
     return fmt::format(
         "the stream \"{}\"{} has a field of exactly 16378, 2097146 or 268435450 bytes. Redis 7.0 reads it, "
@@ -183,7 +208,6 @@ class RdbFileExport final : public RdbExport {
         unportable_streams_ > 1 ? fmt::format(", like {} more,", unportable_streams_ - 1) : "");
   }
 
- private:
   Result<void> take_part(const Record& record) {
     const auto [place, is_new] = open_.try_emplace({record.database, std::string(record.key)});
     if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
@@ -193,7 +217,8 @@ class RdbFileExport final : public RdbExport {
     open_.erase(place);
     if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
       first_unportable_ = printable(record.key);
-    if (!begin_key(record, value.count)) return {};
+    if (!begin_key(record, value.count, value.earliest)) return {};
+    if (record.has_field_deadlines) return write_fields(value);
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
       out_.raw(value.body.bytes().substr(at, kExportPieceBytes));
       if (Result<void> flushed = flush_if_full(); !flushed) return flushed;
@@ -201,8 +226,22 @@ class RdbFileExport final : public RdbExport {
     return {};
   }
 
+  Result<void> write_fields(const ExportedValue& hash) {
+    for (std::size_t i = 0; i < hash.timed_items.size(); i += 2) {
+      const FieldItem field = decode_field_item(hash.timed_items[i]).value();
+      if (hash.earliest != kNoDeadline) {
+        out_.timed_field(field.name, hash.timed_items[i + 1], field.deadline);
+      } else {
+        out_.text(field.name);
+        out_.text(hash.timed_items[i + 1]);
+      }
+      if (Result<void> flushed = flush_if_full(); !flushed) return flushed;
+    }
+    return {};
+  }
+
   // Writes all that precedes the items. False for an empty collection, which is no key.
-  bool begin_key(const Record& record, std::uint64_t count) {
+  bool begin_key(const Record& record, std::uint64_t count, UnixMs earliest_field = kNoDeadline) {
     if (count == 0 && record.type != ValueType::kString) return false;
     if (std::exchange(database_, record.database) != record.database) {
       out_.opcode(rdb::Opcode::kDatabase);
@@ -215,6 +254,13 @@ class RdbFileExport final : public RdbExport {
     if (record.idle_s > 0) {
       out_.opcode(rdb::Opcode::kIdle);
       out_.length(record.idle_s);
+    }
+    if (earliest_field != kNoDeadline) {
+      if (!first_timed_hash_) first_timed_hash_ = printable(record.key);
+      out_.form(rdb::Form::kTimedHash);
+      out_.text(record.key);
+      out_.timed_hash(count, earliest_field);
+      return true;
     }
     out_.type(exported_type(record.type));
     out_.text(record.key);
@@ -235,6 +281,7 @@ class RdbFileExport final : public RdbExport {
   std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
   std::uint64_t unportable_streams_ = 0;
   std::string first_unportable_;
+  std::optional<std::string> first_timed_hash_;
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
-// RdbExport: writes records as an RDB file that Redis 7.0 and later, and every Valkey, load.
+// RdbExport: writes records as an RDB file that Redis 7.0 and later, and every Valkey, load. If fields
+// have deadlines, it needs Redis 7.4.
 #pragma once
 
 #include <functional>

@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_file.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
 #include "transfer/base/limits.h"
@@ -75,7 +76,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   bool item(const rdb::Item& item) override {
     if (!make_room()) return false;
-    collect(item.name);
+    record_.has_field_deadlines = item.may_expire;
+    item.may_expire ? collect(encode_field_item({item.name, item.deadline})) : collect(item.name);
     if (record_.type == ValueType::kHash) collect(item.value);
     if (record_.type == ValueType::kZset) collect(score_item(item.score).view());
     return true;
@@ -101,9 +103,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   }
 
   bool unfit(rdb::Unfit reason, std::string_view detail) override {
-    const Misfit misfit = reason == rdb::Unfit::kFieldDeadlines ? Misfit::kFieldDeadlines
-                          : reason == rdb::Unfit::kTooLarge     ? Misfit::kTooLarge
-                                                                : Misfit::kModule;
+    const Misfit misfit = reason == rdb::Unfit::kTooLarge ? Misfit::kTooLarge : Misfit::kModule;
     return passed(sink_.take_misfit(record_.database, record_.key, misfit, detail));
   }
 

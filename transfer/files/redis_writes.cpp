@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <optional>
 
+#include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 
@@ -153,12 +154,40 @@ WriteKind rewrite_hgetdel(const Rewriting& command) {
   return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
 }
 
+// Valkey allows later deadlines than Redis and Ringhold do. `unit` is EX, PX, EXAT or PXAT.
+std::optional<std::string> field_deadline_ms(std::string_view unit, std::string_view time, UnixMs now) {
+  const auto deadline =
+      absolute_ms(time, is_any_of(unit, {"ex", "exat"}), is_any_of(unit, {"ex", "px"}) ? now : 0);
+  return deadline && parse_int64(*deadline) > limits::kFieldDeadlineMax
+             ? std::to_string(limits::kFieldDeadlineMax)
+             : deadline;
+}
+
+template <bool IsSeconds, bool IsDate>
+WriteKind rewrite_hexpire(const Rewriting& command) {
+  const auto deadline =
+      field_deadline_ms(IsSeconds ? "ex" : "px", command.words[2], IsDate ? 0 : command.now);
+  if (!deadline) return WriteKind::kUnknown;
+  command.become("HPEXPIREAT", {});
+  command.out.push_back(*deadline);
+  command.add(command.words.subspan(3));
+  return WriteKind::kFieldDeadlines;
+}
+
 // Redis 8 takes the options before or behind the fields.
 WriteKind rewrite_hsetex(const Rewriting& command) {
   const Words words = command.words;
   Words pairs;
+  std::vector<std::string> expiry;
   for (std::size_t i = 2; i < words.size(); ++i) {
-    if (is_any_of(words[i], {"ex", "px", "exat", "pxat"})) return WriteKind::kFieldDeadlines;
+    if (is_any_of(words[i], {"ex", "px", "exat", "pxat"}) && i + 1 < words.size()) {
+      const auto deadline = field_deadline_ms(words[i], words[i + 1], command.now);
+      if (!deadline) return WriteKind::kUnknown;
+      expiry = {"PXAT", *deadline};
+      ++i;
+      continue;
+    }
+    if (equals_ignore_case(words[i], "keepttl")) expiry = {"KEEPTTL"};
     if (is_any_of(words[i], {"keepttl", "fnx", "fxx", "nx", "xx"})) continue;
     const auto count = i + 1 < words.size() ? parse_uint64(words[i + 1]) : std::nullopt;
     if (!equals_ignore_case(words[i], "fields") || !count || *count > (words.size() - i - 2) / 2)
@@ -166,7 +195,13 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
     pairs = words.subspan(i + 2, 2 * *count);
     i += 1 + pairs.size();
   }
-  return pairs.empty() ? WriteKind::kUnknown : command.become("HSET", pairs);
+  if (pairs.empty()) return WriteKind::kUnknown;
+  if (expiry.empty()) return command.become("HSET", pairs);
+  command.become("HSETEX", {});
+  command.out.insert(command.out.end(), expiry.begin(), expiry.end());
+  command.out.insert(command.out.end(), {"FIELDS", std::to_string(pairs.size() / 2)});
+  command.add(pairs);
+  return WriteKind::kFieldDeadlines;
 }
 
 // --- streams ---
@@ -266,11 +301,11 @@ constexpr RewriteRule kRewriteRules[] = {
     {"zinterstore", 4, check_aggregate},
     {"hgetdel", 5, rewrite_hgetdel},
     {"hsetex", 6, rewrite_hsetex},
-    {"hexpire", 6, always<WriteKind::kFieldDeadlines>},
-    {"hexpireat", 6, always<WriteKind::kFieldDeadlines>},
-    {"hpexpire", 6, always<WriteKind::kFieldDeadlines>},
-    {"hpexpireat", 6, always<WriteKind::kFieldDeadlines>},
-    {"hpersist", 5, always<WriteKind::kIgnored>},
+    {"hexpire", 6, rewrite_hexpire<true, false>},
+    {"hexpireat", 6, rewrite_hexpire<true, true>},
+    {"hpexpire", 6, rewrite_hexpire<false, false>},
+    {"hpexpireat", 6, rewrite_hexpire<false, true>},
+    {"hpersist", 5, always<WriteKind::kFieldDeadlines>},
     {"xadd", 5, rewrite_stream_options},
     {"xtrim", 4, rewrite_stream_options},
     {"xdelex", 5, rewrite_xdelex},

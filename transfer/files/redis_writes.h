@@ -21,7 +21,7 @@ enum class WriteKind : std::uint8_t {
   // RESTORE and scripts; for all others, find_command has a row that is no short form.
   kWrite,
   kIgnored,         // it changes nothing that Ringhold keeps
-  kFieldDeadlines,  // it gives deadlines to fields of the hash words[1]
+  kFieldDeadlines,  // it is a write, to the hash words[1], that needs kLevelOfFieldDeadlines
   // No single command of Ringhold has its effect: commands of modules, XACKDEL, XNACK, the options DELREF and
   // ACKED of streams, BITOP DIFF, DIFF1, ANDOR and ONE, AGGREGATE COUNT, and whatever is malformed.
   kUnknown,

@@ -109,7 +109,7 @@ Result<void> ScratchKeys::add(const Record& record) {
   Store& store = **selected;
   if (record.is_first) erase(store, record.key, now_);
   items_.assign(record.items.begin(), record.items.end());
-  const Result<void> added = add_items(store, record.type, record.key, items_, now_);
+  const Result<void> added = add_items(store, record.form(), record.key, items_, now_);
   items_.clear();
   if (!added)
     return Error{fmt::format("the key {} is damaged: {}", printable(record.key), added.error().message)};
@@ -135,8 +135,11 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
     set_misfit(**target, to.name, *cause);
     return true;
   }
-  Record record{
-      .database = to.database, .key = to.name, .type = entry->type(), .deadline = entry->deadline()};
+  Record record{.database = to.database,
+                .key = to.name,
+                .type = entry->type(),
+                .deadline = entry->deadline(),
+                .has_field_deadlines = entry->has_field_deadlines()};
   std::vector<std::string> items;
   Result<void> outcome;
   const auto send = [&](bool is_last) {

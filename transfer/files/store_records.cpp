@@ -20,12 +20,13 @@ class KeyYielder {
 
   void skip() { count_work(kKeyWork); }
 
-  void yield(const Entry& entry, Database database) {
+  void yield(const Entry& entry, Database database, UnixMs expiry_time) {
     record_ = {.database = source_database(database),
                .key = entry.key(),
                .type = entry.type(),
                .deadline = entry.has_deadline() ? std::max<UnixMs>(entry.deadline(), 1) : kNoDeadline,
-               .idle_s = entry.idle_ms(now_) / 1000};
+               .idle_s = entry.idle_ms(now_) / 1000,
+               .has_field_deadlines = entry.has_field_deadlines()};
     const VisitItem visit = [this](std::string_view item) { add(item); };
     if (entry.is_large_string()) {
       std::size_t held = 0;
@@ -33,7 +34,7 @@ class KeyYielder {
       while (outcome_.ok() && reader.read(limits::kRecordBytes, visit)) {
       }
     } else {
-      visit_items(entry, visit);
+      visit_items(entry, visit, expiry_time);
     }
     send(/*is_last=*/true);
     count_work(kKeyWork);
@@ -111,7 +112,8 @@ Result<void> yield_keys(const Store& store, const SlotSet& units, UnixMs now, Re
     const Database database = database_of(slot);
     const auto visit = [&](const Entry& entry) {
       if (!yielder.outcome().ok()) return;
-      store.is_due(entry, database, now) ? yielder.skip() : yielder.yield(entry, database);
+      store.is_due(entry, database, now) ? yielder.skip()
+                                         : yielder.yield(entry, database, store.expiry_time(database, now));
       yielder.count_key();
     };
     store.scan(ScanPosition::start_of(slot), std::numeric_limits<std::size_t>::max(), visit, slot.value + 1U);

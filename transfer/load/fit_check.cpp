@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "common/base/text.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/load/load_step.h"
@@ -96,9 +97,12 @@ bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const Shard
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
     return (open_[{record.database, std::string(record.key)}] += bytes) > shard.value_bytes_max;
   }
-  return bytes > shard.value_bytes_max && record.type != ValueType::kStream &&
-         std::any_of(record.items.begin(), record.items.end(),
-                     [&shard](std::string_view item) { return item.size() > shard.value_bytes_max; });
+  if (bytes <= shard.value_bytes_max || record.type == ValueType::kStream) return false;
+  for (std::size_t i = 0; i < record.items.size(); ++i) {
+    const std::size_t extra = record.has_field_deadlines && i % 2 == 0 ? FieldItem::kDeadlineBytes : 0;
+    if (record.items[i].size() > shard.value_bytes_max + extra) return true;
+  }
+  return false;
 }
 
 Result<void> FitCheck::take(const Record& record) {
@@ -120,6 +124,11 @@ Result<void> FitCheck::take(const Record& record) {
   }
   const std::size_t shard = target_.layout.owner(record.key, *database);
   const ShardInfo& info = target_.shards[shard].info;
+  if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
+    if (record.is_first)
+      add_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+    return {};
+  }
   // A part has its key twice: also in the temporary name.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
   const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
@@ -135,9 +144,10 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
-    // A stream's entries share the names of their fields.
+    // A stream's entries share the names of their fields, and a hash's fields may have expired.
+    const bool is_kept_as_is = record.type != ValueType::kStream && !record.has_field_deadlines;
     contents_.least_bytes[shard] +=
-        (record.is_first ? record.key.size() : 0) + (record.type != ValueType::kStream ? text_bytes : 0);
+        (record.is_first ? record.key.size() : 0) + (is_kept_as_is ? text_bytes : 0);
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
         record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes
@@ -157,7 +167,7 @@ Result<void> FitCheck::build(const Record& record) {
   const HashedKey key = scratch_->hash(record.key);
   if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_, key);
   items_.assign(record.items.begin(), record.items.end());
-  if (const Result<void> added = add_items(*scratch_, record.type, record.key, items_, 0); !added) {
+  if (const Result<void> added = add_items(*scratch_, record.form(), record.key, items_, 0); !added) {
     return Error{fmt::format("{} at key '{}' of database {}: {}", kDamagedRecord, printable(record.key),
                              source_database_name(record.database), added.error().message)};
   }

@@ -8,6 +8,7 @@
 
 #include "common/base/checksum.h"
 #include "common/base/text.h"
+#include "dataserver/backup/field_items.h"
 
 namespace ringhold::transfer {
 
@@ -94,10 +95,23 @@ Result<void> KeySender::take(const Record& record) {
   if (!database || !run_.target().layout.has_owner(*database)) return {};
   if (!left_out_.empty() && left_out_.contains({record.database, std::string(record.key)})) return {};
   const BackupKey about{record.type, later_by(record.deadline, options_.deadlines_later_by), record.idle_s,
-                        *database};
+                        *database, record.has_field_deadlines};
+  if (record.has_field_deadlines) return take_timed_hash(record, about);
   const bool is_small = record.items.size() == 1 && record.items.front().size() <= limits::kRecordBytes;
   return record.type == ValueType::kString && !is_small ? take_string(record, about)
                                                         : take_piece(record, about);
+}
+
+Result<void> KeySender::take_timed_hash(const Record& record, const BackupKey& about) {
+  // FitCheck has named it as a misfit.
+  if (!run_.target().knows_field_deadlines(record.key, about.database)) return {};
+  if (options_.deadlines_later_by == 0) return take_piece(record, about);
+  std::vector<std::string> items(record.items.begin(), record.items.end());
+  shift_field_deadlines(items, options_.deadlines_later_by);
+  const std::vector<std::string_view> views(items.begin(), items.end());
+  Record shifted = record;
+  shifted.items = views;
+  return take_piece(shifted, about);
 }
 
 Result<void> KeySender::take_string(const Record& record, const BackupKey& about) {

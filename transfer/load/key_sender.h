@@ -50,6 +50,7 @@ class KeySender final : public RecordSink {
   };
 
   Result<void> take_string(const Record& record, const BackupKey& about);
+  Result<void> take_timed_hash(const Record& record, const BackupKey& about);
   Result<void> count_piece(const Record& piece);
   Result<void> take_piece(const Record& piece, const BackupKey& about);
 

@@ -20,6 +20,10 @@ struct Target {
   const LoadJob* open_job() const;
   // Those of `databases` that have keys on some shard.
   DatabaseSet filled(DatabaseSet databases) const;
+  // Whether the key's shard does.
+  bool knows_field_deadlines(std::string_view key, Database database) const {
+    return shards[layout.owner(key, database)].info.level >= kLevelOfFieldDeadlines;
+  }
 
   Layout layout;
   std::vector<TargetShard> shards;  // as in the layout

@@ -147,9 +147,8 @@ class SpooledRedisSource final : public Source {
 
 // Ringhold lacks these, but they reach a replica in a form that is followed (redis_writes.h).
 bool is_followed_in_another_form(std::string_view name) {
-  constexpr std::string_view kNames[] = {"delex",   "delifeq",        "hgetdel",    "hpersist",
-                                         "migrate", "msetex",         "pfdebug",    "xcfgset",
-                                         "xdelex",  "restore-asking", "xidmprecord"};
+  constexpr std::string_view kNames[] = {"delex",   "delifeq", "migrate",        "msetex",     "pfdebug",
+                                         "xcfgset", "xdelex",  "restore-asking", "xidmprecord"};
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }
 

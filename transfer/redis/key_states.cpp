@@ -14,11 +14,12 @@ namespace {
 // The parts of a key follow each other here.
 class DigestSink final : public RecordSink {
  public:
-  DigestSink(const Target& target, Database database) : target_(target), database_(database) {}
+  DigestSink(const Target& target, Database database, UnixMs now)
+      : target_(target), database_(database), now_(now) {}
 
   Result<void> take(const Record& record) override {
     if (record.is_first) {
-      digest_ = ValueDigest(record.type);
+      digest_ = ValueDigest(record.form(), now_);
       text_.clear();
       largest_ = 0;
     }
@@ -26,7 +27,9 @@ class DigestSink final : public RecordSink {
       record.type == ValueType::kString ? void(text_ += item) : digest_.add(item);
       largest_ = std::max({largest_, item.size(), text_.size()});
     }
-    if (!record.is_last) return {};
+    if (!record.is_last || digest_.has_expired()) return {};
+    if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, database_))
+      return take_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
     if (record.type == ValueType::kString) digest_.add(text_);
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;
@@ -46,7 +49,8 @@ class DigestSink final : public RecordSink {
  private:
   const Target& target_;
   Database database_;
-  ValueDigest digest_{ValueType::kString};
+  UnixMs now_;
+  ValueDigest digest_{ItemForm()};
   std::string text_;  // of a string
   std::size_t largest_ = 0;
 };
@@ -123,7 +127,7 @@ Result<std::vector<StatePair>> KeyStates::read(SourceDatabase from, Database to,
 
 Result<void> KeyStates::read_source(SourceDatabase from, Database to, const Keys& keys,
                                     std::vector<StatePair>& states) {
-  DigestSink sink(target_, to);
+  DigestSink sink(target_, to, cluster_.tasks().wall_ms());
   const std::vector<Keys> groups = by_master(keys);
   for (std::size_t master = 0; master < readers_.size(); ++master) {
     if (Result<void> read = readers_[master].read(from, groups[master], sink); !read) return read;

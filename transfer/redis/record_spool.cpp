@@ -22,7 +22,7 @@ Result<void> replay_frame(WireReader in, std::vector<std::string_view>& items, R
     const auto reason = static_cast<Misfit>(in.u8());
     return sink.take_misfit(record.database, record.key, reason, in.bytes());
   }
-  record.type = static_cast<ValueType>(in.u8());
+  record.set_form(ItemForm::of_byte(in.u8()));
   record.deadline = static_cast<UnixMs>(in.u64());
   record.is_first = in.u8() != 0;
   record.is_last = in.u8() != 0;
@@ -40,7 +40,7 @@ Result<void> RecordSpool::take(const Record& record) {
   out.u8(static_cast<std::uint8_t>(SpooledKind::kRecord));
   out.varint(record.database);
   out.bytes(record.key);
-  out.u8(static_cast<std::uint8_t>(record.type));
+  out.u8(record.form().byte());
   out.u64(static_cast<std::uint64_t>(record.deadline));
   out.u8(record.is_first ? 1 : 0);
   out.u8(record.is_last ? 1 : 0);

@@ -24,7 +24,7 @@ std::string read_delete_statistics(RedisNode& node) {
   if (!reply) return {};
   const RedisInfo info(reply->text);
   std::string figures;
-  for (const std::string_view name : {"del", "unlink", "getdel", "delex", "delifeq"})
+  for (const std::string_view name : {"del", "unlink", "getdel", "delex", "delifeq", "hdel", "hgetdel"})
     figures.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
   return figures;
 }

@@ -83,8 +83,8 @@ class RedisSource {
   const std::optional<Error>& resharding() const { return resharding_; }
   // Behind all writes that each master has acknowledged. Of a replica, its master is asked.
   Result<std::vector<StreamMark>> ends_of_streams();
-  // The masters' statistics of the commands that delete keys, as ends_of_streams() has last read them. In the
-  // stream, these commands look like an expiry or an eviction.
+  // The masters' statistics of the commands that delete keys or fields, as ends_of_streams() has last read
+  // them. In the stream, these commands look like an expiry or an eviction.
   const std::map<std::size_t, std::string>& delete_statistics() const { return delete_statistics_; }
 
  private:

@@ -20,7 +20,7 @@ namespace {
 // The value of RESTORE, whole.
 struct RestoredValue final : RecordSink {
   Result<void> take(const Record& record) override {
-    type = record.type;
+    form = record.form();
     items.insert(items.end(), record.items.begin(), record.items.end());
     return {};
   }
@@ -32,7 +32,7 @@ struct RestoredValue final : RecordSink {
     return {};
   }
 
-  ValueType type = ValueType::kString;
+  ItemForm form;
   std::vector<std::string> items;
   std::optional<Misfit> misfit;
   std::string detail;
@@ -118,7 +118,9 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
     case WriteKind::kIgnored:
       return {};
     case WriteKind::kFieldDeadlines:
-      return leave_out(words[1], Misfit::kFieldDeadlines, "its fields have deadlines");
+      if (is_taken_ && target_ && !options_.target->knows_field_deadlines(words[1], *target_))
+        return leave_out(words[1], Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+      break;
     case WriteKind::kUnknown:
       return take_unknown(words);
     case WriteKind::kWrite:
@@ -208,9 +210,14 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   if (const Result<void> read = read_dump(words[3], {.database = database_, .key = key}, value); !read)
     return cannot_follow(words, "has a value that cannot be read: " + read.error().message);
   if (value.misfit) return leave_out(key, *value.misfit, value.detail);
+  if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
+    return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
   has_written_ = true;
   if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
-  batch_.add_key(owner(key), {value.type, ttl == 0 ? kNoDeadline : base + ttl, 0, *target_}, key);
+  batch_.add_key(
+      owner(key),
+      {value.form.type, ttl == 0 ? kNoDeadline : base + ttl, 0, *target_, value.form.has_field_deadlines},
+      key);
   batch_.add_words(std::vector<std::string_view>(value.items.begin(), value.items.end()));
   return {};
 }
@@ -225,7 +232,7 @@ Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
   }
   if (wanted == 0) return {};
   if (wanted < keys_.size() && row.routing != Routing::kSplit) return take_partly_wanted(row, words);
-  has_written_ = has_written_ || !only_deletes(row);
+  has_written_ = has_written_ || !(only_deletes(row) || row.id == CommandId::kHdel);
   if (row.routing == Routing::kSplit && keys_.size() > 1) return take_split(row, words);
   if (Result<void> together = check_one_slot(row, words); !together) return together;
   return add(words, words[keys_.front()]);

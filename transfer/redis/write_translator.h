@@ -33,7 +33,7 @@ class WriteTranslator {
   // While a transaction is open, the batch is not whole.
   bool is_in_transaction() const { return is_in_transaction_; }
   WriteBatch& batch() { return batch_; }
-  // Whether the batch does more than delete keys, as expiry and eviction do.
+  // Whether the batch does more than delete keys or fields, as expiry and eviction do.
   bool has_written() const { return has_written_; }
   void begin_batch();
 

@@ -6,8 +6,10 @@
 #include <map>
 #include <string>
 
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/backup/value_items.h"
+#include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/streams.h"
 #include "tests/unit/backup/memory_disk.h"
 
@@ -108,10 +110,26 @@ TEST_CASE("golden backups: version 5 has streams with their groups") {
   CHECK(empty.value().group("group")->last == StreamId{5, 0});
 }
 
+TEST_CASE("golden backups: version 6 has deadlines of fields") {
+  MemoryDisk disk;
+  disk.files["dump.rh"] = bytes_of(GOLDEN_BACKUPS "/version-6.rh");
+  Store store({});
+  REQUIRE(restore_backup(disk, "dump.rh", store, 1800000000000, {}).ok());
+  CHECK(store.timed_hashes() == 2);
+  for (const char* key : {"small", "large"}) {
+    const FieldDeadlines fields(*store.peek(store.hash(key)));
+    CHECK(fields.of("0") == kNoDeadline);
+    CHECK(fields.of("1") == 4102444800000);
+  }
+  for (const std::string& field :
+       {std::string("short"), encode_field_item({"f", 0}), encode_field_item({"f", INT64_MAX})})
+    CHECK_FALSE(add_items(store, {ValueType::kHash, true}, "bad", {field, "value"}, 0).ok());
+}
+
 TEST_CASE("restore: streams whose items do not fit together are refused") {
   const auto restored = [](const std::vector<std::string>& items) {
     Store store({});
-    return add_items(store, ValueType::kStream, "stream", items, 1).ok();
+    return add_items(store, {ValueType::kStream}, "stream", items, 1).ok();
   };
   const std::string head = std::string("h\x05\x00\x00\x00\x01", 6);
   const std::string entry = std::string(

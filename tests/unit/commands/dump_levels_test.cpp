@@ -65,6 +65,15 @@ TEST_CASE("RESTORE: newer versions, further forms and streams wait for their lev
   }
 }
 
+TEST_CASE("RESTORE: deadlines of fields wait for their level") {
+  const std::string body = hex("16 01 0161 0162 00409452a3030000");
+  CHECK(ShardAtLevel(kLevelOfFieldDeadlines - 1).restore(body, 80) ==
+        "-ERR the value cannot be restored: fields of the hash have deadlines");
+  ShardAtLevel shard(kLevelOfFieldDeadlines);
+  CHECK(shard.restore(body, 80) == "+OK");
+  CHECK(shard.reply_to({"HPEXPIRETIME", "k", "FIELDS", "1", "a"}) == "*1\r\n:4000000000000");
+}
+
 TEST_CASE("DUMP of a stream and FUNCTION RESTORE of a newer version wait for their level") {
   const std::string libraries = payload_of(hex("f5") + rdb_string("#!lua name=a\n"), 14);
   ShardAtLevel shard(kLevelOfAllDumps - 1);

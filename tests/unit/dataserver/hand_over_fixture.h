@@ -173,7 +173,7 @@ struct Hand {
     std::vector<std::string> items = {item};
     if (has_pairs) items.emplace_back(score_item(static_cast<double>(random() % 9)).view());
     // Some make no sense, as the same member twice.
-    static_cast<void>(add_items(source, type, name, items, kNow));
+    static_cast<void>(add_items(source, {type}, name, items, kNow));
   }
 };
 

@@ -42,12 +42,44 @@ TEST_CASE("moved values: commands answer as before the move, whatever form the v
   }
 }
 
+TEST_CASE("moved values: fields keep their times to live, also those that change on the way") {
+  constexpr UnixMs kLater = 700;
+  Hand hand;
+  hand.choose({1});
+  hand.source.select({1});
+  run(hand.source, "HSETEX small PX 500 FIELDS 2 f0 1 f2 1");
+  run(hand.source, "HSET large" + numbered(" f", 0, 100000));
+  SUBCASE("the first deadline comes during the move") {}
+  SUBCASE("before it") {
+    run(hand.source, "HPEXPIRE large 900 FIELDS 400" + numbered(" f", 0, 400));
+  }
+  REQUIRE(hand.open(kNow, kNow + kLater));
+  SlotCopy copy(hand.source, hand.slots);
+  copy.set_target_level(kOwnLevel);
+  for (int i = 0; i < 400; i += 20) {
+    REQUIRE(hand.copy_some(copy));
+    run(hand.source, "HPEXPIRE large 300 FIELDS 8" + numbered(" f", i, i + 8));
+    run(hand.source, fmt::format("HSET large f{} new", i));
+    run(hand.source, fmt::format("HSETEX large KEEPTTL FIELDS 1 f{} new", i + 2));
+    run(hand.source, fmt::format("HPERSIST large FIELDS 1 f{}", i + 10));
+    run(hand.source, fmt::format("HPEXPIRE large 1 FIELDS 1 f{}", i + 12));
+    hand.source.expire_slice(kNow + 1, SIZE_MAX);
+  }
+  CHECK(hand.finish(copy) < 900'000);  // it is not sent again
+  hand.target.select({1});
+  for (const char* command : {"HPTTL small FIELDS 400", "HPTTL large FIELDS 400", "HMGET large"}) {
+    const std::string line = command + numbered(" f", 0, 400);
+    CHECK(run(hand.target, line, 1, kNow + kLater) == run(hand.source, line));
+  }
+  CHECK(hand.target.expire_slice(kNow + kLater + 500, SIZE_MAX).expired == 1);
+}
+
 TEST_CASE("moved values: a set that has a member twice arrives with it once") {
   Hand hand;
   hand.choose({1});
   hand.source.set_level(kLevelOfOneOrder - 1);
   hand.source.select({1});
-  REQUIRE(add_items(hand.source, ValueType::kSet, "set", {"a", "b", "a"}, kNow).ok());
+  REQUIRE(add_items(hand.source, {ValueType::kSet}, "set", {"a", "b", "a"}, kNow).ok());
   REQUIRE(run(hand.source, "SCARD set") == ":3\r\n");
   SUBCASE("at this level") {
     hand.move_all();

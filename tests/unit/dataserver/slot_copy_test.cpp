@@ -21,7 +21,7 @@ TEST_CASE("slot copy: what arrives is what there is, however it changes meanwhil
     std::vector<std::string> members;
     members.reserve(members.size() + 60'000);
     for (int i = 0; i < 60'000; ++i) members.push_back(fmt::format("member {:06}", i));
-    REQUIRE(add_items(hand.source, ValueType::kSet, "large", members, kNow).ok());
+    REQUIRE(add_items(hand.source, {ValueType::kSet}, "large", members, kNow).ok());
     hand.slots.set(hand.source.hash("large").slot.value,
                    hand.topology->owner(hand.source.hash("large").slot).id == hand.from().id);
     REQUIRE(hand.open());
@@ -59,7 +59,8 @@ TEST_CASE("slot copy: it knows how many pieces it takes to catch up with the wri
   const auto write = [&](int keys) {
     const std::vector<std::string> value = {std::string(100, 'v')};
     for (int i = 0; i < keys; ++i)
-      REQUIRE(add_items(hand.source, ValueType::kString, fmt::format("{:08}", ++written), value, kNow).ok());
+      REQUIRE(
+          add_items(hand.source, {ValueType::kString}, fmt::format("{:08}", ++written), value, kNow).ok());
   };
   write(10'000);
   copy.next(kNow);
@@ -79,7 +80,7 @@ TEST_CASE("slot copy: it knows how many pieces it takes to catch up with the wri
 TEST_CASE("slot copy: without writes, nothing is left when every key has been sent once") {
   Store source({.seed = 1});
   const auto add = [&source](ValueType type, const std::string& key, const std::vector<std::string>& items) {
-    REQUIRE(add_items(source, type, key, items, kNow).ok());
+    REQUIRE(add_items(source, {type}, key, items, kNow).ok());
   };
   SUBCASE("a slot of many pieces") {
     for (int i = 0; i < 200; ++i)

@@ -34,6 +34,7 @@ struct Listing final : rdb::FileVisitor {
     return add(fmt::format("{}{}", piece, is_last ? "." : ""));
   }
   bool item(const rdb::Item& item) override {
+    if (item.deadline >= 0) return add(fmt::format(" {}={} until {}", item.name, item.value, item.deadline));
     if (type == rdb::Type::kZset) return add(fmt::format(" {}@{}", item.name, item.score));
     return add(fmt::format(" {}{}{}", item.name, type == rdb::Type::kHash ? "=" : "", item.value));
   }
@@ -124,8 +125,8 @@ skipped the metadata that modules attach to keys
 20 quick2: a b
 20 set-lp: a b
 20 h22: a=b
-20 h23: (fields of the hash have deadlines)
-20 h24: (fields of the hash have deadlines)
+20 h23: a=b until 9
+20 h24: a=b c=d until 70368744177663
 20 h25: a=b
 20 array: (it is an array, a type that Ringhold does not have)
 20 s15: 7-0 0-0 2 5-1:a=x 7-0:b=z g:7-0/2 5-1>c@12,10,1 7-0>c@12,11,2
@@ -143,7 +144,7 @@ TEST_CASE("rdb file: the header's dialect decides what a type byte means, and th
   const std::string never = rdb_key(22, "h", hex("01 0161 0162 ffffffffffffffff"));
   CHECK(listing_of(rdb_file(never, "VALKEY080")).text == "0 h: a=b\n");
   CHECK(listing_of(rdb_file(rdb_key(22, "h", hex("01 0161 0162 0100000000000000")), "VALKEY099")).text ==
-        "0 h: (fields of the hash have deadlines)\n");
+        "0 h: a=b until 1\n");
   CHECK(error_of(rdb_file(never, "REDIS0080")) != "no error");
   CHECK(error_of(rdb_file(hex("17"), "VALKEY080")) ==
         "at byte 10: the type 23 is unknown: the data is damaged, or from a newer Valkey (RDB version 80)");
@@ -264,9 +265,6 @@ TEST_CASE("rdb file: what has to be held is held up to a limit, and the next key
   const ShrunkLimit stream_bytes(rdb::kStreamBytesMax, 50);
   CHECK(listing_of(rdb_file(rdb_key(15, "s", stream_nodes() + hex("02 07 00 00")) + next)).text ==
         "0 s: (the stream has more than 50 bytes)\n0 next:v.\n");
-  const ShrunkLimit hash_bytes(rdb::kTimedHashBytesMax, 10);
-  CHECK(listing_of(rdb_file(rdb_key(22, "h", hex("01 00 0161 0162")) + next)).text ==
-        "0 h: (fields of the hash have deadlines)\n0 next:v.\n");
 }
 
 }  // namespace

@@ -25,6 +25,8 @@ void fill_all_types(TwoReplicas& shard, int items) {
                    {"XGROUP", "CREATE", "x", "g", "0"},
                    {"XREADGROUP", "GROUP", "g", "c", "COUNT", "2", "STREAMS", "x", ">"},
                    {"PEXPIRE", "h", "90000"},
+                   {"HPEXPIRE", "h", "100", "FIELDS", "1", "item number 2"},
+                   {"HPEXPIRE", "h", "80000", "FIELDS", "1", "item number 1"},
                    {"SET", "soon", "v", "PX", "100"}});
 }
 
@@ -48,6 +50,7 @@ TEST_CASE("undo: keys, kept replies, watches and the log's time are as if the ba
        {"XACK", "x", "g", "1"},
        {"XREADGROUP", "GROUP", "g", "d", "STREAMS", "x", ">"},
        {"XTRIM", "x", "MAXLEN", "1"},
+       {"HEXPIRE", "h", "9", "FIELDS", "1", "item number 3"},
        {"PERSIST", "h"}},
       {{"DEL", "l", "h", "s", "z", "x", "t"}, {"SET", "l", "other type"}},
       {{"RENAME", "l", "new"},

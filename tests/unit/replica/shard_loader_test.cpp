@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/backup/field_items.h"
 #include "dataserver/load/load_step.h"
 #include "dataserver/replica/shard_state.h"
 
@@ -155,6 +156,33 @@ TEST_CASE_FIXTURE(LoadedShard,
   CHECK(call({"DBSIZE"}) == ":2");
   CHECK(state.loader().job()->counts.kept == 1);
   CHECK(state.loader().job()->counts.expired == 1);
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: fields may expire between the parts of their hash") {
+  start();
+  const BackupKey hash{.type = ValueType::kHash, .database = kLoaded, .has_field_deadlines = true};
+  const std::string names[] = {encode_field_item({"a", now + 5}), encode_field_item({"b", now + 500}),
+                               encode_field_item({"c", 1})};
+  const std::string_view items[] = {names[0], "1", names[1], "2", names[2], "3"};
+  writer.add_part(hash, "h", {"{h}part", 0, false}, Items(items).first(2));
+  writer.add_part(hash, "gone", {"{gone}part", 0, false}, Items(items).first(2));
+  writer.add_key(hash, "over", Items(items).last(2));
+  SUBCASE("a log of an earlier level takes none") {
+    state.set_level(kLevelOfFieldDeadlines - 1);
+    CHECK(step(1) != "+OK");
+    CHECK(store.size() == 0);
+  }
+  SUBCASE("the others arrive") {
+    REQUIRE(step(1) == "+OK");
+    store.expire_slice(now += 100, SIZE_MAX);
+    writer.add_part(hash, "h", {"{h}part", 2, true}, Items(items).last(4));
+    writer.add_part(hash, "gone", {"{gone}part", 2, true}, Items(items).last(2));
+    finish(2);
+    CHECK(call({"HLEN", "h"}) == ":1");
+    CHECK(call({"HPTTL", "h", "FIELDS", "1", "b"}) == "*1\r\n:400");
+    CHECK(store.size() == 1);
+    CHECK(state.loader().job()->counts.expired == 2);
+  }
 }
 
 TEST_CASE_FIXTURE(LoadedShard, "load: while an import follows, only its source expires keys") {

@@ -42,8 +42,7 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: an error reply is counted, and an unkno
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: a key that does not fit is followed until it is gone") {
-  CHECK(replay("HSET h f 1; HPEXPIREAT h 9 FIELDS 1 f; HSET h g 1; RENAME h i; COPY i j DB 1") ==
-        "0:i=<field-deadlines> 1:j=<field-deadlines>");
+  CHECK(replay("JSON.SET h $ 1; HSET h g 1; RENAME h i; COPY i j DB 1") == "0:i=<module> 1:j=<module>");
   CHECK(seen.warnings.empty());
   CHECK(replay("JSON.MSET a $ 1 b $ 1 c $ 1 d $ 1; SET a 1; DEL b; JSON.DEL c $; XADD d 5-0 f v") ==
         "0:a=1 0:d=<module>");

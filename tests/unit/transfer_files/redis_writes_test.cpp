@@ -13,11 +13,9 @@ std::string rewritten(std::string_view line) {
   REQUIRE(split_arguments(line, storage, words));
   std::vector<std::string> out = {"stale"};
   const WriteKind kind = rewrite_redis_write(words, 1000, out);
-  if (kind != WriteKind::kWrite)
-    return kind == WriteKind::kIgnored   ? "ignored"
-           : kind == WriteKind::kUnknown ? "unknown"
-                                         : "field deadlines";
-  std::string text;
+  if (kind == WriteKind::kIgnored) return "ignored";
+  if (kind == WriteKind::kUnknown) return "unknown";
+  std::string text = kind == WriteKind::kFieldDeadlines ? "fields:" : "";
   for (const std::string& word : out) text += (text.empty() ? "" : " ") + word;
   return out.empty() ? "same" : text;
 }
@@ -36,7 +34,12 @@ TEST_CASE("Redis's writes: newer forms become those of Ringhold") {
   CHECK(rewritten("SET k v IFNE ex KEEPTTL") == "SET k v KEEPTTL");
   CHECK(rewritten("MSETNX a 1 b 2") == "MSET a 1 b 2");
   CHECK(rewritten("DELEX k") == "DEL k");
-  CHECK(rewritten("HSETEX h KEEPTTL FIELDS 1 ex 2.5") == "HSET h ex 2.5");
+  CHECK(rewritten("HSETEX h KEEPTTL FIELDS 1 ex 2.5") == "fields: HSETEX h KEEPTTL FIELDS 1 ex 2.5");
+  CHECK(rewritten("HSETEX h FNX FIELDS 1 ex 2.5") == "HSET h ex 2.5");
+  CHECK(rewritten("HSETEX h FXX FIELDS 1 f v EX 5") == "fields: HSETEX h PXAT 6000 FIELDS 1 f v");
+  CHECK(rewritten("HEXPIRE h 5 GT FIELDS 1 f") == "fields: HPEXPIREAT h 6000 GT FIELDS 1 f");
+  CHECK(rewritten("HPEXPIREAT h 99999999999999 FIELDS 1 f") ==
+        "fields: HPEXPIREAT h 70368744177663 FIELDS 1 f");
   CHECK(rewritten("HGETDEL h FIELDS 2 a b") == "HDEL h a b");
   CHECK(rewritten("RESTORE-ASKING k 0 payload REPLACE") == "RESTORE k 0 payload REPLACE");
   CHECK(rewritten("XADD s KEEPREF MAXLEN = 2 LIMIT 5 IDMP p i 1-0 acked 1") ==
@@ -55,14 +58,11 @@ TEST_CASE("Redis's writes: a duplicate that XADD has turned down is not added") 
 TEST_CASE("Redis's writes: the others stay, are ignored, or are named as not fitting") {
   for (const char* line :
        {"SET k v PXAT 5", "LPUSH l a", "XADD s MAXLEN ~ 5 LIMIT 1 1-0 a 1", "SELECT 99", "MULTI", "EXEC",
-        "SWAPDB 0 1", "MOVE k 1", "FLUSHALL ASYNC", "EVAL x 0", "FUNCTION FLUSH"})
+        "SWAPDB 0 1", "MOVE k 1", "FLUSHALL ASYNC", "EVAL x 0", "FUNCTION FLUSH", "HPERSIST h FIELDS 1 f"})
     CHECK_MESSAGE(rewritten(line) == "same", line);
-  for (const char* line : {"PING", "REPLCONF GETACK *", "PUBLISH a b", "SPUBLISH a b", "SCRIPT LOAD x",
-                           "GET k", "HPERSIST h FIELDS 1 f"})
-    CHECK_MESSAGE(rewritten(line) == "ignored", line);
   for (const char* line :
-       {"HPEXPIREAT h 5 FIELDS 1 f", "HSETEX h FXX PXAT 5 FIELDS 1 f v", "HSETEX h FIELDS 1 f v EX 5"})
-    CHECK_MESSAGE(rewritten(line) == "field deadlines", line);
+       {"PING", "REPLCONF GETACK *", "PUBLISH a b", "SPUBLISH a b", "SCRIPT LOAD x", "GET k"})
+    CHECK_MESSAGE(rewritten(line) == "ignored", line);
   for (const char* line :
        {"JSON.SET k $ 1", "XACKDEL s g IDS 1 1-0", "XTRIM s MAXLEN 1 ACKED", "BITOP DIFF d a b",
         "XDELEX s DELREF IDS 1 1-0", "ZUNIONSTORE d 1 a AGGREGATE COUNT", "SHUTDOWN", "LPUSH l",

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/formats/dump_payload.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/store/stream_value.h"
 #include "tests/unit/formats/rdb_samples.h"
@@ -36,9 +37,14 @@ struct Collected final : RecordSink {
   Result<void> take(const Record& record) override {
     if (++parts == failing_part) return Error{"the sink is full"};
     REQUIRE(record.is_first == std::exchange(is_complete, record.is_last));
-    const Items items(record.items.begin(), record.items.end());
+    Items items(record.items.begin(), record.items.end());
     REQUIRE(!items.empty());
-    REQUIRE(add_items(store, record.type, record.key, items, 0, Repeats::kRefuse).ok());
+    REQUIRE(add_items(store, record.form(), record.key, items, 0, Repeats::kRefuse).ok());
+    // A field without a deadline is the same in both forms of a hash.
+    for (std::size_t i = 0; record.has_field_deadlines && i < items.size(); i += 2) {
+      const FieldItem field = decode_field_item(record.items[i]).value();
+      if (field.deadline == kNoDeadline) items[i] = field.name;
+    }
     WholeValue& value = values[std::string(record.key)];
     if (record.is_first) value = {record.database, record.type, record.deadline, record.idle_s};
     if (record.type == ValueType::kString && !record.is_first) {
@@ -105,13 +111,13 @@ TEST_CASE("rdb records: keys, misfits, libraries and warnings of a file") {
   CHECK(all.values["string"] == WholeValue{0, ValueType::kString, 1000, 5, {"text"}});
   CHECK(all.values["zset-zl"] ==
         WholeValue{20, ValueType::kZset, kNoDeadline, 0, {"a", std::string(score_item(7).view())}});
+  CHECK(all.values["h23"].items == Items{encode_field_item({"a", 9}), "b"});
   CHECK(all.values["h25"].items == Items{"a", "b"});
   CHECK(all.values["s27"].items.size() == 8);
   CHECK(all.misfits == std::map<std::string, Misfit>{{"array", Misfit::kModule},
-                                                     {"h23", Misfit::kFieldDeadlines},
-                                                     {"h24", Misfit::kFieldDeadlines},
+
                                                      {"module", Misfit::kModule}});
-  for (const char* absent : {"empty", "h23", "h24", "module"}) CHECK(!all.values.contains(absent));
+  for (const char* absent : {"empty", "module"}) CHECK(!all.values.contains(absent));
   CHECK(all.libraries.size() == 2);
   CHECK(all.warnings.size() == 5);  // two of modules, and three of streams, each of them once
 }

@@ -106,6 +106,14 @@ TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {
   CHECK(stops("SORT a BY w* STORE a2", "leaves out"));
 }
 
+TEST_CASE_FIXTURE(TranslatorFixture,
+                  "deadlines of fields reach a shard that knows them, and their expiry is no write") {
+  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfFieldDeadlines;
+  CHECK(translate("HPEXPIREAT h 5 FIELDS 1 f") == "0: HPEXPIREAT h 5 FIELDS 1 f");
+  CHECK(translate("HDEL h f") == "0: HDEL h f");
+  CHECK(!has_written);
+}
+
 TEST_CASE_FIXTURE(TranslatorFixture, "a key that ceases to fit is left out until it is deleted") {
   REQUIRE(selection.add_skipped("field-deadlines").ok());
   CHECK(translate("HPEXPIREAT h 5 FIELDS 1 f; HSET h g 1; DEL h; HSET h g 2") ==

@@ -1,0 +1,176 @@
+// The commands that set and tell the deadlines of a hash's fields, and HGETDEL.
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <unordered_set>
+#include <utility>
+
+#include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_events.h"
+#include "dataserver/commands/field_arguments.h"
+#include "dataserver/commands/handler_tables.h"
+#include "dataserver/store/hash_editor.h"
+
+namespace ringhold::handlers {
+
+namespace {
+
+using hashes::HashEditor;
+
+constexpr std::int64_t kNoSuchField = -2;
+constexpr std::int64_t kFieldLasts = -1;
+
+// Gives fields of one hash the same deadline, and sends one event for all. A deadline that is over deletes
+// them.
+class DeadlineChange {
+ public:
+  DeadlineChange(CommandContext& context, HashEditor& hash, UnixMs deadline)
+      : context_(context), hash_(hash), deadline_(deadline) {}
+
+  bool deletes() const {
+    return deadline_ != kNoDeadline &&
+           context_.store.is_over(deadline_, context_.store.database(), context_.now);
+  }
+
+  // Returns what HEXPIRE or HPERSIST answers for the field.
+  std::int64_t apply(std::string_view field, const ExpireRule& rule = {}) {
+    constexpr std::int64_t kDeleted = 2;
+    if (!hash_.fields().find(field)) return kNoSuchField;
+    const UnixMs before = hash_.deadline(field);
+    const bool persists = deadline_ == kNoDeadline;
+    if (persists && before == kNoDeadline) return kFieldLasts;
+    if (!rule.allows(before, deadline_)) return 0;
+    // The event comes first, since the store may add `del`.
+    if (!std::exchange(has_notified_, true))
+      tell_key_event(context_,
+                     persists    ? "hpersist"
+                     : deletes() ? "hdel"
+                                 : "hexpire",
+                     KeyEventClass::kHash, context_.args[1]);
+    if (deletes()) {
+      hash_.remove(field);
+      return kDeleted;
+    }
+    hash_.set_deadline(field, deadline_);
+    return 1;
+  }
+
+ private:
+  CommandContext& context_;
+  HashEditor& hash_;
+  UnixMs deadline_;
+  bool has_notified_ = false;
+};
+
+void hexpire(CommandContext& context, TimeUnit unit, TimeBase base) {
+  HashEditor hash(context.store, context.args[1], context.now);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  const auto arguments = hexpire_arguments(context, unit, base);
+  if (!arguments) return;
+  DeadlineChange change(context, hash, arguments->deadline.value());
+  context.reply.array(arguments->fields.size());
+  for (const std::string_view field : arguments->fields)
+    context.reply.integer(change.apply(field, arguments->rule));
+}
+
+void hpersist(CommandContext& context) {
+  HashEditor hash(context.store, context.args[1], context.now);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  const auto fields = plain_field_arguments(context);
+  if (!fields) return;
+  DeadlineChange change(context, hash, kNoDeadline);
+  context.reply.array(fields->size());
+  for (const std::string_view field : *fields) context.reply.integer(change.apply(field));
+}
+
+void httl(CommandContext& context, TimeUnit unit, TimeBase base) {
+  const HashEditor hash(context.store, context.args[1], context.now, Use::kRead);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  const auto fields = plain_field_arguments(context);
+  if (!fields) return;
+  const auto time_of = [&](std::string_view field) {
+    if (!hash.fields().find(field)) return kNoSuchField;
+    const UnixMs deadline = hash.deadline(field);
+    if (deadline == kNoDeadline) return kFieldLasts;
+    // A follower has a field until the log's time passes its deadline.
+    const std::int64_t ms = std::max<std::int64_t>(deadline - (base == TimeBase::kNow ? context.now : 0), 0);
+    return unit == TimeUnit::kSeconds ? (ms + 999) / 1000 : ms;  // rounded up, as in Redis
+  };
+  context.reply.array(fields->size());
+  for (const std::string_view field : *fields) context.reply.integer(time_of(field));
+}
+
+// Nothing changes unless the whole reply fits.
+void get_and_change_fields(CommandContext& context, HashEditor& hash,
+                           std::span<const std::string_view> fields, std::optional<UnixMs> deadline) {
+  DeadlineChange change(context, hash, deadline.value_or(kNoDeadline));
+  std::unordered_set<std::string_view> deleted;
+  BoundedReply bound(context.reply);
+  context.reply.array(fields.size());
+  for (const std::string_view field : fields) {
+    const std::optional<StringValue> value = hash.fields().find(field);
+    const bool is_there = value && (!change.deletes() || deleted.insert(field).second);
+    is_there ? reply_item(context, *value) : context.reply.null();
+    if (bound.is_over()) return;
+  }
+  if (!deadline) return;
+  for (const std::string_view field : fields) change.apply(field);
+}
+
+void hgetdel(CommandContext& context) {
+  constexpr UnixMs kAlwaysOver = 0;
+  HashEditor hash(context.store, context.args[1], context.now);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  if (const auto fields = plain_field_arguments(context))
+    get_and_change_fields(context, hash, *fields, kAlwaysOver);
+}
+
+void hgetex(CommandContext& context) {
+  HashEditor hash(context.store, context.args[1], context.now);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  if (const auto arguments = field_access_arguments(context, FieldAccess::kGet))
+    get_and_change_fields(context, hash, arguments->fields, arguments->deadline);
+}
+
+void hsetex(CommandContext& context) {
+  const auto arguments = field_access_arguments(context, FieldAccess::kSet);
+  if (!arguments) return;
+  HashEditor hash(context.store, context.args[1], context.now);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  const auto pairs = arguments->fields;
+  for (std::size_t i = 0; arguments->must_exist && i < pairs.size(); i += 2) {
+    if (hash.fields().find(pairs[i]).has_value() != arguments->must_exist) return context.reply.integer(0);
+  }
+  if (arguments->deadline || arguments->keeps_deadlines) {
+    for (std::size_t i = 0; i < pairs.size(); i += 2) hash.put(pairs[i], pairs[i + 1]);
+  } else {
+    hash.replace_all(pairs);
+  }
+  tell_key_event(context, "hset", KeyEventClass::kHash, context.args[1]);
+  if (arguments->deadline) {
+    DeadlineChange change(context, hash, *arguments->deadline);
+    for (std::size_t i = 0; i < pairs.size(); i += 2) change.apply(pairs[i]);
+  }
+  context.reply.integer(1);
+}
+
+}  // namespace
+
+constinit const HandlerTable kHashExpiryHandlers = {
+    {CommandId::kHexpire, with<hexpire, TimeUnit::kSeconds, TimeBase::kNow>},
+    {CommandId::kHpexpire, with<hexpire, TimeUnit::kMilliseconds, TimeBase::kNow>},
+    {CommandId::kHexpireat, with<hexpire, TimeUnit::kSeconds, TimeBase::kEpoch>},
+    {CommandId::kHpexpireat, with<hexpire, TimeUnit::kMilliseconds, TimeBase::kEpoch>},
+    {CommandId::kHttl, with<httl, TimeUnit::kSeconds, TimeBase::kNow>},
+    {CommandId::kHpttl, with<httl, TimeUnit::kMilliseconds, TimeBase::kNow>},
+    {CommandId::kHexpiretime, with<httl, TimeUnit::kSeconds, TimeBase::kEpoch>},
+    {CommandId::kHpexpiretime, with<httl, TimeUnit::kMilliseconds, TimeBase::kEpoch>},
+    {CommandId::kHgetdel, hgetdel},
+    {CommandId::kHgetex, hgetex},
+    {CommandId::kHpersist, hpersist},
+    {CommandId::kHsetex, hsetex},
+};
+
+}  // namespace ringhold::handlers

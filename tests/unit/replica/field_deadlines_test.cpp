@@ -1,0 +1,81 @@
+// Replicas remove due fields each in its own time, and agree all the same.
+#include <cstdint>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "dataserver/store/hashes.h"
+#include "tests/unit/replica/two_replicas.h"
+
+namespace ringhold::testing {
+
+TEST_CASE("fields: replicas agree whatever their forms, sweeps, reads and snapshots") {
+  TwoReplicas shard;
+  shard.stamps = true;
+  shard.leader->store.encoding().hash_entries = 3;
+  Store& follower = shard.follower->store;
+  std::mt19937 random(1);
+  for (int step = 0; step < 5000; ++step) {
+    const auto draw = [&random](unsigned count) { return std::to_string(random() % count); };
+    const std::string key = "{h}" + draw(3);
+    const std::vector<Words> commands = {
+        {"HSETEX", key, "PX", draw(60), "FIELDS", "2", draw(8), "1", draw(8), "2"},
+        {"HPEXPIRE", key, draw(60), "FIELDS", "3", draw(8), draw(8), draw(8)},
+        {"HPERSIST", key, "FIELDS", "1", draw(8)},
+        {"HSET", key, draw(8), "3"},
+        {"HINCRBY", key, draw(8), "1"},
+        {"HGETDEL", key, "FIELDS", "1", draw(8)},
+        {"COPY", key, "{h}0", "REPLACE"},
+        {"RENAMENX", key, "{h}1"},
+        {"PEXPIRE", key, draw(200)},
+        {"PERSIST", key},
+        {"WATCH", key},
+        {"HLEN", key}};
+    ++shard.now;
+    shard.apply({commands[random() % commands.size()]});
+    REQUIRE(shard.leader->state.digest() == shard.follower->state.digest());
+    if (step % 3 == 0) follower.expire_slice(shard.now, 2);
+    if (step % 7 == 0) follower.find(key, shard.now + 30, Use::kRead);
+    if (step % 500 != 0) continue;
+    REQUIRE(shard.restart_follower().ok());
+    for (Store* store : {&shard.leader->store, &follower}) {
+      store->expire_slice(shard.now, SIZE_MAX);
+      REQUIRE(store->used_bytes() == store->recount_bytes());
+    }
+    REQUIRE(shard.agree());
+  }
+}
+
+TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none") {
+  TwoReplicas shard;
+  shard.apply({{"HSET", "k", "a", "1", "b", "2", "c", "3"},
+               {"HPEXPIRE", "k", "10", "FIELDS", "1", "a"},
+               {"HPEXPIRE", "k", "100", "FIELDS", "1", "b"}});
+  shard.now += 50;
+  const std::string reply = shard.apply_one({"WATCH", "k"});
+  const std::size_t begin = reply.find('\n') + 1;
+  const Words exec = transaction({{"INCR", "n"}}, {"k", reply.substr(begin, reply.size() - begin - 2)});
+  shard.leader->store.expire_slice(shard.now, SIZE_MAX);
+  CHECK(shard.apply_one(exec) == "*1\r\n:1\r\n");
+  shard.now += 50;
+  CHECK(shard.apply_one(exec) == "*-1\r\n");
+  CHECK(shard.agree());
+}
+
+TEST_CASE("fields: the sweep takes a large hash in slices, and a read of due fields needs the log") {
+  TwoReplicas shard;
+  shard.run_ahead({script("for i = 1, 1000 do redis.call('hsetex', 'k', 'px', i, 'fields', 1, i, i) end")});
+  Store& store = shard.follower->store;
+  const auto size = [&store] { return hashes::Fields(*store.peek(store.hash("k"))).size(); };
+  CHECK(store.is_due_since("k", slot_of("k"), shard.now, shard.now + 1));
+  CHECK(store.has_due_since(shard.now, shard.now + 1));
+  CHECK(store.expire_slice(shard.now + 900, 100).more);
+  CHECK(size() == 900);
+  store.expire_slice(shard.now + 900, SIZE_MAX);
+  CHECK(size() == 100);
+  CHECK(!store.may_have_due(shard.now + 900));
+  store.expire_slice(shard.now + 1000, 1);
+  CHECK(store.size() + store.timed_hashes() == 0);
+}
+
+}  // namespace ringhold::testing
