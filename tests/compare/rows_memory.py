@@ -1,4 +1,4 @@
-"""Bytes per key of five workloads, and bytes per idle connection. Each measurement has a server of its own, begun empty."""
+"""Bytes per key of six workloads, and bytes per idle connection. Each measurement has a server of its own, begun empty."""
 
 import contextlib
 import functools
@@ -40,6 +40,11 @@ WORKLOADS = {
     ),
     "integer": ("16-byte keys, integers of 7 digits", lambda number: (b"SET", key(number), b"%d" % (1_000_000 + number)), TYPES),
     "hash": ("hashes of 8 small fields (7 + 13 bytes)", hash_words, TYPES),
+    "fields": (
+        "the same hashes, each field with a time to live",
+        lambda number: (b"HSETEX", key(number), b"EX", b"%d" % (100_000 + number % 50_000), b"FIELDS", b"8", *hash_words(number)[2:]),
+        ("ringhold", "valkey"),
+    ),
     "list": ("lists of 16 items of 13 bytes", list_words, TYPES),
 }
 

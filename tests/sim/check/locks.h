@@ -1,5 +1,6 @@
-// Checks locks that clients take with SET key value NX PX time and never release: nobody else may get a lock
-// before its time is over, counted from when its owner asked for it, and it must be free soon afterwards.
+// Checks locks that clients take with SET key value NX PX time, or with HSETEX, and never release: nobody
+// else may get a lock before its time is over, counted from when its owner asked for it, and it must be free
+// soon afterwards.
 #pragma once
 
 #include <chrono>

@@ -118,7 +118,8 @@ void CommandDraw::add_repeated(const SyntaxNode& node) {
 }
 
 void CommandDraw::add_value(const SyntaxNode& node) {
-  if (node.name == "numkeys") numkeys_at_ = words_.size();
+  if (node.name == "numkeys" || node.name == "numfields" || node.name == "numids")
+    numkeys_at_ = words_.size();
   if (names_a_key(node.name)) {
     const KeyGroup& group = row_->routing == Routing::kSplit ? rng_.pick(wish_.groups) : wish_.groups.front();
     return words_.push_back(key(group, wish_.type));

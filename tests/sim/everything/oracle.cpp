@@ -176,7 +176,7 @@ void Oracle::take_command(const Call& call, const ReplyValue& reply, const Conte
     complain_of(call,
                 fmt::format("its reply is {}, not {}", describe_reply(reply), describe_reply(expected)));
   for (const NamedKey& key : keys) {
-    const UnixMs deadline = store_.deadline_of(key);
+    const UnixMs deadline = store_.first_deadline_of(key);
     if (deadline != kNoDeadline && deadline < now_() + kMomentMs) mark(key, Uncertainty::kExpiring);
   }
   if (call.has_near_date) mark(call, Uncertainty::kUnknown);

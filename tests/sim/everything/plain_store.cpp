@@ -4,8 +4,10 @@
 
 #include "common/base/check.h"
 #include "common/wire/codec.h"
+#include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/store/field_deadlines.h"
 #include "tests/sim/raft/state_hash.h"
 
 namespace ringhold::sim {
@@ -30,26 +32,37 @@ std::string without_times(std::string_view item) {
   return kept.append(item.substr(at));
 }
 
-KeyContent content_of_entry(const Entry& entry) {
+// Of the deadlines of fields, it has which fields have one, and the first if the key has no earlier one.
+KeyContent content_of_entry(const Entry& entry, UnixMs now) {
+  UnixMs deadline = entry.deadline();
   const ValueTypeRow& type = type_row(entry.type());
   std::uint64_t sum = static_cast<std::uint64_t>(entry.type()) + 1;
   std::uint64_t chain = 0;
   std::uint64_t count = 0;
-  visit_items(entry, [&](std::string_view item) {
-    const std::string timeless = entry.type() == ValueType::kStream ? without_times(item) : std::string();
-    if (!timeless.empty()) item = timeless;
-    chain = XXH3_64bits_withSeed(item.data(), item.size(), chain);
-    if (type.is_unordered && (!type.has_pairs || ++count % 2 == 0)) sum += std::exchange(chain, 0);
-  });
-  return {sum + chain, entry.deadline()};
+  visit_items(
+      entry,
+      [&](std::string_view item) {
+        const std::string timeless = entry.type() == ValueType::kStream ? without_times(item) : std::string();
+        if (!timeless.empty()) item = timeless;
+        if (entry.has_field_deadlines() && count % 2 == 0) {
+          const FieldItem field = decode_field_item(item).value();
+          item = field.name;
+          chain = field.deadline == kNoDeadline ? 0 : 1;
+          deadline = earlier_deadline(deadline, field.deadline);
+        }
+        chain = XXH3_64bits_withSeed(item.data(), item.size(), chain);
+        if (type.is_unordered && (!type.has_pairs || ++count % 2 == 0)) sum += std::exchange(chain, 0);
+      },
+      now);
+  return {sum + chain, deadline};
 }
 
 }  // namespace
 
 KeyContents key_contents(const Store& store, UnixMs now) {
   KeyContents contents;
-  visit_keys(store, now, [&contents](Database database, const Entry& entry) {
-    contents[{database, std::string(entry.key())}] = content_of_entry(entry);
+  visit_keys(store, now, [&](Database database, const Entry& entry) {
+    contents[{database, std::string(entry.key())}] = content_of_entry(entry, now);
   });
   return contents;
 }
@@ -94,12 +107,17 @@ bool PlainStore::would_wait(const Call& call, UnixMs now) {
 
 KeyContent PlainStore::content_of(const NamedKey& key, UnixMs now) const {
   const Entry* entry = store_.peek(store_.hash(key.name, key.database));
-  return entry == nullptr || entry->is_due(now) ? KeyContent{} : content_of_entry(*entry);
+  return entry == nullptr || entry->is_due(now) ? KeyContent{} : content_of_entry(*entry, now);
 }
 
 UnixMs PlainStore::deadline_of(const NamedKey& key) const {
   const Entry* entry = store_.peek(store_.hash(key.name, key.database));
   return entry == nullptr ? kNoDeadline : entry->deadline();
+}
+
+UnixMs PlainStore::first_deadline_of(const NamedKey& key) const {
+  const Entry* entry = store_.peek(store_.hash(key.name, key.database));
+  return entry == nullptr ? kNoDeadline : first_deadline(*entry);
 }
 
 }  // namespace ringhold::sim

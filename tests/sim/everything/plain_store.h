@@ -37,6 +37,8 @@ class PlainStore {
   KeyContent content_of(const NamedKey& key, UnixMs now) const;
   KeyContents contents(UnixMs now) const { return key_contents(store_, now); }
   UnixMs deadline_of(const NamedKey& key) const;
+  // Those of its fields count, too.
+  UnixMs first_deadline_of(const NamedKey& key) const;
   const Store& store() const { return store_; }
 
  private:

@@ -15,9 +15,13 @@ namespace {
 // By how much an integer in the reply may differ.
 double slack_of(const CommandRow& row) {
   switch (row.id) {
+    case CommandId::kHttl:
+    case CommandId::kHexpiretime:
     case CommandId::kTtl:
     case CommandId::kExpiretime:
       return kTimeSlackMs / 1000.0;
+    case CommandId::kHpttl:
+    case CommandId::kHpexpiretime:
     case CommandId::kPttl:
     case CommandId::kPexpiretime:
     case CommandId::kXpending:

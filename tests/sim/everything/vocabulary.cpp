@@ -205,7 +205,9 @@ std::string Vocabulary::time(const Spot& spot) {
   const std::int64_t unit = name.ends_with("milliseconds") || name == "ttl" ? 1 : 1000;
   if (is_date && rng_.one_in(6))
     return std::to_string(std::numeric_limits<std::int64_t>::max() / unit - rng_.between(0, 2));
-  const std::int64_t ms = time_to_live_ms();
+  // Fields are to expire while their hash is in use.
+  const bool is_brief = spot.row.group == CommandGroup::kHash && rng_.one_in(3);
+  const std::int64_t ms = is_brief ? rng_.between(1, 100) : time_to_live_ms();
   has_near_date_ = is_date && ms > 0 && ms < kDayMs;
   return std::to_string(((is_date ? now_ : 0) + ms + unit - 1) / unit);
 }

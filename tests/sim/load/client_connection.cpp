@@ -217,7 +217,9 @@ void ClientConnection::note_lock(const Waiting& waiting, const ReplyValue* reply
   one.sent = log().requests[waiting.request].sent;
   if (is_open) return;
   one.returned = client_.loop_.turn_time();
-  one.outcome = reply->is_null() ? LockTry::Outcome::kRefused : LockTry::Outcome::kTaken;
+  const bool is_refused =
+      reply->is_null() || (reply->kind == ReplyValue::Kind::kInteger && reply->integer == 0);
+  one.outcome = is_refused ? LockTry::Outcome::kRefused : LockTry::Outcome::kTaken;
 }
 
 void ClientConnection::doze() {

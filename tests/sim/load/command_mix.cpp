@@ -201,7 +201,14 @@ SimCommand CommandMix::on_other(std::uint64_t unique) {
 
 SimCommand CommandMix::on_lock(std::uint64_t unique) {
   const std::int64_t time = rng_.between(50, 800);
-  const std::string key = fmt::format("l{}", rng_.below(space_.locks));
+  const std::uint64_t number = rng_.below(space_.locks);
+  const std::string key = fmt::format("l{}", number);
+  // Every second lock is a field of a hash.
+  if (number % 2 == 1) {
+    return {.args = {"HSETEX", key, "FNX", "PX", std::to_string(time), "FIELDS", "1", "owner",
+                     std::to_string(unique)},
+            .lock_time = std::chrono::milliseconds(time)};
+  }
   return {{"SET", key, fmt::format("{}", unique), "NX", "PX", fmt::format("{}", time)},
           ReplyShape::kAny,
           {},

@@ -22,21 +22,24 @@ std::uint64_t hash(std::string_view bytes, std::uint64_t seed) {
 
 // Members of sets, and pairs of hashes and sorted sets, come in an order of the layout's: their hashes are
 // added up.
-std::uint64_t hash_of_entry(const Entry& entry) {
+std::uint64_t hash_of_entry(const Entry& entry, UnixMs now) {
   const ValueType type = entry.type();
   const bool pairs = type_row(type).has_pairs && type_row(type).is_unordered;
   std::uint64_t items = 0;
   std::uint64_t count = 0;
   std::uint64_t first = 0;
-  visit_items(entry, [&](std::string_view item) {
-    if (pairs) {
-      first = count++ % 2 == 0 ? hash(item, 1) : (items += hash(item, first));
-    } else if (type_row(type).is_unordered) {
-      items += hash(item, 1);
-    } else {
-      items = hash(item, items + 1);
-    }
-  });
+  visit_items(
+      entry,
+      [&](std::string_view item) {
+        if (pairs) {
+          first = count++ % 2 == 0 ? hash(item, 1) : (items += hash(item, first));
+        } else if (type_row(type).is_unordered) {
+          items += hash(item, 1);
+        } else {
+          items = hash(item, items + 1);
+        }
+      },
+      now);
   const std::array<std::uint64_t, 4> all = {hash(entry.key(), 0), static_cast<std::uint64_t>(type),
                                             static_cast<std::uint64_t>(entry.deadline()), items};
   return XXH3_64bits(all.data(), sizeof all);
@@ -44,9 +47,9 @@ std::uint64_t hash_of_entry(const Entry& entry) {
 
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time) {
   std::uint64_t sum = hash({}, static_cast<std::uint64_t>(log_time));
-  visit_keys(store, log_time, [&sum](Database database, const Entry& entry) {
+  visit_keys(store, log_time, [&](Database database, const Entry& entry) {
     // An odd factor: the same key in another database is something else.
-    sum += (2U * database.number + 1U) * hash_of_entry(entry);
+    sum += (2U * database.number + 1U) * hash_of_entry(entry, log_time);
   });
   return sum;
 }
@@ -65,8 +68,8 @@ void visit_keys(const Store& store, UnixMs now, const std::function<void(Databas
 
 KeyHashes hashes_of_keys(const Store& store, UnixMs log_time) {
   KeyHashes hashes;
-  visit_keys(store, log_time, [&hashes](Database database, const Entry& entry) {
-    hashes[{database, std::string(entry.key())}] = hash_of_entry(entry);
+  visit_keys(store, log_time, [&](Database database, const Entry& entry) {
+    hashes[{database, std::string(entry.key())}] = hash_of_entry(entry, log_time);
   });
   return hashes;
 }

@@ -12,7 +12,7 @@
 
 namespace ringhold::sim {
 
-std::uint64_t hash_of_entry(const Entry& entry);
+std::uint64_t hash_of_entry(const Entry& entry, UnixMs now);
 std::uint64_t hash_of_state(const Store& store, UnixMs log_time);
 
 // Visits each key that is not due.
