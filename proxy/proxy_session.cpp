@@ -33,7 +33,7 @@ void ProxySession::execute(const CommandRow& row, Args args) {
 
 void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   if (row.id == CommandId::kPing) return replies().error(kBusy);
-  if (row.id == CommandId::kWait) return cluster_.wait(args);
+  if (waits_for_copies(row)) return cluster_.wait(row, args);
   if (is_refused_as_standalone(client(), row)) return replies().error(kClusterDisabled);
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown)

@@ -152,6 +152,10 @@ void my_id(ClusterCommandContext& context) {
   context.reply.bulk(view_of(context).my_id);
 }
 
+void my_shard_id(ClusterCommandContext& context) {
+  context.reply.bulk(view_of(context).my_shard_id);
+}
+
 void key_slot(ClusterCommandContext& context) {
   context.reply.integer(slot_of(context.args[2]).value);
 }
@@ -212,6 +216,7 @@ constexpr Entry kEntries[] = {
     {CommandId::kClusterInfo, true, false, info},
     {CommandId::kClusterKeyslot, false, false, key_slot},
     {CommandId::kClusterMyid, true, false, my_id},
+    {CommandId::kClusterMyshardid, true, false, my_shard_id},
     {CommandId::kClusterNodes, true, true, nodes},
     {CommandId::kClusterShards, true, true, shards},
     {CommandId::kClusterSlots, true, true, slots},

@@ -74,12 +74,14 @@ ClusterView data_server_view(const Topology& topology, std::span<const ShardHeal
     view.shards.push_back(
         view_shard(topology.shards[i], i < health.size() ? health[i] : ShardHealth(), self));
     for (const ViewNode& node : view.shards.back().nodes) {
-      if (node.myself) view.my_id = node.id;
+      if (!node.myself) continue;
+      view.my_id = node.id;
+      view.my_shard_id = fmt::format("{:0<40}", topology.shards[i].id.hex());
     }
   }
   add_ranges(view, topology.slots);
   if (view.my_id.empty()) {
-    view.my_id = cluster_node_id(Id128{}, self);
+    view.my_id = view.my_shard_id = cluster_node_id(Id128{}, self);
     view.shards.push_back({.nodes = {{.id = view.my_id, .address = self, .myself = true}}, .ranges = {}});
   }
   return view;
@@ -88,7 +90,7 @@ ClusterView data_server_view(const Topology& topology, std::span<const ShardHeal
 ClusterView proxy_view(const Address& advertise, std::uint64_t epoch) {
   ClusterView view;
   view.epoch = epoch;
-  view.my_id = cluster_proxy_id(advertise);
+  view.my_id = view.my_shard_id = cluster_proxy_id(advertise);
   view.shards.push_back({.nodes = {{.id = view.my_id, .address = advertise, .myself = true}}, .ranges = {}});
   add_ranges(view, SlotTable{});  // every slot is the first shard's
   return view;

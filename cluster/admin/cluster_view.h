@@ -40,6 +40,7 @@ struct ClusterView {
   };
   std::vector<OwnedRange> ranges;
   std::string my_id;
+  std::string my_shard_id;  // 40 hex digits, the same at all replicas
   std::uint64_t epoch = 0;
 
   std::size_t node_count() const;

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/text.h"
@@ -94,16 +96,24 @@ void ClusterClient::forget_unused_scripts(std::string_view reply, std::string_vi
   for_each_script_text(row, args, [this](std::string_view text) { scripts_->forget(text); });
 }
 
-void ClusterClient::wait(Args args) {
-  const auto wanted = copies_wanted(args);
+void ClusterClient::wait(const CommandRow& row, Args args, bool is_durable_alone) {
+  const auto wanted = copies_wanted(row, args);
   if (!wanted) return replies_.error(wanted.error().message);
   prepare_route();
-  const auto answer = [this, ticket = replies_.defer()](std::uint64_t copies) {
+  const bool is_durable = router_.is_alone()
+                              ? is_durable_alone
+                              : std::ranges::all_of(router_.topology()->shards, &Shard::is_durable);
+  if (wanted->needs_log && !is_durable)
+    return replies_.error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
+  // A durable shard syncs each write before it acknowledges it.
+  const std::string head =
+      row.id == CommandId::kWaitaof ? fmt::format("*2\r\n:{}\r\n", is_durable ? 1 : 0) : "";
+  const auto answer = [this, head, ticket = replies_.defer()](std::uint64_t copies) {
     scheduler_.destroy_later(std::move(wait_));
-    replies_.complete(ticket, fmt::format(":{}\r\n", copies));
+    replies_.complete(ticket, fmt::format("{}:{}\r\n", head, copies));
   };
   wait_ = std::make_unique<WaitCommand>(router_, client_.id, answer);
-  wait_->start(*wanted);
+  wait_->start(wanted->followers);
 }
 
 void ClusterClient::end_wait(Ticket ticket) {

@@ -41,8 +41,8 @@ class ClusterClient : public Upstream, private ReplySink {
   bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
   std::size_t bytes_in_flight() const { return pipeline_ == nullptr ? 0 : pipeline_->argument_bytes(); }
 
-  // Executes WAIT.
-  void wait(Args args);
+  // Executes WAIT or WAITAOF. `is_durable_alone`: this process has a log, which counts without a topology.
+  void wait(const CommandRow& row, Args args, bool is_durable_alone = false);
   void on_topology_changed();
   // The client has gone: cancels everything, and hands its blocked command to AbandonedWaits.
   virtual void close();

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
+#include "common/command/newer_options.h"
 #include "common/command/stream_options.h"
 
 namespace ringhold {
@@ -93,14 +94,61 @@ Result<void> add_streams(std::span<const std::string_view> args, std::vector<std
   return {};
 }
 
+// A value that only looks like an option must not raise the level: older replicas execute such a command.
+ReleaseLevel level_of_set(std::span<const std::string_view> args) {
+  ReleaseLevel level = kFirstLevel;
+  for (std::size_t at = 3; at + 1 < args.size(); ++at) {
+    const auto comparison = comparison_named(args[at]);
+    if (!comparison) continue;
+    level = std::max(level, comparison->is_ifeq() ? kLevelOfWaiting : kLevelOfRedis74);
+    ++at;
+  }
+  return level;
+}
+
+// The options of XADD end at its ID.
+bool names_group_references(std::span<const std::string_view> args) {
+  for (std::size_t at = 2; at < args.size(); ++at) {
+    const std::string_view word = args[at];
+    if (equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid") ||
+        equals_ignore_case(word, "limit")) {
+      ++at;
+      if (at < args.size() && (args[at] == "~" || args[at] == "=")) ++at;
+    } else if (!equals_ignore_case(word, "nomkstream")) {
+      return group_references_named(word).has_value();
+    }
+  }
+  return false;
+}
+
+bool asks_for_last_entry(std::span<const std::string_view> args) {
+  const auto ids = args.last(find_stream_options(args).keys_and_ids / 2);
+  return std::find(ids.begin(), ids.end(), kLastEntryId) != ids.end();
+}
+
+bool set_reads_value(std::span<const std::string_view> args) {
+  return std::any_of(args.begin() + 3, args.end(), [](std::string_view word) {
+    return equals_ignore_case(word, "get") || comparison_named(word).has_value();
+  });
+}
+
 }  // namespace
 
 ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args) {
-  constexpr std::size_t kPlainArguments = 4;
-  if (row.id != CommandId::kSet || args.size() <= kPlainArguments) return row.level;
-  const bool compares = std::any_of(args.begin() + 3, args.end(),
-                                    [](std::string_view word) { return equals_ignore_case(word, "ifeq"); });
-  return compares ? std::max(row.level, kLevelOfWaiting) : row.level;
+  switch (row.id) {
+    case CommandId::kSet:
+      return level_of_set(args);
+    case CommandId::kBitop:
+      return is_newer_bit_operation(args[1]) ? kLevelOfRedis74 : row.level;
+    case CommandId::kXadd:
+    case CommandId::kXtrim:
+      return names_group_references(args) ? kLevelOfRedis74 : row.level;
+    case CommandId::kXread:
+    case CommandId::kXreadWait:
+      return asks_for_last_entry(args) ? kLevelOfRedis74 : row.level;
+    default:
+      return row.level;
+  }
 }
 
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,
@@ -122,7 +170,10 @@ std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_vi
     });
   };
   constexpr std::uint16_t kBlindWrite = kKeyOw | kKeyUpdate;
-  if (row.id == CommandId::kSet && !says(3, "get", "ifeq")) return kBlindWrite;
+  if (row.id == CommandId::kSet && !set_reads_value(args)) return kBlindWrite;
+  // A comparison tells something about the value.
+  if (row.id == CommandId::kDelex)
+    return args.size() == 2 ? kKeyRm | kKeyDelete : kKeyRw | kKeyAccess | kKeyDelete;
   if (row.id == CommandId::kRestPut && !says(4, "match", "nomatch")) return kBlindWrite;
   if (row.id == CommandId::kBitfield && !says(2, "set", "incrby")) return kKeyRo | kKeyAccess;
   const KeySpec& keys = row.keys;

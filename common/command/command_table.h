@@ -184,6 +184,10 @@ inline bool is_transaction(const CommandRow& row) {
          row.id == CommandId::kTransactRo || row.id == CommandId::kTransactScripts;
 }
 
+inline bool waits_for_copies(const CommandRow& row) {
+  return row.id == CommandId::kWait || row.id == CommandId::kWaitaof;
+}
+
 // EVAL and its kin.
 inline bool is_script(const CommandRow& row) {
   return row.id == CommandId::kEval || row.id == CommandId::kEvalRo || row.id == CommandId::kEvalsha ||

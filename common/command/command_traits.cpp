@@ -52,13 +52,13 @@ bool is_pure_container(const CommandRow& row) {
 
 bool concerns_keyspace(const CommandRow& row) {
   if (row.keys.patterns || row.has(kNotOnKeys) || row.group == CommandGroup::kScripting ||
-      row.id == CommandId::kWait)
+      waits_for_copies(row))
     return false;
   return row.group == CommandGroup::kGeneric || (row.routing == Routing::kScatter && !row.has(kAdminFlag));
 }
 
 bool concerns_connection(const CommandRow& row) {
-  if (row.group == CommandGroup::kConnection || row.id == CommandId::kWait) return true;
+  if (row.group == CommandGroup::kConnection || waits_for_copies(row)) return true;
   if (row.group == CommandGroup::kCluster) return row.routing == Routing::kConnection && !row.is_subcommand();
   return row.name.substr(0, row.name.find('|')) == "command";
 }

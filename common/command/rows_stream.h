@@ -30,7 +30,7 @@ inline constexpr CommandRow kStreamRows[] = {
      .id = CommandId::kXackdel,
      .arity = -6,
      .flags = kWrite | kFast | kTenant,
-     .keys = one_key(kRemoveFrom),
+     .keys = one_key(kRemoveFrom | kKeyUpdate),
      .routing = Routing::kKeys,
      .group = CommandGroup::kStream,
      .since = "8.2.0",
@@ -50,8 +50,8 @@ inline constexpr CommandRow kStreamRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kStream,
      .since = "5.0.0",
-     .syntax = "key [NOMKSTREAM] [<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value "
-               "[field value ...]",
+     .syntax = "key [NOMKSTREAM] [KEEPREF | DELREF | ACKED] [<MAXLEN | MINID> [= | ~] threshold [LIMIT "
+               "count]] <* | id> field value [field value ...]",
      .summary = "Adds an entry to a stream; creates the stream if there is none.",
      .complexity = "O(1), and O(N) for N entries that go.",
      .level = kLevelOfStreams},
@@ -358,7 +358,7 @@ inline constexpr CommandRow kStreamRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kStream,
      .since = "5.0.0",
-     .syntax = "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count]",
+     .syntax = "key <MAXLEN | MINID> [= | ~] threshold [LIMIT count] [KEEPREF | DELREF | ACKED]",
      .summary = "Removes the first entries of a stream.",
      .complexity = "O(N) where N is the number of entries that go, in large steps.",
      .level = kLevelOfStreams},

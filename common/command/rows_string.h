@@ -43,7 +43,7 @@ inline constexpr CommandRow kStringRows[] = {
      .id = CommandId::kDelex,
      .arity = -2,
      .flags = kWrite | kFast | kTenant,
-     .keys = one_key(kDelete),
+     .keys = one_key(kRemoveFrom | kKeyVariableFlags),
      .routing = Routing::kKeys,
      .group = CommandGroup::kString,
      .since = "8.4.0",
@@ -244,9 +244,9 @@ inline constexpr CommandRow kStringRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kString,
      .since = "1.0.0",
-     .syntax = "key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | EXAT "
-               "unix-time-seconds | "
-               "PXAT unix-time-milliseconds | KEEPTTL]",
+     .syntax = "key value [NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | IFDNE "
+               "digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
+               "unix-time-milliseconds | KEEPTTL]",
      .summary = "Sets the string at a key, whatever type it had; removes its expiry unless told otherwise.",
      .complexity = "O(1)"},
     {.name = "setex",

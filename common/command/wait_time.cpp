@@ -34,11 +34,18 @@ Result<std::chrono::milliseconds> parse_wait_ms(std::string_view text) {
   return std::chrono::milliseconds(*ms);
 }
 
-Result<std::uint64_t> copies_wanted(std::span<const std::string_view> args) {
-  const auto copies = parse_int64(args[1]);
-  if (!copies) return Error{"ERR value is not an integer or out of range"};
-  if (const auto time = parse_wait_ms(args[2]); !time) return time.error();
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(*copies, 0));
+Result<WantedCopies> copies_wanted(const CommandRow& row, std::span<const std::string_view> args) {
+  const auto first = parse_int64(args[1]);
+  if (!first) return Error{"ERR value is not an integer or out of range"};
+  WantedCopies wanted{.followers = static_cast<std::uint64_t>(std::max<std::int64_t>(*first, 0))};
+  if (row.id == CommandId::kWaitaof) {
+    if (*first != 0 && *first != 1) return Error{"ERR value is out of range, value must between 0 and 1"};
+    const std::int64_t followers = parse_int64(args[2]).value_or(-1);
+    if (followers < 0) return Error{"ERR value is out of range, must be positive"};
+    wanted = {.followers = static_cast<std::uint64_t>(followers), .needs_log = *first == 1};
+  }
+  if (const auto time = wait_time(row, args); !time) return time.error();
+  return wanted;
 }
 
 bool asks_to_wait(std::span<const std::string_view> args) {
@@ -46,7 +53,7 @@ bool asks_to_wait(std::span<const std::string_view> args) {
 }
 
 Result<std::chrono::milliseconds> wait_time(const CommandRow& row, std::span<const std::string_view> args) {
-  if (row.id == CommandId::kWait) return parse_wait_ms(args[2]);
+  if (waits_for_copies(row)) return parse_wait_ms(args.back());
   if (row.keys.streams_from > 0) return parse_wait_ms(args[find_stream_options(args).block]);
   return parse_wait_time(row.keys.numkeys_at > 0 ? args[1] : args.back());
 }

@@ -21,8 +21,13 @@ Result<std::chrono::milliseconds> wait_time(const CommandRow& row, std::span<con
 // In seconds, perhaps with a fraction.
 Result<std::chrono::milliseconds> parse_wait_time(std::string_view text);
 Result<std::chrono::milliseconds> parse_wait_ms(std::string_view text);
-// WAIT numreplicas timeout: numreplicas, if both are right. Less than 0 is 0.
-Result<std::uint64_t> copies_wanted(std::span<const std::string_view> args);
+
+struct WantedCopies {
+  std::uint64_t followers = 0;
+  bool needs_log = false;  // numlocal of WAITAOF
+};
+// What WAIT or WAITAOF asks for, if all its arguments are right.
+Result<WantedCopies> copies_wanted(const CommandRow& row, std::span<const std::string_view> args);
 
 // Whether one that may wait (kMayBlock) is to: it has BLOCK among its options.
 bool asks_to_wait(std::span<const std::string_view> args);

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "cluster/peer/messages.h"
+#include "common/command/newer_options.h"
 #include "common/command/stream_options.h"
 #include "dataserver/commands/stream_arguments.h"
 #include "dataserver/store/stream_value.h"
@@ -41,9 +42,12 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
   bool has_some = false;
   for (std::size_t i = 0; i < keys; ++i) {
     std::string_view& id = known[first + keys + i];
-    if (id != "$") continue;
+    const bool wants_last = id == kLastEntryId && store.level() >= kLevelOfRedis74;
+    if (id != "$" && !wants_last) continue;
     const StreamValue* stream = stream_at(store, store.hash(args[first + i], database), now);
-    ids[i] = (stream == nullptr ? StreamId() : stream->marks.last).text();
+    StreamId after;
+    if (stream != nullptr) after = wants_last ? stream->before_top() : stream->marks.last;
+    ids[i] = after.text();
     id = ids[i];
     has_some = true;
   }

@@ -78,4 +78,10 @@ inline Place find(CommandContext& context, std::string_view key, Use use) {
   return context.store.find(key, context.now, use);
 }
 
+// Whether older commands take the options of kLevelOfRedis74. A log of a lower level may hold such a command,
+// which has failed, and must fail again.
+inline bool takes_newer_options(const CommandContext& context) {
+  return context.store.level() >= kLevelOfRedis74;
+}
+
 }  // namespace ringhold

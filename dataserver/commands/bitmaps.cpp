@@ -83,6 +83,11 @@ std::optional<bitmaps::Operation> operation_argument(CommandContext& context, st
   if (equals_ignore_case(word, "or")) return bitmaps::Operation::kOr;
   if (equals_ignore_case(word, "xor")) return bitmaps::Operation::kXor;
   if (equals_ignore_case(word, "not")) return bitmaps::Operation::kNot;
+  if (!takes_newer_options(context)) return refuse(context, errors::kSyntax);
+  if (equals_ignore_case(word, "diff")) return bitmaps::Operation::kDiff;
+  if (equals_ignore_case(word, "diff1")) return bitmaps::Operation::kDiff1;
+  if (equals_ignore_case(word, "andor")) return bitmaps::Operation::kAndOr;
+  if (equals_ignore_case(word, "one")) return bitmaps::Operation::kOne;
   return refuse(context, errors::kSyntax);
 }
 
@@ -136,6 +141,9 @@ void bitop(CommandContext& context) {
   if (*operation == bitmaps::Operation::kNot && keys.size() != 1) {
     return context.reply.error("ERR BITOP NOT must be called with a single source key.");
   }
+  if (bitmaps::compares_first_with_others(*operation) && keys.size() < 2)
+    return context.reply.error("ERR BITOP " + to_upper(context.args[1]) +
+                               " must be called with at least two source keys.");
   std::vector<IntText> scratch(keys.size());
   std::vector<std::string_view> sources(keys.size());
   KeysAhead ahead(context.store, ArgumentKeys(keys));

@@ -7,6 +7,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/command/newer_options.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/store/set_members.h"
 
@@ -106,9 +107,9 @@ bool is_one_of(std::string_view word, std::initializer_list<std::string_view> na
                      [word](std::string_view name) { return equals_ignore_case(word, name); });
 }
 
-// SET key value [options], of which IFEQ has a value that may be any word.
+// SET key value [options], of which a comparison has a value that may be any word.
 bool sets_deadline(Args args) {
-  for (std::size_t i = 3; i < args.size(); i += is_one_of(args[i], {"ifeq"}) ? 2 : 1) {
+  for (std::size_t i = 3; i < args.size(); i += comparison_named(args[i]) ? 2 : 1) {
     if (is_one_of(args[i], {"ex", "px", "exat", "pxat"})) return true;
   }
   return false;

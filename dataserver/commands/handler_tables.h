@@ -50,6 +50,7 @@ extern constinit const HandlerTable kStreamGroupsHandlers;
 extern constinit const HandlerTable kStreamInfoHandlers;
 extern constinit const HandlerTable kStreamPendingHandlers;
 extern constinit const HandlerTable kStreamReadsHandlers;
+extern constinit const HandlerTable kStreamRemovalsHandlers;
 extern constinit const HandlerTable kStreamsHandlers;
 extern constinit const HandlerTable kStringPartsHandlers;
 extern constinit const HandlerTable kStringsHandlers;
@@ -61,15 +62,16 @@ extern constinit const HandlerTable kZsetTakesHandlers;
 extern constinit const HandlerTable kZsetsHandlers;
 
 inline constexpr std::array kHandlerTables = {
-    &kBitfieldHandlers,    &kBitmapsHandlers,       &kDumpHandlers,         &kExpiryHandlers,
-    &kFunctionsHandlers,   &kGeoHandlers,           &kGeoSearchHandlers,    &kHashListingHandlers,
-    &kHashesHandlers,      &kHyperloglogHandlers,   &kKeysHandlers,         &kKeyspaceHandlers,
-    &kLcsHandlers,         &kListMovesHandlers,     &kListsHandlers,        &kLposHandlers,
-    &kObjectHandlers,      &kRestHandlers,          &kScriptingHandlers,    &kSetAlgebraHandlers,
-    &kSetPicksHandlers,    &kSetsHandlers,          &kSortHandlers,         &kStreamGroupsHandlers,
-    &kStreamInfoHandlers,  &kStreamPendingHandlers, &kStreamReadsHandlers,  &kStreamsHandlers,
-    &kStringPartsHandlers, &kStringsHandlers,       &kTransactionsHandlers, &kWaitingHandlers,
-    &kZsetAlgebraHandlers, &kZsetRangesHandlers,    &kZsetTakesHandlers,    &kZsetsHandlers,
+    &kBitfieldHandlers,   &kBitmapsHandlers,       &kDumpHandlers,        &kExpiryHandlers,
+    &kFunctionsHandlers,  &kGeoHandlers,           &kGeoSearchHandlers,   &kHashListingHandlers,
+    &kHashesHandlers,     &kHyperloglogHandlers,   &kKeysHandlers,        &kKeyspaceHandlers,
+    &kLcsHandlers,        &kListMovesHandlers,     &kListsHandlers,       &kLposHandlers,
+    &kObjectHandlers,     &kRestHandlers,          &kScriptingHandlers,   &kSetAlgebraHandlers,
+    &kSetPicksHandlers,   &kSetsHandlers,          &kSortHandlers,        &kStreamGroupsHandlers,
+    &kStreamInfoHandlers, &kStreamPendingHandlers, &kStreamReadsHandlers, &kStreamRemovalsHandlers,
+    &kStreamsHandlers,    &kStringPartsHandlers,   &kStringsHandlers,     &kTransactionsHandlers,
+    &kWaitingHandlers,    &kZsetAlgebraHandlers,   &kZsetRangesHandlers,  &kZsetTakesHandlers,
+    &kZsetsHandlers,
 };
 
 }  // namespace ringhold::handlers

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/error_text.h"
+#include "common/command/newer_options.h"
 #include "common/command/wait_time.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
@@ -251,7 +252,9 @@ void xread(CommandContext& context) {
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "
           "option.");
     if (id == "$") continue;  // there is nothing behind the end
-    const auto after = stream_id_argument(context, id);
+    const bool wants_last = id == kLastEntryId && takes_newer_options(context);
+    if (wants_last && !part.stream.exists()) continue;
+    const auto after = wants_last ? part.stream.value().before_top() : stream_id_argument(context, id);
     if (!after) return;
     if (!part.stream.exists()) continue;
     part.select(part.stream.value().entries(), *after, arguments->limit);

@@ -1,14 +1,15 @@
-// Commands on the entries of a stream: XADD, XDEL, XLEN, XRANGE, XREVRANGE, XSETID, XTRIM.
+// Commands on the entries of a stream: XADD, XLEN, XRANGE, XREVRANGE, XSETID, XTRIM.
 #include <algorithm>
-#include <vector>
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/command/newer_options.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
+#include "dataserver/store/stream_references.h"
 
 namespace ringhold::handlers {
 
@@ -26,6 +27,7 @@ struct Trim {
   bool is_about = false;    // ~
   std::uint64_t step = 1;   // entries go in such steps, or with the last one
   std::uint64_t limit = 0;  // of entries that go; 0: none
+  std::optional<GroupReferences> references;
 };
 
 struct WantedId {
@@ -73,6 +75,9 @@ class AddArguments {
         options.has_limit = true;
       } else if (is_add_ && equals_ignore_case(word, "nomkstream")) {
         options.makes_stream = false;
+      } else if (const auto references = group_references_named(word);
+                 references && !options.trim.references && takes_newer_options(context_)) {
+        options.trim.references = references;
       } else if (is_add_) {
         if (!parse_wanted(word)) return refuse(context_, errors::kStreamId);
         break;
@@ -127,8 +132,15 @@ std::uint64_t cut_by(Stream& stream, const Trim& trim) {
   std::uint64_t count = 0;
   if (trim.by == Trim::By::kLength && entries.size() > trim.length) count = entries.size() - trim.length;
   if (trim.by == Trim::By::kId) count = entries.count_before(trim.first);
+  const std::size_t candidates = trim.by == Trim::By::kId ? count : entries.size();
   if (trim.limit > 0) count = std::min(count, trim.limit);
-  if (count < entries.size()) count -= count % trim.step;
+  if (trim.references == GroupReferences::kRespect)
+    return streams::cut_unneeded(stream, {.among_first = candidates, .count_max = count});
+  if (trim.references == GroupReferences::kDelete) {
+    streams::forget_first_pending(stream, count);
+  } else if (count < entries.size()) {
+    count -= count % trim.step;
+  }
   if (count > 0) stream.cut(count);
   return count;
 }
@@ -210,29 +222,6 @@ void xadd(CommandContext& context) {
     tell_key_event(context, "xtrim", KeyEventClass::kStream, context.args[1]);
 }
 
-void xdel(CommandContext& context) {
-  const auto args = context.args;
-  Stream stream(context.store, args[1], context.now, Use::kWrite);
-  if (!stream.exists()) return context.reply.integer(0);
-  if (reply_if_wrong_type(context, stream)) return;
-  std::vector<StreamId> ids;
-  for (const std::string_view text : args.subspan(2)) {
-    const auto id = stream_id_argument(context, text);
-    if (!id) return;
-    if (stream.value().entries().find(*id)) ids.push_back(*id);
-  }
-  if (ids.empty()) return context.reply.integer(0);
-  context.reply.integer(stream.edit([&ids](CountedHeap& heap, StreamValue& value) {
-    std::int64_t removed = 0;
-    for (const StreamId& id : ids) {
-      if (!value.remove(heap, id)) continue;
-      ++removed;
-      value.marks.max_deleted = std::max(value.marks.max_deleted, id);
-    }
-    return removed;
-  }));
-}
-
 void xlen(CommandContext& context) {
   const Stream stream(context.store, context.args[1], context.now, Use::kRead);
   if (!stream.exists()) return context.reply.integer(0);
@@ -300,9 +289,8 @@ void xtrim(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kStreamsHandlers = {
-    {CommandId::kXadd, xadd},     {CommandId::kXdel, xdel},           {CommandId::kXlen, xlen},
-    {CommandId::kXrange, xrange}, {CommandId::kXrevrange, xrevrange}, {CommandId::kXsetid, xsetid},
-    {CommandId::kXtrim, xtrim},
+    {CommandId::kXadd, xadd},           {CommandId::kXlen, xlen},     {CommandId::kXrange, xrange},
+    {CommandId::kXrevrange, xrevrange}, {CommandId::kXsetid, xsetid}, {CommandId::kXtrim, xtrim},
 };
 
 }  // namespace ringhold::handlers

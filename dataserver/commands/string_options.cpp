@@ -32,8 +32,17 @@ bool parse_expire(StringOptions& options, std::string_view word, std::string_vie
 }
 
 bool set_condition(StringOptions& options, strings::Condition condition) {
+  if (options.comparison) return false;
   if (options.condition != strings::Condition::kAlways && options.condition != condition) return false;
   options.condition = condition;
+  return true;
+}
+
+bool set_comparison(StringOptions& options, const Comparison& comparison) {
+  if (options.condition != strings::Condition::kAlways ||
+      options.comparison.value_or(comparison) != comparison)
+    return false;
+  options.comparison = comparison;
   return true;
 }
 
@@ -55,13 +64,12 @@ std::optional<StringOptions> parse(const CommandContext& context, std::size_t fi
   for (std::size_t i = first; i < context.args.size(); ++i) {
     if (parse_word(options, context.args[i])) continue;
     if (i + 1 == context.args.size()) return std::nullopt;
-    if (parse_word == parse_set_word && equals_ignore_case(context.args[i], "ifeq")) {
-      if (!set_condition(options, strings::Condition::kIfEqual)) return std::nullopt;
-      options.expected = context.args[++i];
-      continue;
-    }
-    if (!parse_expire(options, context.args[i], context.args[i + 1])) return std::nullopt;
-    ++i;
+    const std::string_view word = context.args[i++];
+    if (parse_expire(options, word, context.args[i])) continue;
+    const auto comparison = parse_word == parse_set_word ? comparison_named(word) : std::nullopt;
+    if (!comparison || !set_comparison(options, *comparison)) return std::nullopt;
+    if (!comparison->is_ifeq() && !takes_newer_options(context)) return std::nullopt;
+    options.compared = context.args[i];
   }
   return options;
 }

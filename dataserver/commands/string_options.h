@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "common/command/newer_options.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/strings.h"
@@ -19,15 +20,16 @@ struct ExpireArgument {
 
 struct StringOptions {
   strings::Condition condition = strings::Condition::kAlways;
-  std::string_view expected;  // for IFEQ
+  std::optional<Comparison> comparison;
+  std::string_view compared;
   bool get = false;
   bool keep_deadline = false;
   bool persist = false;
   std::optional<ExpireArgument> expire;
 };
 
-// SET: NX XX IFEQ GET KEEPTTL EX PX EXAT PXAT from args[3] on. GETEX: PERSIST EX PX EXAT PXAT from args[2]
-// on. Nullopt if two contradict each other or one is unknown: a syntax error.
+// SET: NX XX IFEQ IFNE IFDEQ IFDNE GET KEEPTTL EX PX EXAT PXAT from args[3] on. GETEX: PERSIST EX PX EXAT
+// PXAT from args[2] on. Nullopt if two contradict each other or one is unknown: a syntax error.
 std::optional<StringOptions> parse_set_options(const CommandContext& context, std::size_t first = 3);
 std::optional<StringOptions> parse_getex_options(const CommandContext& context);
 

@@ -9,6 +9,7 @@
 #include "dataserver/commands/string_options.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/value_tag.h"
 
 namespace ringhold::handlers {
 
@@ -72,13 +73,56 @@ void set_pairs(CommandContext& context) {
   }
 }
 
+// A missing key equals nothing. Empty after replying with an error.
+std::optional<bool> is_met(CommandContext& context, const Place& place, const Comparison& comparison,
+                           std::string_view word) {
+  if (!place) return !comparison.wants_equal;
+  if (place.entry->type() != ValueType::kString) return refuse(context, errors::kWrongType);
+  IntText scratch;
+  const std::string_view text = place.entry->text(scratch);
+  if (!comparison.by_digest) return (text == word) == comparison.wants_equal;
+  const std::string tag = value_tag(text);
+  if (word.size() != tag.size()) return refuse(context, "ERR must be exactly 16 hexadecimal characters");
+  return equals_ignore_case(word, tag) == comparison.wants_equal;
+}
+
+// Compares with the command's last word.
+void delete_if(CommandContext& context, const HashedKey& key, const Place& place,
+               const Comparison& comparison) {
+  const std::optional<bool> met = is_met(context, place, comparison, context.args.back());
+  if (!met) return;
+  if (*met) context.store.erase(key, place);
+  context.reply.integer(*met ? 1 : 0);
+}
+
+void delex(CommandContext& context) {
+  const auto args = context.args;
+  if (args.size() != 2 && args.size() != 4)
+    return context.reply.error("ERR wrong number of arguments for 'delex' command");
+  const HashedKey key = context.store.hash(args[1]);
+  const Place place = context.store.find(key, context.now, Use::kWrite);
+  if (!place) return context.reply.integer(0);
+  if (args.size() == 2) {
+    context.store.erase(key, place);
+    return context.reply.integer(1);
+  }
+  if (place.entry->type() != ValueType::kString)
+    return context.reply.error("ERR Key should be of string type if conditions are specified");
+  const auto comparison = comparison_named(args[2]);
+  if (!comparison) return context.reply.error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
+  delete_if(context, key, place, *comparison);
+}
+
 void delifeq(CommandContext& context) {
   const HashedKey key = context.store.hash(context.args[1]);
-  const Place place = context.store.find(key, context.now, Use::kWrite);
-  const Status compared = strings::compare(place, context.args[2]);
-  if (compared == Status::kWrongType) return reply_error(context, compared);
-  if (compared == Status::kOk) context.store.erase(key, place);
-  context.reply.integer(compared == Status::kOk ? 1 : 0);
+  delete_if(context, key, context.store.find(key, context.now, Use::kWrite), {});
+}
+
+void digest_of_string(CommandContext& context) {
+  IntText scratch;
+  const auto found = strings::get(context.store, context.args[1], context.now, scratch);
+  if (found.status == Status::kWrongType) return reply_error(context, found.status);
+  found.status == Status::kOk ? context.reply.bulk(value_tag(found.value)) : context.reply.null();
 }
 
 void get(CommandContext& context) {
@@ -152,8 +196,7 @@ void msetex(CommandContext& context) {
   if (const Result<void> found = key_positions(command_row(CommandId::kMsetex), args, keys); !found)
     return context.reply.error(found.error().message);
   const auto options = parse_set_options(context, keys.back() + 2);
-  if (!options || options->get || options->condition == Condition::kIfEqual)
-    return context.reply.error(errors::kSyntax);
+  if (!options || options->get || options->comparison) return context.reply.error(errors::kSyntax);
   strings::SetOptions how{.keep_deadline = options->keep_deadline};
   if (options->expire) {
     const auto deadline = expire_deadline(context, *options->expire, "msetex");
@@ -188,25 +231,31 @@ void psetex(CommandContext& context) {
   set_with_time(context, TimeUnit::kMilliseconds, "psetex");
 }
 
+// Does what GET and a comparison ask for. False if the value is not to be stored; then there is a reply.
+bool read_before_set(CommandContext& context, const StringOptions& options) {
+  // The old value may be the reply, so whatever could refuse the new one comes first.
+  if (context.args[2].size() > context.store.options().value_bytes_max)
+    return fail(context, errors::kTooLong);
+  std::optional<bool> met = true;
+  if (options.comparison)
+    met = is_met(context, find(context, context.args[1], Use::kWrite), *options.comparison, options.compared);
+  if (!met) return false;
+  if (options.get) return reply_value(context) && *met;
+  if (!*met) context.reply.null();
+  return *met;
+}
+
 void set(CommandContext& context) {
   const auto options = parse_set_options(context);
   if (!options) return context.reply.error(errors::kSyntax);
-  strings::SetOptions how{.condition = options->condition,
-                          .expected = options->expected,
-                          .keep_deadline = options->keep_deadline,
-                          .owner = context.owner};
+  strings::SetOptions how{
+      .condition = options->condition, .keep_deadline = options->keep_deadline, .owner = context.owner};
   if (options->expire) {
     const auto deadline = expire_deadline(context, *options->expire, "set");
     if (!deadline) return;
     how.deadline = *deadline;
   }
-  if (options->get) {
-    // The old value is the reply, so whatever could refuse the new one comes first.
-    if (context.args[2].size() > context.store.options().value_bytes_max) {
-      return reply_error(context, Status::kTooLong);
-    }
-    if (!reply_value(context)) return;
-  }
+  if ((options->get || options->comparison) && !read_before_set(context, *options)) return;
   const Status status = strings::set(context.store, context.args[1], context.args[2], how, context.now);
   if (options->get) return;
   if (status == Status::kOk) return context.reply.ok();
@@ -229,11 +278,11 @@ void setnx(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kStringsHandlers = {
-    {CommandId::kDelifeq, delifeq}, {CommandId::kGet, get},       {CommandId::kGetdel, getdel},
-    {CommandId::kGetex, getex},     {CommandId::kGetset, getset}, {CommandId::kMget, mget},
-    {CommandId::kMset, mset},       {CommandId::kMsetex, msetex}, {CommandId::kMsetnx, msetnx},
-    {CommandId::kPsetex, psetex},   {CommandId::kSet, set},       {CommandId::kSetex, setex},
-    {CommandId::kSetnx, setnx},
+    {CommandId::kDelex, delex},   {CommandId::kDelifeq, delifeq}, {CommandId::kDigest, digest_of_string},
+    {CommandId::kGet, get},       {CommandId::kGetdel, getdel},   {CommandId::kGetex, getex},
+    {CommandId::kGetset, getset}, {CommandId::kMget, mget},       {CommandId::kMset, mset},
+    {CommandId::kMsetex, msetex}, {CommandId::kMsetnx, msetnx},   {CommandId::kPsetex, psetex},
+    {CommandId::kSet, set},       {CommandId::kSetex, setex},     {CommandId::kSetnx, setnx},
 };
 
 }  // namespace ringhold::handlers

@@ -13,7 +13,9 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   if (level_of(call) > facts.level) {
     const std::string what = runs_scripts(row)         ? "scripts"
                              : row.level > facts.level ? fmt::format("'{}'", row.name)
-                                                       : "numbered databases";
+                             : call.database.is_whole() && facts.level < kLevelOfDatabases
+                                 ? "numbered databases"
+                                 : "these commands or options";
     return fmt::format("ERR not all replicas of this shard know {} yet: upgrade the others first", what);
   }
   if (!facts.has_directory && !row.is_read_only())

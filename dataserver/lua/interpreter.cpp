@@ -114,6 +114,8 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
   replace_random(lua, random_);
   redis_.push(lua, budget);
   lua_setfield(lua, -2, "redis");
+  redis_.push_os(lua);
+  lua_setfield(lua, -2, "os");
   close_sandbox(lua);
   forget_all();
 }

@@ -1,5 +1,6 @@
 #include "dataserver/lua/redis_library.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <string>
@@ -155,6 +156,20 @@ void RedisLibrary::push(lua_State* lua, StepBudget& budget) {
   lua_setfield(lua, -2, "REDIS_VERSION");
   lua_pushinteger(lua, kCompatibleRedisVersionNumber);
   lua_setfield(lua, -2, "REDIS_VERSION_NUM");
+}
+
+void RedisLibrary::push_os(lua_State* lua) {
+  lua_newtable(lua);
+  add<&RedisLibrary::read_clock>(lua, "clock");
+}
+
+// Counts the seconds since its first call, and never goes back.
+int RedisLibrary::read_clock(lua_State* lua) {
+  const std::int64_t now_ms = host_->now_ms();
+  clock_ms_ += std::max<std::int64_t>(now_ms - clock_read_at_ms_.value_or(now_ms), 0);
+  clock_read_at_ms_ = now_ms;
+  lua_pushnumber(lua, static_cast<double>(clock_ms_) / 1000);
+  return 1;
 }
 
 void RedisLibrary::begin(ScriptHost& host) {

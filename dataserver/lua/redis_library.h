@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -21,12 +22,16 @@ class ScriptHost {
   virtual void call(std::span<const std::string_view> args, ReplyWriter& reply) = 0;
   // Whether the rules of the script's caller allow the command.
   virtual bool may_call(std::span<const std::string_view> /*args*/) { return true; }
+  // The time in milliseconds, which goes on while the script runs.
+  virtual std::int64_t now_ms() { return 0; }
 };
 
 class RedisLibrary {
  public:
   // Pushes the table. The library and the budget outlive the state.
   void push(lua_State* lua, StepBudget& budget);
+  // Pushes the table `os`, which has only clock().
+  void push_os(lua_State* lua);
   // Before a script runs.
   void begin(ScriptHost& host);
   // Whether the script has asked for replies of RESP3.
@@ -41,6 +46,7 @@ class RedisLibrary {
   int call(lua_State* lua);
   int call_protected(lua_State* lua);
   int check_command(lua_State* lua);
+  int read_clock(lua_State* lua);
   // Fills args_. False: it has pushed an error.
   bool take_arguments(lua_State* lua);
   // Pushes the reply; false: it is an error.
@@ -53,6 +59,8 @@ class RedisLibrary {
   RespVersion resp_ = RespVersion::k2;
   std::vector<std::string_view> args_;
   ByteBuffer reply_;
+  std::optional<std::int64_t> clock_read_at_ms_;
+  std::int64_t clock_ms_ = 0;
 };
 
 // Pushes {err=text}, where text begins with a code: "ERR", if none is given.

@@ -25,8 +25,8 @@ constexpr std::array kGlobalFunctions = {
     "assert",   "collectgarbage", "error", "gcinfo",   "getmetatable", "ipairs",  "load",   "loadstring",
     "next",     "pairs",          "pcall", "rawequal", "rawget",       "rawset",  "select", "setmetatable",
     "tonumber", "tostring",       "type",  "unpack",   "xpcall",       "_VERSION"};
-constexpr std::array kGlobalLibraries = {"bit",   "cjson",  "cmsgpack", "coroutine", "math",
-                                         "redis", "string", "struct",   "table"};
+constexpr std::array kGlobalLibraries = {"bit", "cjson", "cmsgpack", "coroutine", "math",
+                                         "os",  "redis", "string",   "struct",    "table"};
 
 // --- read-only tables ---
 
@@ -205,6 +205,12 @@ int find_for_function(lua_State* lua) {
   return lua_isnil(lua, -1) ? refuse_unknown(lua) : 1;
 }
 
+// In the table on top of the stack, `server` becomes another name of `redis`, as in Valkey.
+void add_server_alias(lua_State* lua) {
+  lua_getfield(lua, -1, "redis");
+  lua_setfield(lua, -2, "server");
+}
+
 }  // namespace
 
 void open_libraries(lua_State* lua, StepBudget& budget) {
@@ -248,6 +254,7 @@ void close_sandbox(lua_State* lua) {
     make_read_only(lua);
     lua_setfield(lua, -2, name);
   }
+  add_server_alias(lua);
   look_further(lua, refuse_unknown);
   lua_pushvalue(lua, -1);
   lua_setfield(lua, LUA_REGISTRYINDEX, kGlobals);
@@ -281,6 +288,7 @@ void push_library_globals(lua_State* lua) {
   lua_createtable(lua, 0, 1);
   lua_insert(lua, -2);
   lua_setfield(lua, -2, "redis");
+  add_server_alias(lua);
   look_further(lua, refuse_unknown);
   make_read_only(lua);
 }
@@ -289,6 +297,8 @@ void open_library_globals(lua_State* lua) {
   INVARIANT(push_real(lua, -1));
   lua_pushnil(lua);
   lua_setfield(lua, -2, "redis");
+  lua_pushnil(lua);
+  lua_setfield(lua, -2, "server");
   look_further(lua, find_for_function);
   lua_pop(lua, 1);
 }

@@ -1,4 +1,4 @@
-// The globals of scripts: what Redis 7.0 gives them of Lua, all read-only.
+// The globals of scripts: what Redis 7.4 gives them of Lua, all read-only.
 //
 // Scripts share one state of Lua, so none may leave anything behind there. Lua 5.1 knows no read-only tables:
 // a script sees an empty stand-in for each, whose metatable leads to the real one and refuses writes.

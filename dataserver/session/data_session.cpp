@@ -106,7 +106,7 @@ void DataSession::execute(const CommandRow& row, Args args) {
 
 void DataSession::execute_about_server(const CommandRow& row, Args args) {
   if (row.id == CommandId::kPing) return replies().error(kBusy);
-  if (row.id == CommandId::kWait) return cluster_.wait(args);
+  if (waits_for_copies(row)) return cluster_.wait(row, args, shard_.is_durable());
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown) return shut_down(args, [&host = host_] { host.request_shutdown(); });
   if (changes_users(row))

@@ -49,6 +49,7 @@ class LocalShard {
   virtual ~LocalShard() = default;
 
   Store& store() { return store_; }
+  bool is_durable() const { return options_.is_durable(); }
   ShardState& state() { return state_; }
   Placement& placement() { return placement_; }
   MemoryLimit& memory() { return memory_; }

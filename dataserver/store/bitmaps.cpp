@@ -1,10 +1,12 @@
 #include "dataserver/store/bitmaps.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstring>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/copy_bytes.h"
@@ -88,13 +90,46 @@ void combine_words(char* into, const char* from, std::size_t size, Combine&& com
 void combine_one(char* into, Operation operation, std::string_view source) {
   switch (operation) {
     case Operation::kAnd:
+    case Operation::kAndOr:
       return combine_words(into, source.data(), source.size(), [](Word a, Word b) { return a & b; });
     case Operation::kOr:
       return combine_words(into, source.data(), source.size(), [](Word a, Word b) { return a | b; });
     case Operation::kXor:
+    case Operation::kOne:
       return combine_words(into, source.data(), source.size(), [](Word a, Word b) { return a ^ b; });
     case Operation::kNot:
       return combine_words(into, source.data(), source.size(), [](Word, Word b) { return ~b; });
+    case Operation::kDiff:
+      return combine_words(into, source.data(), source.size(), [](Word a, Word b) { return ~a & b; });
+    case Operation::kDiff1:
+      return combine_words(into, source.data(), source.size(), [](Word a, Word b) { return a & ~b; });
+  }
+}
+
+void combine_first_with_others(char* into, Operation operation, std::span<const std::string_view> sources) {
+  const std::size_t end = operation == Operation::kDiff1 ? std::string_view::npos : sources[0].size();
+  for (const std::string_view other : sources.subspan(1))
+    combine_one(into, Operation::kOr, other.substr(0, end));
+  combine_one(into, operation, sources[0]);
+}
+
+// It works block by block, so that the bits which were seen twice need little memory.
+void combine_single_bits(char* into, std::span<const std::string_view> sources) {
+  constexpr std::size_t kBlockBytes = 4096;
+  std::vector<std::string_view> rests(sources.begin(), sources.end());
+  for (std::size_t at = 0; !rests.empty(); at += kBlockBytes) {
+    std::array<char, kBlockBytes> repeated{};
+    std::size_t size = 0;
+    for (std::string_view& rest : rests) {
+      const std::string_view block = rest.substr(0, kBlockBytes);
+      for (std::size_t i = 0; i < block.size(); ++i)
+        repeated[i] = static_cast<char>(repeated[i] | (into[at + i] & block[i]));
+      combine_one(into + at, Operation::kOne, block);
+      size = std::max(size, block.size());
+      rest.remove_prefix(block.size());
+    }
+    combine_one(into + at, Operation::kDiff1, {repeated.data(), size});
+    std::erase(rests, std::string_view());
   }
 }
 
@@ -152,6 +187,8 @@ std::optional<std::uint64_t> find_bit(std::string_view bytes, bool bit, const Bi
 void combine(char* into, Operation operation, std::span<const std::string_view> sources) {
   INVARIANT(!sources.empty());
   if (operation == Operation::kNot) return combine_one(into, operation, sources[0]);
+  if (operation == Operation::kOne) return combine_single_bits(into, sources);
+  if (compares_first_with_others(operation)) return combine_first_with_others(into, operation, sources);
   // Of AND, all is zero behind the end of the shortest source, as it is already.
   const std::size_t end = operation == Operation::kAnd ? shortest(sources) : std::string_view::npos;
   const std::string_view first = sources[0].substr(0, end);

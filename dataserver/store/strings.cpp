@@ -85,13 +85,6 @@ LengthResult set_range(Store& store, std::string_view key, std::int64_t offset, 
   return {Status::kOk, size};
 }
 
-Status compare(const Place& place, std::string_view expected) {
-  if (!place) return Status::kNotStored;
-  if (place.entry->type() != ValueType::kString) return Status::kWrongType;
-  IntText scratch;
-  return place.entry->text(scratch) == expected ? Status::kOk : Status::kNotStored;
-}
-
 Status set(Store& store, std::string_view key, std::string_view value, const SetOptions& options,
            UnixMs now) {
   if (too_long(store, value.size())) return Status::kTooLong;
@@ -99,9 +92,6 @@ Status set(Store& store, std::string_view key, std::string_view value, const Set
   Place place = store.find(hashed, now, Use::kWrite);
   if (options.condition == Condition::kIfAbsent && place) return Status::kNotStored;
   if (options.condition == Condition::kIfPresent && !place) return Status::kNotStored;
-  if (options.condition == Condition::kIfEqual) {
-    if (const Status compared = compare(place, options.expected); compared != Status::kOk) return compared;
-  }
   const UnixMs deadline = options.keep_deadline && place ? place.entry->deadline() : options.deadline;
   if (value.size() >= limits::kLargeBytesMin && options.owner != nullptr) {
     if (LargeBytes taken = options.owner->take(value); !taken.empty()) {

@@ -44,19 +44,15 @@ LengthResult append(Store& store, std::string_view key, std::string_view bytes, 
 LengthResult set_range(Store& store, std::string_view key, std::int64_t offset, std::string_view bytes,
                        UnixMs now);
 
-enum class Condition : std::uint8_t { kAlways, kIfAbsent, kIfPresent, kIfEqual };
+enum class Condition : std::uint8_t { kAlways, kIfAbsent, kIfPresent };
 struct SetOptions {
   Condition condition = Condition::kAlways;
-  std::string_view expected = {};  // of kIfEqual; then a value of another type is refused
   bool keep_deadline = false;
   UnixMs deadline = kNoDeadline;
   BytesOwner* owner = nullptr;  // of the value
 };
 // Replaces a value of any type.
 Status set(Store& store, std::string_view key, std::string_view value, const SetOptions& options, UnixMs now);
-
-// A missing key equals nothing.
-Status compare(const Place& place, std::string_view expected);
 
 struct IntegerResult {
   Status status;

@@ -208,7 +208,7 @@ def hints():
         hinted(" 0", "getrange k 0", "end")
         hinted(" 1", "getrange k 0 1", "")
         hinted("\x15EXPIRE k 1 ", "EXPIRE k 1 ", "[NX | XX | GT | LT]")
-        hinted("\x15SET k v EX ", "SET k v EX ", "seconds [NX | XX | IFEQ comparison-value] [GET]")
+        hinted("\x15SET k v EX ", "SET k v EX ", "seconds [NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | IFDNE digest] [GET]")
         hinted("60 nx ", "SET k v EX 60 nx ", "[GET]")
         hinted("\x15MGET a ", "MGET a ", "[key ...]")
         hinted("\x15zunion 2 a ", "zunion 2 a ", "[key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]")

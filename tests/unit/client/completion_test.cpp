@@ -53,7 +53,7 @@ TEST_CASE("complete_command: words of the client's own, and odd lines") {
 
 TEST_CASE("complete_command: the words of options, where they may stand") {
   CHECK(complete_command("set k v ").words ==
-        Words{"ex", "exat", "get", "ifeq", "keepttl", "nx", "px", "pxat", "xx"});
+        Words{"ex", "exat", "get", "ifdeq", "ifdne", "ifeq", "ifne", "keepttl", "nx", "px", "pxat", "xx"});
   CHECK(complete_command("SET k v NX ").words == Words{"EX", "EXAT", "GET", "KEEPTTL", "PX", "PXAT"});
   CHECK(complete_command("set k v ex ").words.empty());
   CHECK(complete_command("expire k 1 ").words == Words{"gt", "lt", "nx", "xx"});
@@ -76,40 +76,43 @@ TEST_CASE("hint_for: what is still to be typed") {
     const char* line;
     const char* hint;
   };
-  for (const Case& c : {Case{"", ""},
-                        {"ge", ""},
-                        {"get", " key"},
-                        {"get ", "key"},
-                        {"get k", ""},
-                        {"get k extra", ""},
-                        {"nosuch ", ""},
-                        {"5 getrange k ", "start end"},
-                        {"lrem ", "key count element"},
-                        {"size", ""},
-                        {"lget", " key index"},
-                        {"config get ", "parameter [parameter ...]"},
-                        {"config", " <GET | HELP | RESETSTAT | REWRITE | SET>"},
-                        {"expire k 1 n", ""},
-                        {"expire k 1 nx", ""},
-                        {"set k v ",
-                         "[NX | XX | IFEQ comparison-value] [GET] [EX seconds | PX milliseconds | EXAT "
-                         "unix-time-seconds | PXAT "
-                         "unix-time-milliseconds | KEEPTTL]"},
-                        {"set k v ex 10 ", "[NX | XX | IFEQ comparison-value] [GET]"},
-                        {"zadd k xx ch ", "[GT | LT] [INCR] score member [score member ...]"},
-                        {"zadd k 1 ", "member [score member ...]"},
-                        {"zadd k 1 m ", "[score member ...]"},
-                        {"mset a b ", "[key value ...]"},
-                        {"mset a b c ", "value [key value ...]"},
-                        {"sort k get # ",
-                         "[GET pattern ...] [BY pattern] [LIMIT offset count] [ASC | DESC] [ALPHA] "
-                         "[STORE destination]"},
-                        {"sort k limit ",
-                         "offset count [BY pattern] [GET pattern [GET pattern ...]] [ASC | DESC] "
-                         "[ALPHA] [STORE destination]"},
-                        {"lmpop 2 a b ", "<LEFT | RIGHT> [COUNT count]"},
-                        {"connect ", "host:port"},
-                        {"status ", "[--watch [seconds]]"}}) {
+  for (const Case& c :
+       {Case{"", ""},
+        {"ge", ""},
+        {"get", " key"},
+        {"get ", "key"},
+        {"get k", ""},
+        {"get k extra", ""},
+        {"nosuch ", ""},
+        {"5 getrange k ", "start end"},
+        {"lrem ", "key count element"},
+        {"size", ""},
+        {"lget", " key index"},
+        {"config get ", "parameter [parameter ...]"},
+        {"config", " <GET | HELP | RESETSTAT | REWRITE | SET>"},
+        {"expire k 1 n", ""},
+        {"expire k 1 nx", ""},
+        {"set k v ",
+         "[NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | IFDNE digest] [GET] [EX "
+         "seconds | PX milliseconds | EXAT "
+         "unix-time-seconds | PXAT "
+         "unix-time-milliseconds | KEEPTTL]"},
+        {"set k v ex 10 ",
+         "[NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | IFDNE digest] [GET]"},
+        {"zadd k xx ch ", "[GT | LT] [INCR] score member [score member ...]"},
+        {"zadd k 1 ", "member [score member ...]"},
+        {"zadd k 1 m ", "[score member ...]"},
+        {"mset a b ", "[key value ...]"},
+        {"mset a b c ", "value [key value ...]"},
+        {"sort k get # ",
+         "[GET pattern ...] [BY pattern] [LIMIT offset count] [ASC | DESC] [ALPHA] "
+         "[STORE destination]"},
+        {"sort k limit ",
+         "offset count [BY pattern] [GET pattern [GET pattern ...]] [ASC | DESC] "
+         "[ALPHA] [STORE destination]"},
+        {"lmpop 2 a b ", "<LEFT | RIGHT> [COUNT count]"},
+        {"connect ", "host:port"},
+        {"status ", "[--watch [seconds]]"}}) {
     CAPTURE(c.line);
     CHECK(hint_for(c.line) == std::string(c.hint));
   }

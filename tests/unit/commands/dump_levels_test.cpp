@@ -77,6 +77,46 @@ TEST_CASE("DUMP of a stream and FUNCTION RESTORE of a newer version wait for the
   CHECK(shard.reply_to({"FUNCTION", "RESTORE", libraries}) == "+OK");
 }
 
+TEST_CASE("newer options need their level, and fail in an older log as they did at first") {
+  const std::vector<std::vector<std::string_view>> commands = {
+      {"SET", "k", "v", "IFNE", "x"},
+      {"SET", "k", "v", "EX", "9", "ifdne", "0123456789abcdef"},
+      {"SET", "k", "v", "GET", "IFDEQ", "0123456789abcdef"},
+      {"BITOP", "DIFF", "k", "a", "b"},
+      {"BITOP", "diff1", "k", "a", "b"},
+      {"BITOP", "ANDOR", "k", "a", "b"},
+      {"BITOP", "ONE", "k", "a"},
+      {"XADD", "s", "KEEPREF", "*", "f", "v"},
+      {"XADD", "s", "NOMKSTREAM", "MAXLEN", "~", "0", "LIMIT", "5", "ACKED", "*", "f", "v"},
+      {"XTRIM", "s", "MINID", "9", "DELREF"},
+      {"XREAD", "COUNT", "1", "STREAMS", "t", "s", "0", "+"},
+  };
+  for (const auto& args : commands) {
+    CHECK(level_of(*find_command_row(args), args) == kLevelOfRedis74);
+    ShardAtLevel shard(kLevelOfRedis74 - 1);
+    shard.reply_to({"SET", "k", "old"});
+    shard.reply_to({"XADD", "s", "1", "f", "v"});
+    const auto changes = shard.store.changes();
+    CHECK(shard.reply_to(args).starts_with("-ERR"));
+    CHECK(shard.store.changes() == changes);
+    shard.store.set_level(kLevelOfRedis74);
+    CHECK_FALSE(shard.reply_to(args).starts_with('-'));
+  }
+}
+
+TEST_CASE("keys and values that look like newer options need no newer level") {
+  const std::vector<std::vector<std::string_view>> commands = {
+      {"SET", "ifne", "ifne", "IFEQ", "ifne", "GET"},
+      {"BITOP", "OR", "one", "diff"},
+      {"XADD", "acked", "MAXLEN", "5", "*", "acked", "delref"},
+      {"XREAD", "STREAMS", "+", "0"},
+  };
+  for (const auto& args : commands) {
+    CHECK(level_of(*find_command_row(args), args) < kLevelOfRedis74);
+    CHECK_FALSE(ShardAtLevel(kLevelOfRedis74 - 1).reply_to(args).starts_with('-'));
+  }
+}
+
 TEST_CASE("RESTORE: a stream that is cut off anywhere leaves the old value") {
   ShardAtLevel shard(kOwnLevel);
   shard.reply_to({"SET", "k", "old"});
