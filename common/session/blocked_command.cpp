@@ -29,7 +29,7 @@ void BlockedCommand::on_deferred(Ticket ticket) {
   ticket_ = ticket;
   is_active_ = true;
   // Other clients may act on this flag, so it is set only once the shard knows of the wait. WAIT is local.
-  client_.is_waiting = client_.last_command->id == CommandId::kWait;
+  client_.is_waiting = waits_for_copies(*client_.last_command);
   replies_.hold();
 }
 

@@ -174,7 +174,7 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (row.has(kMayBlock) && asks_to_wait(args)) return backend_.must_wait(waiting_row(row));
   if (backend_.must_wait(row)) return true;
   // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
-  return !replies_.queue().empty() && (changes_subscriptions(row) || row.id == CommandId::kWait ||
+  return !replies_.queue().empty() && (changes_subscriptions(row) || waits_for_copies(row) ||
                                        (row.id == CommandId::kReset && subscriber_ != nullptr));
 }
 

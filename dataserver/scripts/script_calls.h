@@ -36,6 +36,7 @@ class ScriptCalls final : public lua::ScriptHost {
 
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
   bool may_call(std::span<const std::string_view> args) override;
+  std::int64_t now_ms() override { return now_ ? now_() : context_.now; }
   bool has_written() const { return has_written_; }
 
  private:
