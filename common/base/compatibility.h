@@ -5,9 +5,9 @@
 
 namespace ringhold {
 
-// The Redis whose commands, replies and error texts these are; client libraries switch features by it.
-inline constexpr std::string_view kCompatibleRedisVersion = "7.0.15";
+// The Redis whose commands these are; client libraries switch features by it.
+inline constexpr std::string_view kCompatibleRedisVersion = "7.4.0";
 // The number for scripts: one byte for each part.
-inline constexpr int kCompatibleRedisVersionNumber = 0x0007000f;
+inline constexpr int kCompatibleRedisVersionNumber = 0x00070400;
 
 }  // namespace ringhold

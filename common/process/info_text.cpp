@@ -9,6 +9,7 @@
 #include <chrono>
 #include <map>
 
+#include "common/base/compatibility.h"
 #include "common/base/text.h"
 #include "common/process/info_writer.h"
 #include "common/process/memory_figures.h"
@@ -17,8 +18,6 @@
 namespace ringhold {
 namespace {
 
-// The Redis version whose commands and replies this follows; clients switch features by it.
-constexpr std::string_view kRedisVersion = "7.0.15";
 constexpr std::int64_t kSecondsPerDay = 86400;
 constexpr int kHz = 10;  // redis-cli and exporters want one; the expiry timer's
 
@@ -31,7 +30,7 @@ void server_section(InfoWriter& out, const ProcessSnapshot& process) {
   const ProcessNames names = process.probe.names();
   const std::int64_t uptime = uptime_seconds(process);
   out.section("Server");
-  out.field("redis_version", kRedisVersion);
+  out.field("redis_version", kCompatibleRedisVersion);
   out.field("redis_git_sha1", "00000000");
   out.field("redis_git_dirty", 0);
   out.field("redis_build_id", facts.build_id);

@@ -17,7 +17,7 @@ _BLOCK = re.compile(r"(<!-- table ([\w -]+) -->\n).*?(<!-- /table -->)", re.DOTA
 _FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?:=(\S+))?(?: FILE)?\s+(.+)$", re.MULTILINE)
 _SHARDS = {"request_policy:multi_shard": "keys of several shards", "request_policy:all_shards": "all shards"}
 # The version whose commands the page does not mark as new.
-_REDIS = (7, 0)
+_REDIS = (7, 4)
 
 
 def table_names(page):
@@ -95,7 +95,7 @@ def command_rows(connection, command, differing):
     rows = [command_row(connection, command, help_lines, differing)]
     # The short forms of the same name follow.
     for usage in usages[1:]:
-        rows.append([f"`{usage}`", help_lines[help_lines.index(usage) + 1].strip(), "not in Redis 7.0"])
+        rows.append([f"`{usage}`", help_lines[help_lines.index(usage) + 1].strip(), "not in Redis 7.4"])
     return rows
 
 
@@ -107,7 +107,7 @@ def command_row(connection, command, help_lines, differing):
     if "    Needs the role admin" in help_lines:
         notes.append("role `admin`")
     if since == "ringhold" or tuple(map(int, since.split(".")[:2])) > _REDIS:
-        notes.append("not in Redis 7.0")
+        notes.append("not in Redis 7.4")
     if command in differing:
         notes.append(f"[differs](redis-compatibility.md#{anchor(differing[command])})")
     return [f"`{usage}`", summary, ", ".join(notes)]

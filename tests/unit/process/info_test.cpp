@@ -64,7 +64,7 @@ TEST_CASE_FIXTURE(ProcessFixture, "INFO: what clients and exporters read is ther
   workers.stats.record_connection();
   const auto fields = info({"all"});
   const std::map<std::string, std::string> expected{
-      {"redis_version", "7.0.15"},
+      {"redis_version", "7.4.0"},
       {"redis_mode", "standalone"},
       {"arch_bits", "64"},
       {"run_id", std::string(40, 'a')},

@@ -67,11 +67,11 @@ TEST_CASE("READONLY, READWRITE and ASKING say that the client knows Redis Cluste
 TEST_CASE("HELLO describes the server, in the version that was asked for") {
   Connection connection;
   const std::string two =
-      "*14 $6 server $5 redis $7 version $6 7.0.15 $5 proto :2 $2 id :7 $4 mode $10 standalone $4 role $6 "
+      "*14 $6 server $5 redis $7 version $5 7.4.0 $5 proto :2 $2 id :7 $4 mode $10 standalone $4 role $6 "
       "master "
       "$7 modules *0 ";
   const std::string three =
-      "%7 $6 server $5 redis $7 version $6 7.0.15 $5 proto :3 $2 id :7 $4 mode $10 standalone $4 role $6 "
+      "%7 $6 server $5 redis $7 version $5 7.4.0 $5 proto :3 $2 id :7 $4 mode $10 standalone $4 role $6 "
       "master "
       "$7 modules *0 ";
   CHECK(connection.send({"hello"}) == two);

@@ -27,7 +27,8 @@ TEST_CASE("HELP lists every command once, by group") {
 TEST_CASE("HELP explains a command, its short forms included") {
   Connection connection;
   const Texts set = texts(connection.ask({"help", "set"}));
-  CHECK(set[0].find("SET key value [NX | XX | IFEQ comparison-value] [GET] [EX seconds | ") == 0);
+  CHECK(set[0].find("SET key value [NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | "
+                    "IFDNE digest] [GET] [EX seconds | ") == 0);
   CHECK(set[1].find("    Sets the string at a key") == 0);
   CHECK(contains(set, "    Costs O(1)"));
   CHECK(contains(set, "    Since 1.0.0; group string"));
@@ -78,6 +79,6 @@ TEST_CASE("LOLWUT shows the version") {
   Connection connection;
   const std::string art = connection.ask({"lolwut"}).text;
   CHECK(art.find("Ringhold ver. ") != std::string::npos);
-  CHECK(art.find("Redis ver. 7.0.15\n") != std::string::npos);
+  CHECK(art.find("Redis ver. 7.4.0\n") != std::string::npos);
   CHECK(connection.ask({"lolwut", "version", "5", "6"}).text == art);
 }
