@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/formats/dump_payload.h"
+#include "dataserver/store/value_tag.h"
 #include "dataserver/store/value_type.h"
 
 namespace ringhold::sim {
@@ -81,8 +82,11 @@ std::string Vocabulary::draw(const Spot& spot) {
   if (name.ends_with("seconds") || is_one_of(name, {"ttl", "timeout", "ms", "min-idle-time"}))
     return time(spot);
   if (name == "id" && spot.row.id == CommandId::kXreadgroup && !rng_.one_in(4)) return ">";
-  if (name == "id" && spot.row.id == CommandId::kXread && rng_.one_in(8)) return "$";
+  if (name == "id" && spot.row.id == CommandId::kXread && rng_.one_in(8))
+    return any_of_these(rng_, {"$", "+"});
   if (name == "id" || name.ends_with("-id")) return stream_id();
+  if (name == "digest") return value_tag(member());
+  if (name == "numlocal") return number_between(rng_, 0, 1);
   if (name == "threshold") return number_between(rng_, 0, rng_.one_in(2) ? 5 : 300);
   if (name == "group") return rng_.one_in(8) ? "g1" : "g0";
   if (name == "consumer") return "c" + number_between(rng_, 0, 2);
@@ -193,7 +197,8 @@ std::int64_t Vocabulary::time_to_live_ms() {
 
 std::string Vocabulary::time(const Spot& spot) {
   const std::string_view name = spot.name;
-  if (spot.row.id == CommandId::kWait || spot.previous == "BLOCK") return number_between(rng_, 1, 20);
+  if (spot.row.id == CommandId::kWait || spot.row.id == CommandId::kWaitaof || spot.previous == "BLOCK")
+    return number_between(rng_, 1, 20);
   if (name == "timeout") return fmt::format("0.{:03}", rng_.between(1, 20));
   const bool is_date = name.starts_with("unix-time");
   // An entry of a stream has been idle for a moment or for weeks.
