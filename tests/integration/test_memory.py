@@ -203,7 +203,7 @@ def lfu_keeps_and_shows_hot_keys():
         client.restore("given", 0, client.dump("hot"), frequency=100)
         assert client.object("freq", "given") in (99, 100)
         write(client, "flood", 12)
-        assert client.mget("hot", "cold") == [b"1", None]
+        assert client.mget("hot", "cold") == ["1", None]
         found = [line.split()[-1].strip('"') for line in cluster.proxy.redis_cli("--hotkeys").stdout.splitlines() if "keyname:" in line]
         assert found[:2] == ["given", "hot"], found
 

@@ -103,8 +103,10 @@ Result<void> KeySender::take(const Record& record) {
 }
 
 Result<void> KeySender::take_timed_hash(const Record& record, const BackupKey& about) {
-  // FitCheck has named it as a misfit.
-  if (!run_.target().knows_field_deadlines(record.key, about.database)) return {};
+  if (!run_.target().knows_field_deadlines(record.key, about.database)) {
+    if (selection_.skips(Misfit::kFieldDeadlines)) return {};
+    return Error{fmt::format("key '{}': {}", printable(record.key), kFieldDeadlinesUnknown)};
+  }
   if (options_.deadlines_later_by == 0) return take_piece(record, about);
   std::vector<std::string> items(record.items.begin(), record.items.end());
   shift_field_deadlines(items, options_.deadlines_later_by);

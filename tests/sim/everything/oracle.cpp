@@ -260,6 +260,8 @@ bool Oracle::has_uncertain_keys(Database database, std::string_view prefix) cons
 
 bool Oracle::has_certain_reply(const Call& call) const {
   const Database database = call.group.database;
+  // The reply shows whether that date had passed by the shard's clock.
+  if (call.has_near_date && call.row->group == CommandGroup::kHash) return false;
   if (call.row->gather == Gather::kConcat) return true;
   if (call.row->routing == Routing::kScatter) return call.is_exclusive && !has_uncertain_keys(database, "");
   if (call.row->keys.patterns) return !has_uncertain_keys(database, call.group.prefix);
