@@ -409,6 +409,18 @@ def second_importer_comes_too_late():
         assert ask(target, "GET", "written here") == b"1"
 
 
+@case(timeout=120, full_only=True)
+def writes_of_redis_8_are_followed():
+    lines = [f"XADD s {i} f v" for i in range(1, 9)] + ["XGROUP CREATE s g 0", "XREADGROUP GROUP g c COUNT 6 STREAMS s >", "XACK s g 3 4"]
+    lines += ["XACKDEL s g ACKED IDS 1 1", "XDELEX s DELREF IDS 1 2", "XDELEX s ACKED IDS 2 3 5", "XTRIM s MAXLEN 1 ACKED", "XADD s DELREF MAXLEN 4 9 f v"]
+    with RealRedis("redis8", *AT_ONCE) as source, standalone() as target:
+        importer = follow(target, source.url)
+        send(source, *(line.split() for line in [*lines, "MSET a xyz b abc", "BITOP DIFF d a b"]))
+        finish(importer, target)
+        done(target, "verify", source.url)
+        assert ask(target, "XLEN", "s") == 4
+
+
 @case(timeout=120, full_only=True, variants={name: name for name in RELEASES if name != "redis7"})
 def deadlines_of_fields(release):
     with RealRedis(release, *AT_ONCE) as source, standalone() as target:

@@ -13,5 +13,5 @@ ringhold_library(rh_transfer_rdb
 find_package(ZLIB REQUIRED GLOBAL)
 ringhold_library(rh_transfer_files
   SOURCES aof_commands.cpp aof_files.cpp aof_replay.cpp aof_source.cpp aof_split.cpp file_kinds.cpp find_files.cpp
-          input_file.cpp newer_writes.cpp partition_file.cpp redis_files.cpp scratch_keys.cpp
+          input_file.cpp partition_file.cpp redis_files.cpp scratch_keys.cpp
   LINKS rh_transfer_writes rh_transfer_rdb rh_formats rh_commands rh_scripts ZLIB::ZLIB)

@@ -6,7 +6,6 @@
 #include <limits>
 
 #include "common/base/text.h"
-#include "transfer/files/newer_writes.h"
 
 namespace ringhold::transfer {
 
@@ -66,7 +65,6 @@ Result<void> AofCommands::split_msetex(CommandWords words) {
 }
 
 Result<void> AofCommands::take_unknown(CommandWords words) {
-  if (is_newer_write(words)) return sink_.take_command(database_, words);
   if (const auto write = find_module_write(words)) return take_module_write(words[0], *write);
   std::string shown = to_upper(printable(words[0]));
   for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))

@@ -9,7 +9,6 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/nested_command.h"
 #include "transfer/files/aof_commands.h"
-#include "transfer/files/newer_writes.h"
 #include "transfer/files/rdb_records.h"
 
 namespace ringhold::transfer {
@@ -103,12 +102,6 @@ Result<void> AofReplay::dispatch(const Call& call) {
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
   // A stand-in is a stream, so these would not fail.
   if ((row == nullptr || row->group == CommandGroup::kStream) && spreads_misfit(call)) return {};
-  const bool may_be_newer =
-      row == nullptr || row->group == CommandGroup::kStream || row->id == CommandId::kBitop;
-  if (may_be_newer && is_newer_write(call.words)) {
-    const Result<void> done = run_newer_write(call.words, call.store, now_);
-    return done ? done : count_failure(call, done.error().message);
-  }
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
   return execute(call, *row);

@@ -125,7 +125,9 @@ WriteKind rewrite_restore_asking(const Rewriting& command) {
 }
 
 WriteKind check_bitop(const Rewriting& command) {
-  return is_any_of(command.words[1], {"and", "or", "xor", "not"}) ? WriteKind::kWrite : WriteKind::kUnknown;
+  return is_any_of(command.words[1], {"and", "or", "xor", "not", "diff", "diff1", "andor", "one"})
+             ? WriteKind::kWrite
+             : WriteKind::kUnknown;
 }
 
 // ZUNIONSTORE and ZINTERSTORE.
@@ -211,9 +213,7 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
 WriteKind rewrite_stream_options(const Rewriting& command) {
   const Words words = command.words;
   std::vector<std::string_view> kept;
-  bool trims = false;
   bool is_about = false;
-  bool looks_at_groups = false;
   bool is_idempotent = false;
   std::size_t at = 2;
   while (at < words.size()) {
@@ -223,7 +223,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
     if (is_any_of(word, {"maxlen", "minid"}) && at + 1 < words.size()) {
       is_about = words[at + 1] == "~";
       count = is_about || words[at + 1] == "=" ? 3 : 2;
-      trims = keeps = true;
+      keeps = true;
     } else if (equals_ignore_case(word, "limit")) {
       count = 2;
       keeps = is_about;
@@ -231,7 +231,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
       count = equals_ignore_case(word, "idmp") ? 3 : 2;
       is_idempotent = true;
     } else if (is_any_of(word, {"keepref", "delref", "acked"})) {
-      looks_at_groups = !equals_ignore_case(word, "keepref");
+      keeps = !equals_ignore_case(word, "keepref");
     } else if (equals_ignore_case(word, "nomkstream")) {
       keeps = true;
     } else {
@@ -246,19 +246,19 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   if (is_idempotent && at < words.size() && words[at] == "*") return WriteKind::kIgnored;
   // Only an ID may follow, not an option of a later release.
   const bool has_other_option = at < words.size() && words[at].find_first_of("*0123456789") != 0;
-  if (has_other_option || (trims && looks_at_groups)) return WriteKind::kUnknown;
+  if (has_other_option) return WriteKind::kUnknown;
   if (kept.size() == at - 2) return WriteKind::kWrite;
   command.become(words[0], kept);
   command.add(words.subspan(at));
   return WriteKind::kWrite;
 }
 
-// With ACKED, only a single entry is known to have been deleted.
+// XDEL also suits shards of earlier releases. With ACKED, only a single entry is known to have been deleted.
 WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool is_acked = equals_ignore_case(command.words[2], "acked");
   const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
   const Words ids = counted_words(command.words, has_mode ? 3 : 2, "ids", 1);
-  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kUnknown : command.become("XDEL", ids);
+  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
 }
 
 // --- by name ---

@@ -22,8 +22,8 @@ enum class WriteKind : std::uint8_t {
   kWrite,
   kIgnored,         // it changes nothing that Ringhold keeps
   kFieldDeadlines,  // it is a write, to the hash words[1], that needs kLevelOfFieldDeadlines
-  // No single command of Ringhold has its effect: commands of modules, XACKDEL, XNACK, the options DELREF and
-  // ACKED of streams, BITOP DIFF, DIFF1, ANDOR and ONE, AGGREGATE COUNT, and whatever is malformed.
+  // No single command of Ringhold has its effect: commands of modules, XNACK, AGGREGATE COUNT, and whatever
+  // is malformed.
   kUnknown,
 };
 
