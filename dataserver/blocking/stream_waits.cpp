@@ -28,6 +28,7 @@ std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<c
 
 StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at) {
   const std::size_t keys = find_stream_options(args).keys_and_ids / 2;
+  if (args[key_at + keys] == kLastEntryId) return {};  // any entry ends the wait
   return parse_stream_id(args[key_at + keys]).value_or(kLastStreamId);
 }
 
@@ -42,12 +43,9 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
   bool has_some = false;
   for (std::size_t i = 0; i < keys; ++i) {
     std::string_view& id = known[first + keys + i];
-    const bool wants_last = id == kLastEntryId && store.level() >= kLevelOfRedis74;
-    if (id != "$" && !wants_last) continue;
+    if (id != "$") continue;
     const StreamValue* stream = stream_at(store, store.hash(args[first + i], database), now);
-    StreamId after;
-    if (stream != nullptr) after = wants_last ? stream->before_top() : stream->marks.last;
-    ids[i] = after.text();
+    ids[i] = (stream == nullptr ? StreamId() : stream->marks.last).text();
     id = ids[i];
     has_some = true;
   }

@@ -21,8 +21,8 @@ std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<c
 // that are new to its group.
 StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at);
 
-// The command (encode_arguments) with `$` and `+` replaced by IDs, because they would mean other IDs
-// at the next server. Empty if it has neither.
+// The command (encode_arguments) with `$` replaced by the present last IDs, because `$` would mean other IDs
+// at the next server. Empty if it has no `$`.
 std::string with_last_ids(Store& store, const CommandRow& row, std::span<const std::string_view> args,
                           Database database, UnixMs now);
 

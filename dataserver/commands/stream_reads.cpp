@@ -254,7 +254,8 @@ void xread(CommandContext& context) {
     if (id == "$") continue;  // there is nothing behind the end
     const bool wants_last = id == kLastEntryId && takes_newer_options(context);
     if (wants_last && !part.stream.exists()) continue;
-    const auto after = wants_last ? part.stream.value().before_top() : stream_id_argument(context, id);
+    const auto after = wants_last ? part.stream.value().top_id().previous().value_or(StreamId())
+                                  : stream_id_argument(context, id);
     if (!after) return;
     if (!part.stream.exists()) continue;
     part.select(part.stream.value().entries(), *after, arguments->limit);

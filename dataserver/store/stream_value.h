@@ -47,8 +47,6 @@ class StreamValue final : public Collection {
   const ItemsById& entries() const { return entries_; }
   StreamId first_id() const { return entries_.empty() ? StreamId() : entries_.at(0).id; }
   StreamId top_id() const { return entries_.empty() ? StreamId() : entries_.at(size() - 1).id; }
-  // A reader that starts after this ID gets the last entry or, if there is none, the next.
-  StreamId before_top() const { return top_id().previous().value_or(StreamId()); }
   // How many entries there have ever been up to this one; none: nobody knows, as some were deleted.
   std::optional<std::uint64_t> count_up_to(const StreamId& id) const;
   // Whether entries were deleted one by one from there on, between others.
