@@ -4,7 +4,7 @@ import contextlib
 
 from comparison import SEED, compare_fixed_scripts, compare_golden_scripts, compare_sequences, compare_several_clients, store_commands
 from harness.case import FULL, SANITIZED, Skip, case, note
-from sequences import TYPES
+from sequences import NEWER_TYPES, TYPES
 from servers import NoRedis, session
 
 COMMANDS_PER_CASE = 30_000 * (10 if FULL else 1) // (10 if SANITIZED else 1)
@@ -12,6 +12,7 @@ COMMANDS_PER_CASE = 30_000 * (10 if FULL else 1) // (10 if SANITIZED else 1)
 TIMEOUT = 300 if FULL else 150
 MODES = {"direct": "direct", "proxy": "proxy"}
 EACH_TYPE = {name: name for name in TYPES}
+EACH_NEWER_TYPE = {f"{mode}_{name}": (mode, name) for mode in MODES for name in NEWER_TYPES}
 
 _answered = {}  # (mode, type) → names of commands
 _known = {}  # mode → names of the store's commands
@@ -48,6 +49,21 @@ def proxy(of_type):
     compare("proxy", of_type)
 
 
+@case(timeout=TIMEOUT, variants=MODES)
+def redis8_fixed(mode):
+    with connected(mode, "redis8") as pair:
+        compare_fixed_scripts(pair, mode, "newer_scripts")
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants=EACH_NEWER_TYPE)
+def redis8(mode_and_type):
+    mode, of_type = mode_and_type
+    with connected(mode, "redis8") as pair:
+        compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE, SEED)
+        note(f"{pair.seen.commands} commands")
+
+
 @case(variants=MODES)
 def coverage(mode):
     answered = [_answered[mode, of_type] for of_type in TYPES if (mode, of_type) in _answered]
@@ -69,9 +85,9 @@ def compare(mode, of_type):
 
 
 @contextlib.contextmanager
-def connected(mode):
+def connected(mode, release="redis7"):
     try:
-        with session(mode) as pair:
+        with session(mode, release) as pair:
             yield pair
     except NoRedis as reason:
         raise Skip(str(reason)) from None

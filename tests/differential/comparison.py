@@ -33,9 +33,9 @@ def compare_golden_scripts(session, mode):
         check(session, lines, mode, file_name(title), title)
 
 
-def compare_fixed_scripts(session, mode):
+def compare_fixed_scripts(session, mode, folder="scripts"):
     """Each in RESP2, then in RESP3."""
-    for title, lines in fixed_cases(ROOT / "tests" / "differential" / "scripts"):
+    for title, lines in fixed_cases(ROOT / "tests" / "differential" / folder):
         for resp in (b"2", b"3"):
             name = f"{title}, RESP{resp.decode()}"
             check(session, [[b"@resp", resp], *lines], mode, file_name(name), name)
@@ -73,7 +73,7 @@ def check(session, lines, mode, name, title):
         raise Differs(f"{title}, differs once and not again: {found}\nthe whole script: {whole}")
     path = saved(f"{mode}-{name}.txt", short)
     script = format_script(short)
-    replay_it = f"replay: {REPLAY} --modes {mode} --replay {path} (before it was shrunk: {whole})"
+    replay_it = f"replay: {REPLAY} --release {session.release} --modes {mode} --replay {path} (before it was shrunk: {whole})"
     raise Differs(f"{title}, line {len(short)} of this script:\n{script}\n{again}\n{replay_it}")
 
 

@@ -1,5 +1,6 @@
 """Random sequences of commands: of one type each, among commands on all keys, or of all types together."""
 
+import functools
 import random
 import re
 
@@ -10,6 +11,7 @@ from random_hyperloglog import HyperLogLogCommands
 from random_lists import ListCommands
 from random_members import HashCommands, SetCommands
 from random_mistakes import mistaken
+from random_newer import NEWER_COMMANDS
 from random_scripts import ScriptCommands
 from random_sorts import SortCommands
 from random_streams import StreamCommands
@@ -18,6 +20,8 @@ from random_zsets import ZsetCommands
 
 LENGTH = 500
 TYPES = ("string", "list", "hash", "set", "zset", "geo", "sort", "bitmap", "hyperloglog", "stream", "dumps", "mixed", "mistakes", "transactions", "scripts")
+# These are compared with Redis 8.
+NEWER_TYPES = tuple(NEWER_COMMANDS)
 MANY_TYPES = ("mixed", "mistakes")
 
 _NAMES = [b"a", b"b", b"c", b"d", b"{t}1", b"{t}2", b"", b"ab-]\xe0"]
@@ -104,6 +108,8 @@ def commands_of(rng, of_type, keys, tag, calm):
 
     `calm`: most keys have one type, so that values grow old; otherwise they change it all the time.
     """
+    if of_type in NEWER_COMMANDS:
+        return functools.partial(NEWER_COMMANDS[of_type](keys), rng)
     own = {kind: [tag + kind.encode() + b"%d" % i for i in range(3)] * calm for kind in TYPES}
     keys_of = lambda kind: own[kind] * 6 + keys
     everything = [key for of_kind in own.values() for key in of_kind] + keys

@@ -7,13 +7,13 @@ import subprocess
 from pathlib import Path
 
 from clock import Clock
-from harness import cluster, workspace
-from harness.real_redis import debian_redis
+from harness import cluster, redis_releases, workspace
+from harness.case import Skip
 from harness.wait import eventually
 from session import Session
 from side import Side
 
-REDIS_VERSION = "7.0."
+VERSIONS = {"redis7": "7.0.", "redis8": "8."}
 # To data servers that jump ahead in time every command of a proxy looks late, and so does what they send themselves: SUBSCRIBE,
 # a script's messages.
 _PATIENCE = ("--deadline", "10000h")
@@ -23,11 +23,12 @@ class NoRedis(Exception):
     """There is no Redis here to compare with; the text says why."""
 
 
-def find_redis(folder, given=None):
-    """A redis-server of the right version, as a link in `folder`, which gives it its name. None is ever installed."""
-    path = given or debian_redis()
-    if path is None:
-        raise NoRedis("neither redis-server nor redis-check-rdb is here (package redis-tools)")
+def find_redis(folder, release, given=None):
+    """A redis-server of the right version, as a link in `folder`, which gives it its name."""
+    try:
+        path = given or redis_releases.program(release)
+    except Skip as reason:
+        raise NoRedis(str(reason)) from None
     program = Path(folder) / "redis-server"
     program.symlink_to(Path(path).resolve())
     try:
@@ -35,9 +36,9 @@ def find_redis(folder, given=None):
     except OSError as error:
         raise NoRedis(f"{path} does not run: {error}") from None
     found = re.search(r"\bv=(\S+)", said.stdout)
-    if not found or not found.group(1).startswith(REDIS_VERSION):
+    if not found or not found.group(1).startswith(VERSIONS[release]):
         version = found.group(1) if found else said.stdout.strip() or said.stderr.strip()[:100]
-        raise NoRedis(f"needs Redis {REDIS_VERSION}x, {path} is {version}")
+        raise NoRedis(f"needs Redis {VERSIONS[release]}x, {path} is {version}")
     return program
 
 
@@ -90,11 +91,11 @@ MODES = {"direct": direct, "proxy": proxied}
 
 
 @contextlib.contextmanager
-def session(mode, redis=None):
+def session(mode, release, redis=None):
     """A Session, for as long as its servers live; `redis`: the path of a redis-server."""
     folder = workspace.new_folder("redis")
-    program = find_redis(folder, redis)
+    program = find_redis(folder, release, redis)
     with contextlib.closing(Clock(folder)) as clock, redis_side(program, folder, clock) as theirs:
         with MODES[mode](clock) as ours:
-            yield Session(ours, theirs, clock, tagged=mode == "proxy")
+            yield Session(ours, theirs, clock, tagged=mode == "proxy", release=release)
             ours.close()

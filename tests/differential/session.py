@@ -55,6 +55,7 @@ class Session:
     theirs: object  # Side
     clock: object
     tagged: bool  # ours is a cluster
+    release: str  # of theirs
     seen: Seen = field(default_factory=Seen)
 
     @property

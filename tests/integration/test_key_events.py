@@ -6,6 +6,7 @@ import redis
 from harness.case import case, note
 from harness.cluster import Cluster, keys_of, standalone
 from harness.real_redis import redis_server
+from harness.redis_releases import RealRedis
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
 from harness.wait import eventually
@@ -117,6 +118,20 @@ def in_the_words_of_redis(make):
         different = [(mine, theirs[i][1]) for i, mine in enumerate(ours) if mine != theirs[i]]
         assert not different, different[:5]
         note(f"{sum(len(events) for _, events in ours)} events of {len(commands)} commands")
+
+
+NEWER_COMMANDS = """set a 1 ifne ex | set a 2 ifne 1 | set a 2 ifne 3 ex 100 | bitop one {a}b a | bitop diff {a}b {a}c {a}c | delex a ifne 2 | delex a
+| xadd x 1 a b | xadd x 2 a b | xadd x 3 a b | xadd x 4 a b | xgroup create x g 0 | xgroup create x h 0 | xreadgroup group g c streams x >
+| xackdel x g acked ids 1 1 | xackdel x g ids 1 2 | xdelex x acked ids 1 3 | xdelex x ids 1 3 | xtrim x maxlen 0 acked | xadd x delref maxlen 1 5 a b"""
+
+
+@case(timeout=90)
+def in_the_words_of_redis8():
+    commands = NEWER_COMMANDS.split("|")
+    with RealRedis("redis8") as real, Cluster(1) as cluster, cluster.proxy.redis("admin") as client, real.redis() as other:
+        assert client.config_set("notify-keyspace-events", "KEAn") and other.config_set("notify-keyspace-events", "KEAn")
+        for ours, theirs in zip(events_of(client, commands), events_of(other, commands)):
+            assert ours == theirs, (ours, theirs)
 
 
 @case(timeout=60, variants={"caches": lambda *flags: Cluster(2, *flags), "logs": PLACES["logs"]})
