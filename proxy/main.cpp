@@ -42,6 +42,7 @@ constexpr unsigned kThreadsDefaultMax = 16;
 
 struct Flags : ServerFlags {
   std::optional<Address> one_redis;
+  SentinelOptions sentinel;
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
   CgroupLimits cgroup = read_cgroup_limits();
@@ -56,6 +57,7 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
   options.addr = flags.addr;
   options.advertise = flags.advertise;
   options.one_redis = flags.one_redis;
+  options.sentinel = flags.sentinel;
   options.health_addr = flags.health_addr;
   options.stop_delay = *parse_duration(flags.stop_delay);
   options.servers_file = flags.servers;
@@ -159,12 +161,28 @@ Result<void> serve(const Flags& flags) {
   return {};
 }
 
+Result<void> check_sentinel(const Flags& flags) {
+  const SentinelOptions& sentinel = flags.sentinel;
+  if (!sentinel.addr && (sentinel.master || sentinel.name != SentinelOptions().name))
+    return Error{"--sentinel-name and --sentinel-master need --sentinel HOST:PORT"};
+  if (sentinel.addr && !flags.one_redis)
+    return Error{"--sentinel needs --one-redis HOST:PORT, which it names as the master"};
+  if (sentinel.name.empty() || sentinel.name.find_first_of(" \t\r\n,") != std::string::npos)
+    return Error{"--sentinel-name must be one word, without commas"};
+  return {};
+}
+
 int run(int argc, char** argv) {
   Flags flags;
   CommandLine line("ringhold-proxy", "The proxy of Ringhold: one address for all shards of a cluster.");
   declare(line, flags);
   line.address("one-redis", flags.one_redis,
                "HOST:PORT of a second address that behaves like a single Redis server");
+  line.address("sentinel", flags.sentinel.addr,
+               "HOST:PORT of an address that answers as Redis Sentinel; needs --one-redis");
+  line.text("sentinel-name", flags.sentinel.name, "The master's name that clients of --sentinel ask for");
+  line.address("sentinel-master", flags.sentinel.master,
+               "HOST:PORT that --sentinel names as master (default: that of --one-redis)");
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
   line.number("threads", flags.threads, {1, 64},
@@ -173,6 +191,7 @@ int run(int argc, char** argv) {
             "After SIGTERM, for how long it goes on serving while it reports that it is not ready");
   if (const auto code = line.parse(argc, argv)) return *code;
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
+  if (const auto good = check_sentinel(flags); !good) return line.usage_error(good.error().message);
   if (const auto delay = parse_duration(flags.stop_delay); !delay)
     return line.usage_error(fmt::format("--stop-delay {}: {}", flags.stop_delay, delay.error().message));
   const auto served = serve(flags);

@@ -53,6 +53,7 @@ class Proxy::Impl final : private WorkerHost {
       Result<Address> second = listen(*options_.one_redis, kOneRedis);
       if (!second) return second;
       log::info("applications that were written for one Redis connect to {}", second->text());
+      if (const Result<void> named = listen_as_sentinel(*second); !named) return named.error();
     }
     if (options_.health_addr) {
       if (const Result<void> third = workers_.front()->listen_for_health(*options_.health_addr); !third)
@@ -93,6 +94,23 @@ class Proxy::Impl final : private WorkerHost {
     for (std::size_t i = 0; address.ok() && i < workers_.size(); ++i)
       address = workers_[i]->listen(*address, first_database);
     return address;
+  }
+
+  Result<void> listen_as_sentinel(Address one_redis) {
+    const SentinelOptions& sentinel = options_.sentinel;
+    if (!sentinel.addr) return {};
+    if (one_redis.is_wildcard() || one_redis.host == options_.addr.host)
+      one_redis.host = options_.advertise.value_or(options_.addr).host;
+    const Address master = sentinel.master.value_or(one_redis);
+    if (master.is_wildcard() || master.port == 0)
+      return Error{"clients of --sentinel cannot connect to " + master.text() +
+                   ": give --sentinel-master HOST:PORT, where they reach --one-redis"};
+    const Result<Address> address =
+        workers_.front()->listen_as_sentinel(*sentinel.addr, {sentinel.name, master});
+    if (!address) return address.error();
+    log::info("the Sentinel address {} names {} as the master '{}'", address->text(), master.text(),
+              sentinel.name);
+    return {};
   }
 
   // Runs `task` when the workers from `first` on have handled what was posted to them before.

@@ -20,11 +20,18 @@
 
 namespace ringhold {
 
+struct SentinelOptions {
+  std::optional<Address> addr;
+  std::string name = "mymaster";
+  std::optional<Address> master;  // none: this proxy's one-redis address
+};
+
 struct ProxyOptions {
   Address addr{"127.0.0.1", 9443};
   std::optional<Address> advertise;
   // A second address that behaves like a single Redis server: its database 0 is a whole database.
   std::optional<Address> one_redis;
+  SentinelOptions sentinel;  // needs one_redis
   std::optional<Address> health_addr;
   // For how long stop() only reports that the proxy is not ready, so that load balancers can turn away from
   // it.

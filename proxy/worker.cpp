@@ -39,6 +39,7 @@ Worker::~Worker() = default;
 void Worker::adopt(acl::UserSetPtr users, bool are_first) {
   users_.replace(std::move(users), are_first);
   for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
+  if (sentinel_port_ != nullptr) sentinel_port_->on_users_changed(are_first);
 }
 
 Result<Address> Worker::listen(const Address& address, Database first_database) {
@@ -50,6 +51,11 @@ Result<Address> Worker::listen(const Address& address, Database first_database) 
   if (!listener) return listener.error();
   port.listener = std::move(*listener);
   return port.listener->address();
+}
+
+Result<Address> Worker::listen_as_sentinel(const Address& address, SentinelMaster master) {
+  sentinel_port_ = std::make_unique<SentinelPort>(world_, users_, std::move(master));
+  return sentinel_port_->listen(address, {options_.connections_max, options_.connections_per_address_max});
 }
 
 void Worker::sample() {
@@ -157,6 +163,7 @@ void Worker::stop(std::function<void()> done) {
   done_ = std::move(done);
   client_ports_.clear();
   health_port_.close();
+  sentinel_port_.reset();
   for (const auto& [id, session] : sessions_) session->finish();
   report_if_done();
 }

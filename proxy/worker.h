@@ -23,6 +23,7 @@
 #include "common/session/resp_session.h"
 #include "proxy/cluster_change.h"
 #include "proxy/proxy.h"
+#include "proxy/sentinel_port.h"
 
 namespace ringhold {
 
@@ -87,6 +88,7 @@ class Worker final : private SessionOwner {
   Result<void> listen_for_health(const Address& address) {
     return health_port_.listen(world_.network, address);
   }
+  Result<Address> listen_as_sentinel(const Address& address, SentinelMaster master);
 
   // From any thread: runs `task` on this worker's loop.
   void post(std::function<void()> task) { world_.scheduler.post(std::move(task)); }
@@ -159,6 +161,7 @@ class Worker final : private SessionOwner {
   HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
     accept(std::move(stream), *options_.health_addr, {}, pages);
   }};
+  std::unique_ptr<SentinelPort> sentinel_port_;  // may be null
   std::unique_ptr<Timer> sample_timer_;
   std::uint64_t next_id_;
   std::map<std::uint64_t, std::unique_ptr<ProxySession>> sessions_;

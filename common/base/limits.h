@@ -147,6 +147,11 @@ inline constexpr std::size_t kTlsTicketsMax = 4096;
 inline constexpr auto kCertificateWarning = std::chrono::hours(30 * 24);
 
 // --- Connections ---
+// Redis's Sentinel has about forty channels, and clients subscribe to a few.
+inline constexpr std::size_t kSentinelSubscriptionsMax = 64;
+// `ringhold tunnel` has a thread for each connection, and buffers about this much in each direction.
+inline constexpr std::size_t kTunnelConnectionsMax = 1024;
+inline constexpr std::size_t kTunnelBufferBytes = 64 * kKiB;
 inline constexpr std::uint32_t kConnectionsMax = 20000;            // --connections-max
 inline constexpr std::uint32_t kConnectionsPerAddressMax = 20000;  // --connections-per-address-max
 // At --health-addr, where anybody may connect: probes and a few Prometheus servers.

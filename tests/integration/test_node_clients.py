@@ -8,6 +8,8 @@ from harness.case import case
 from harness.cluster import Cluster, standalone
 from harness.processes import run
 from harness.replicas import ReplicatedCluster
+from harness.second_door import cluster_with_second_door
+from harness.upheaval import growing_cluster, through_failover_and_resize
 from harness.wait import eventually
 
 NODE_FOLDER = workspace.ROOT / "tests" / "integration" / "node"
@@ -100,3 +102,21 @@ def the_cache_of_node_redis_follows_a_failover_and_a_resize():
         change("moving")
         cluster.wait_shards("ab")
         change("moved")
+
+
+@case(timeout=240)
+def ioredis_with_sentinel_follows_a_failover_and_a_resize():
+    modules()
+    port = workspace.free_port()
+    flags = ("--sentinel", f"127.0.0.1:{port}", "--sentinel-name", "shop", "--deadline", "20s")
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
+    with (
+        cluster_with_second_door(lambda *more: growing_cluster(*flags, *more)) as (cluster, door),
+        subprocess.Popen(["node", NODE_FOLDER / "sentinel.cjs"], env={**environment_for(door), "RINGHOLD_PORT": str(port)}, **pipes) as program,
+    ):
+
+        def step(number):
+            program.stdin.write("n\n")
+            assert (line := program.stdout.readline()) == f"{number}\n", line
+
+        assert through_failover_and_resize(cluster, step) == int(door.redis().get("n"))

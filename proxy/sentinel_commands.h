@@ -1,0 +1,47 @@
+// The commands that only a Sentinel answers in this way: SENTINEL, ROLE, INFO, and subscriptions to channels
+// on which nothing is ever published. One object serves one client. It has no way to any key.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "common/command/command_table.h"
+#include "common/reactor/address.h"
+#include "common/resp/reply_writer.h"
+
+namespace ringhold {
+
+struct SentinelMaster {
+  std::string name;
+  Address address;
+};
+
+class SentinelCommands {
+ public:
+  using Words = std::span<const std::string_view>;
+  // `master` outlives it.
+  explicit SentinelCommands(const SentinelMaster& master) : master_(master) {}
+
+  // Any other command gets an error. `row` is null if the command table has none for it.
+  void execute(const CommandRow* row, Words args, ReplyWriter& reply);
+  std::size_t subscriptions() const { return channels_.size() + patterns_.size(); }
+
+ private:
+  using Names = std::set<std::string, std::less<>>;
+  void sentinel(Words args, ReplyWriter& reply) const;
+  void describe_master(ReplyWriter& reply) const;
+  void info(ReplyWriter& reply) const;
+  void subscribe(Names& names, const CommandRow& row, Words wanted, ReplyWriter& reply);
+  void unsubscribe(Names& names, const CommandRow& row, Words unwanted, ReplyWriter& reply);
+  void confirm(const CommandRow& row, const std::string* name, ReplyWriter& reply) const;
+
+  const SentinelMaster& master_;
+  Names channels_;
+  Names patterns_;
+};
+
+}  // namespace ringhold
