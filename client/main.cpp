@@ -13,6 +13,7 @@
 #include "client/modes/stat_mode.h"
 #include "client/modes/status_mode.h"
 #include "client/modes/transfer_mode.h"
+#include "client/modes/tunnel_mode.h"
 #include "client/modes/whole_input.h"
 #include "common/cli/password.h"
 
@@ -81,6 +82,7 @@ int run(int argc, char** argv) {
   const auto parsed = parse_options(argc, argv);
   if (const int* code = std::get_if<int>(&parsed)) return *code;
   const auto& options = std::get<ClientOptions>(parsed);
+  if (options.tunnel) return run_tunnel(options);
   if (options.transfer) {
     const auto credentials = get_credentials(options);
     return credentials ? run_transfer(options, *credentials) : report(credentials.error());

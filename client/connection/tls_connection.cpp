@@ -98,11 +98,16 @@ Result<void> TlsConnection::shake_hands(Deadline deadline) {
   return {};
 }
 
-Result<void> TlsConnection::send(std::string_view bytes, Deadline deadline) {
+Result<void> TlsConnection::queue(std::string_view bytes) {
   if (session_->write(bytes, cipher_out_) != TlsSession::Status::kOk) {
     return describe(session_->failure().message);
   }
-  return flush(deadline);
+  return {};
+}
+
+Result<void> TlsConnection::send(std::string_view bytes, Deadline deadline) {
+  const Result<void> queued = queue(bytes);
+  return queued ? flush(deadline) : queued;
 }
 
 Result<void> TlsConnection::receive(Deadline deadline) {
@@ -124,7 +129,7 @@ Result<void> TlsConnection::take_arrived() {
   }
 }
 
-Result<void> TlsConnection::flush(Deadline deadline) {
+Result<void> TlsConnection::send_some() {
   while (!cipher_out_.empty()) {
     const ssize_t sent = ::send(socket_, cipher_out_.view().data(), cipher_out_.size(), MSG_NOSIGNAL);
     if (sent >= 0) {
@@ -132,14 +137,21 @@ Result<void> TlsConnection::flush(Deadline deadline) {
       continue;
     }
     if (errno == EINTR) continue;
-    if (errno != EAGAIN) {
-      // The server is gone; what it said before it went tells more than "broken pipe".
-      const int code = errno;
-      if (session_) {
-        if (const auto arrived = take_arrived(); !arrived) return arrived.error();
-      }
-      return describe(fmt::format("the connection broke: {}", std::strerror(code)));
+    if (errno == EAGAIN) break;
+    // The server is gone; what it said before it went tells more than "broken pipe".
+    const int code = errno;
+    if (session_) {
+      if (const auto arrived = take_arrived(); !arrived) return arrived.error();
     }
+    return describe(fmt::format("the connection broke: {}", std::strerror(code)));
+  }
+  return {};
+}
+
+Result<void> TlsConnection::flush(Deadline deadline) {
+  while (!cipher_out_.empty()) {
+    if (const auto sent = send_some(); !sent) return sent.error();
+    if (cipher_out_.empty()) break;
     const auto events =
         wait(session_ ? POLLIN | POLLOUT : POLLOUT, deadline, "the server takes no more commands");
     if (!events) return events.error();

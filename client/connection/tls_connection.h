@@ -54,6 +54,16 @@ class TlsConnection {
   // The server has closed the connection in good order: it did not crash, and nothing cut them off.
   bool said_goodbye() const { return said_goodbye_; }
 
+  // For a caller that polls the socket itself. None of these waits.
+  int socket() const { return socket_; }
+  Result<void> queue(std::string_view bytes);
+  void queue_goodbye() { session_->goodbye(cipher_out_); }
+  std::size_t unsent() const { return cipher_out_.size(); }
+  // Sends as much of what was queued as the socket takes.
+  Result<void> send_some();
+  // Reads once, into input(). False if there was nothing.
+  Result<bool> read_some();
+
  private:
   TlsConnection(TlsContextPtr context, const Options& options)
       : context_(std::move(context)), options_(options) {}
@@ -64,7 +74,6 @@ class TlsConnection {
   Result<void> flush(Deadline deadline);
   // Reads once, without waiting, into cipher_in_. False if there was nothing.
   Result<bool> read_socket();
-  Result<bool> read_some();
   // Waits for `events` of poll(2).
   Result<short> wait(short events, Deadline deadline, std::string_view what);
   Error describe(std::string_view what) const;

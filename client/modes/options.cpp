@@ -32,6 +32,8 @@ constexpr const char* kSummary =
     "ringhold [OPTIONS] cluster drain HOST, undrain HOST\n"
     "                                     moves leaders off a machine, and says when it may be stopped\n"
     "ringhold [OPTIONS] revoke FILE.crt   shuts out a client's certificate; unrevoke lets it in again\n"
+    "ringhold [OPTIONS] tunnel --socket PATH, or --port PORT (on 127.0.0.1)\n"
+    "                                     lets programs without TLS on this machine reach --addr\n"
     "ringhold backup DIR|s3://BUCKET      backs the cluster up; with --follow, every write from then on\n"
     "ringhold restore DIR|s3://BUCKET     brings a backup back; with --to, as it was at a given time\n"
     "ringhold import FILE|redis://HOST    copies the keys of an RDB or AOF file, or of a running Redis\n"
@@ -62,6 +64,7 @@ struct Words {
   bool status = false;
   bool cluster = false;
   bool transfer = false;
+  bool tunnel = false;  // `command` has its --socket or --port, with the value
   bool transfer_help = false;
   std::string misplaced;  // an option before the verb of a transfer that does not say how to connect
 };
@@ -115,6 +118,37 @@ bool has_option(const Words& words, std::string_view name) {
                      [name](std::string_view word) { return word.substr(0, word.find('=')) == name; });
 }
 
+// Behind `tunnel`, --port is the port that it listens on.
+void take_tunnel(const std::vector<std::string>& line, Words& words) {
+  words.tunnel = true;
+  for (std::size_t i = 1; i < line.size(); ++i) {
+    const std::string name = line[i].substr(0, line[i].find('='));
+    if (name != "--socket" && name != "--port" && name != "-p") {
+      words.options.push_back(line[i]);
+    } else if (name != line[i]) {
+      words.command.insert(words.command.end(), {name, line[i].substr(name.size() + 1)});
+    } else {
+      ++i;
+      words.command.insert(words.command.end(), {name, i < line.size() ? line[i] : ""});
+    }
+  }
+}
+
+Result<TunnelOptions> tunnel_options(const Words& words) {
+  for (const char* name : {"--user", "--pass", "-a", "--password-file", "--database", "-n", "--resp"}) {
+    if (has_option(words, name))
+      return Error{
+          fmt::format("{} is of no use to 'tunnel': the program sends its own AUTH, SELECT and HELLO", name)};
+  }
+  if (words.command.size() != 2 || words.command[1].empty())
+    return Error{"'tunnel' needs either --socket PATH or --port PORT"};
+  if (words.command[0] == "--socket") return TunnelOptions{.socket = words.command[1], .port = {}};
+  const auto port = parse_uint64(words.command[1]);
+  if (!port || *port > UINT16_MAX)
+    return Error{"--port of 'tunnel' is a number up to 65535; it listens on 127.0.0.1 only"};
+  return TunnelOptions{.socket = {}, .port = static_cast<std::uint16_t>(*port)};
+}
+
 Words sort_words(int argc, const char* const* argv) {
   Words words;
   int i = 1;
@@ -134,6 +168,10 @@ Words sort_words(int argc, const char* const* argv) {
   const std::vector<std::string> line(argv + i, argv + argc);
   if (is_transfer(line, has_option(words, "-x") || has_option(words, "--stdin"))) {
     take_transfer(line, words);
+    return words;
+  }
+  if (!line.empty() && line.front() == "tunnel") {
+    take_tunnel(line, words);
     return words;
   }
   if (is_about_cluster(line)) {
@@ -377,6 +415,11 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   }
   if (const std::string wrong = describe_misuse(options, words); !wrong.empty())
     return line.usage_error(wrong);
+  if (words.tunnel) {
+    const auto tunnel = tunnel_options(words);
+    if (!tunnel) return line.usage_error(tunnel.error().message);
+    options.tunnel = *tunnel;
+  }
   if (const auto chosen = choose_certificate(options, settings, words); !chosen) {
     line.complain(chosen.error().message);
     return 1;

@@ -15,6 +15,12 @@
 
 namespace ringhold::client {
 
+// Where `ringhold tunnel` listens: at one of the two.
+struct TunnelOptions {
+  std::string socket;
+  std::optional<std::uint16_t> port;
+};
+
 struct ClientOptions {
   Address address{"127.0.0.1", 9443};
   std::string cert_file = "certs/client.crt";  // empty, and key_file too: no certificate is shown
@@ -46,6 +52,7 @@ struct ClientOptions {
   bool waits = false;                              // ... --wait
   bool waits_for_removed = false;                  // ... --wait-removed
   bool transfer = false;                           // `ringhold backup`, restore and so on, in `command`
+  std::optional<TunnelOptions> tunnel;             // `ringhold tunnel`
   std::vector<std::string> command;                // empty: from stdin
 
   bool wants_password() const { return !user.empty() || !password_file.empty() || password.has_value(); }
