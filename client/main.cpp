@@ -12,6 +12,7 @@
 #include "client/modes/session.h"
 #include "client/modes/stat_mode.h"
 #include "client/modes/status_mode.h"
+#include "client/modes/tenant_mode.h"
 #include "client/modes/transfer_mode.h"
 #include "client/modes/tunnel_mode.h"
 #include "client/modes/whole_input.h"
@@ -97,6 +98,7 @@ int run(int argc, char** argv) {
   if (options.bigkeys) return run_bigkeys(*session, options.interval);
   if (options.stat) return run_stat(*session, {options.count, options.interval});
   if (is_revocation(options.command)) return run_revocation(*session, options.command);
+  if (is_about_tenants(options.command)) return run_tenant(*session, options.command);
   if (!options.command.empty()) return run_command(*session, options);
   // Into a file, there is nobody to edit lines for.
   if (isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1) return run_interactive(*session);

@@ -1,5 +1,5 @@
 // ringhold-dataserver: one replica of one shard. Everything that it consists of is put together here.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <csignal>
@@ -241,22 +241,19 @@ int run(int argc, char** argv) {
             "What fails together with its machine, such as a rack or a data centre (default: the machine)");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
-  using enum EvictionPolicy;
-  const auto named = [](EvictionPolicy policy) { return std::pair(name_of(policy), std::optional(policy)); };
-  line.choice(
-      "eviction", flags.eviction,
-      {{"lru", kAllKeysLru},
-       {"volatile", kVolatileLru},
-       {"none", kNone},
-       named(kAllKeysLru),
-       named(kAllKeysLfu),
-       named(kAllKeysRandom),
-       named(kVolatileLru),
-       named(kVolatileLfu),
-       named(kVolatileRandom),
-       named(kVolatileTtl),
-       named(kNone)},
-      "What to evict at --max-memory, as Redis's maxmemory-policy; default: none with --data-dir, else lru");
+  line.each("eviction",
+            "What to evict at --max-memory: lru, volatile, none, or a maxmemory-policy of Redis; default: "
+            "none with --data-dir, else lru",
+            [&flags](const std::string& text) -> Result<void> {
+              const std::string word = to_lower(text);
+              flags.eviction = parse_eviction_policy(word == "lru"        ? "allkeys-lru"
+                                                     : word == "volatile" ? "volatile-lru"
+                                                     : word == "none"     ? "noeviction"
+                                                                          : word);
+              if (flags.eviction) return {};
+              return Error{fmt::format("'{}' is not one of lru, volatile, none, {}", text,
+                                       fmt::join(kEvictionPolicyNames, ", "))};
+            });
   line.text(
       "data-dir", flags.data_dir,
       "The directory of the log: every write is on disk, on a majority of the shard's replicas, before it "

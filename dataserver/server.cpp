@@ -124,6 +124,9 @@ class DataServer::Impl final : private AcceptHandler,
     identity_.mode = "cluster";
     update_role();
     control_.announce_topology(before);
+    if (before != nullptr && before->users != topology_.current()->users) {
+      for (const auto& [id, peer] : peers_) peer->on_tenants_changed();
+    }
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
     if (joiner_ != nullptr) joiner_->follow_topology();
   }
@@ -280,7 +283,7 @@ class DataServer::Impl final : private AcceptHandler,
       process_.stats.reset();
       shard_.store().reset_stats();
     }
-    if (effects.reset_slowlog) process_.slowlog.reset();
+    if (effects.reset_slowlog) process_.slowlog.reset(effects.slowlog_of);
     for (const std::uint64_t id : effects.kill_clients) {
       if (const auto found = sessions_.find(id); found != sessions_.end()) found->second->kill();
     }

@@ -182,7 +182,10 @@ void ProxyAdminCommands::answer(const Question& asked, std::string_view reply) {
 void ProxyAdminCommands::ask_for_status(const Question& asked) {
   replies_.hold();  // unauthenticated clients may ask READY: one such request of a client at a time
   const auto answer_with = [this, asked](const ClusterStatus& status) {
-    answer_status({asked.row, asked.args, asked.ticket, std::make_shared<const ClusterStatus>(status)});
+    auto whole = std::make_shared<ClusterStatus>(status);
+    whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
+                                     worker_.world().clock.turn_time());
+    answer_status({asked.row, asked.args, asked.ticket, std::move(whole)});
     replies_.release();
   };
   worker_.host().post_status_request(worker_, shows_keys(asked.row, views(asked.args)),
@@ -262,7 +265,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
   StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
-  const ScriptTexts::Figures scripts = worker_.host().scripts().figures();
+  const ScriptTexts::Figures scripts = worker_.host().scripts().figures(client_.tenant_id);
   store.scripts = scripts.count;
   store.script_bytes = scripts.bytes;
   ProcessFacts facts = worker_.host().facts();

@@ -8,6 +8,7 @@
 
 #include "common/base/database_name.h"
 #include "common/base/log.h"
+#include "common/base/tenants.h"
 #include "proxy/control.h"
 
 namespace ringhold {
@@ -18,10 +19,11 @@ constexpr const char* kChangeInProgress = "another change is in progress; try ag
 
 // "; it also has the databases 1, 4"; empty if it has none.
 std::string databases_at(const Topology& topology, const Shard& shard) {
+  const TenantTable tenants = TenantTable::of_users(topology.users);
   std::vector<std::string> names;
   for (std::size_t i = 0; i < topology.databases.size(); ++i) {
     if (&topology.shards[topology.databases[i]] == &shard)
-      names.push_back(name_of(Database{static_cast<std::uint8_t>(i + 1)}));
+      names.push_back(name_of(Database{static_cast<std::uint8_t>(i + 1)}, tenants));
   }
   return names.empty() ? "" : fmt::format("; it also has the databases {}", fmt::join(names, ", "));
 }

@@ -36,6 +36,7 @@ class Proxy::Impl final : private WorkerHost {
       figures_ = figures;
     };
     control_.on_users = [this](const acl::UserSetPtr& users, bool are_first) {
+      scripts_.keep_only(users->tenants);
       for (const auto& worker : workers_)
         worker->post([&worker = *worker, users, are_first] { worker.adopt(users, are_first); });
     };
@@ -170,6 +171,7 @@ class Proxy::Impl final : private WorkerHost {
   const ProcessFacts& facts() const override { return facts_; }
   ScriptTexts& scripts() override { return scripts_; }
   AclLog& acl_log() override { return acl_log_; }
+  TenantMeters& tenant_meters() override { return tenant_meters_; }
   Pause& pause() override { return pause_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
@@ -191,6 +193,7 @@ class Proxy::Impl final : private WorkerHost {
   Control control_;
   ScriptTexts scripts_;
   AclLog acl_log_;
+  TenantMeters tenant_meters_;
   Pause pause_;
   std::vector<std::unique_ptr<Worker>> workers_;
   mutable std::mutex figures_mutex_;

@@ -187,7 +187,7 @@ WorkerReport Worker::report(const ServerNeeds& needs) {
 
 void Worker::apply(const ServerEffects& effects) {
   if (effects.reset_stats) stats_.reset();
-  if (effects.reset_slowlog) slowlog_.reset();
+  if (effects.reset_slowlog) slowlog_.reset(effects.slowlog_of);
   for (const std::uint64_t id : effects.kill_clients) {
     if (ProxySession* session = find_session(id)) session->kill();
   }

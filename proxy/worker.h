@@ -66,6 +66,7 @@ class WorkerHost {
   virtual void reset_cluster_figures() = 0;
   virtual ScriptTexts& scripts() = 0;
   virtual AclLog& acl_log() = 0;
+  virtual TenantMeters& tenant_meters() = 0;
   virtual Pause& pause() = 0;
 };
 
@@ -139,7 +140,7 @@ class Worker final : private SessionOwner {
   TopologyHolder topology_;
   Router router_;
   AbandonedWaits abandoned_waits_{world_.scheduler};
-  UserDirectory users_{*options_.authenticator, host_.acl_log()};
+  UserDirectory users_{*options_.authenticator, host_.acl_log(), host_.tenant_meters()};
   ServerStats stats_;
   Slowlog slowlog_;
   TurnShare turns_{world_};

@@ -10,6 +10,7 @@
 #include "client/modes/cluster_mode.h"
 #include "client/modes/revoke_mode.h"
 #include "client/modes/settings.h"
+#include "client/modes/tenant_mode.h"
 #include "client/modes/transfer_mode.h"
 #include "client/text/transfer_words.h"
 #include "common/base/text.h"
@@ -31,6 +32,7 @@ constexpr const char* kSummary =
     "ringhold [OPTIONS] cluster show      prints the running topology as a servers.json\n"
     "ringhold [OPTIONS] cluster drain HOST, undrain HOST\n"
     "                                     moves leaders off a machine, and says when it may be stopped\n"
+    "ringhold [OPTIONS] tenant add NAME   gives an application a Redis of its own; see tenant --help\n"
     "ringhold [OPTIONS] revoke FILE.crt   shuts out a client's certificate; unrevoke lets it in again\n"
     "ringhold [OPTIONS] tunnel --socket PATH, or --port PORT (on 127.0.0.1)\n"
     "                                     lets programs without TLS on this machine reach --addr\n"
@@ -260,8 +262,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   if (words.transfer && reads_only_archive(words.command)) return {};
   if (options.wants_password()) {
     drop_missing_certificate(options, settings);
-  } else if ((words.transfer || is_revocation(words.command)) && !has_option(words, "--cert") &&
-             !has_option(words, "--key")) {
+  } else if ((words.transfer || is_revocation(words.command) || is_about_tenants(words.command)) &&
+             !has_option(words, "--cert") && !has_option(words, "--key")) {
     if (auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file); !chosen)
       return chosen;
   }

@@ -79,6 +79,36 @@ std::string databases_text(const std::vector<Json>& shards) {
   return "\n" + table.render(/*colours=*/false);
 }
 
+// A line for each database of each tenant.
+std::string tenants_text(const std::vector<Json>& tenants) {
+  if (tenants.empty()) return "";
+  TextTable table({{"tenant"},
+                   {"db"},
+                   {"shard"},
+                   {"keys", true},
+                   {"memory", true},
+                   {"ops/s here", true},
+                   {"clients here", true}});
+  for (const Json& tenant : tenants) {
+    const auto of_limit = [&tenant](const Json& figures, const std::string& name, auto text) {
+      const std::optional<double> limit = number_of(tenant, ("max_" + name).c_str());
+      return text(number_of(figures, name.c_str())) + (limit > 0.0 ? " of " + text(limit) : "");
+    };
+    const std::string name = text_of(tenant, "name") + (field(tenant, "removed") == true ? " (removed)" : "");
+    for (const Json& one : list_of(tenant, "databases")) {
+      const bool is_first = number_of(one, "database") == 0.0;
+      table.add({{is_first ? name : ""},
+                 {count_text(number_of(one, "database"))},
+                 {text_of(one, "shard")},
+                 {count_text(number_of(one, "keys"))},
+                 {of_limit(one, "bytes", bytes_text)},
+                 {is_first ? of_limit(tenant, "ops", count_text) : ""},
+                 {is_first ? of_limit(tenant, "clients", count_text) : ""}});
+    }
+  }
+  return "\n" + table.render(/*colours=*/false);
+}
+
 // Which shards the total lacks.
 std::string lacking_text(const std::vector<Json>& shards, int columns) {
   constexpr std::size_t kNamed = 5;
@@ -287,6 +317,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += fullest_text(shards, style.columns);
   out += use_text(shards, style.columns);
   out += databases_text(shards);
+  out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
   out += job_text(field(status, "job"), style);
   out += failovers_text(shards, style);

@@ -91,6 +91,8 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
              "Whether servers.json lacks an edit that was made elsewhere.")
       .sample(status.behind ? 1 : 0);
   write_archive_metrics(out, archive_of(status.shards));
+  write_tenant_use_metrics(out, status.tenants);
+  write_tenant_key_metrics(out, status.tenants);
 }
 
 void write_archive_metrics(MetricsWriter& out, const ArchiveStatus& archive) {

@@ -43,9 +43,31 @@ Json failover_json(const std::optional<ShardStatus::Failover>& failover) {
 
 Json databases_json(const std::vector<DatabaseFigures>& databases) {
   Json list = Json::array();
-  for (const DatabaseFigures& one : databases)
-    list.push_back({{"database", name_of(one.database)}, {"keys", one.keys}, {"bytes", one.bytes}});
+  for (const DatabaseFigures& one : databases) {
+    if (!one.database.is_for_tenants())
+      list.push_back({{"database", name_of(one.database)}, {"keys", one.keys}, {"bytes", one.bytes}});
+  }
   return list;
+}
+
+Json tenant_json(const TenantStatus& status) {
+  Json databases = Json::array();
+  for (const auto& [database, shard, figures] : status.databases) {
+    databases.push_back({{"database", database},
+                         {"shard", shard},
+                         {"keys", figures ? Json(figures->keys) : Json(nullptr)},
+                         {"bytes", figures ? Json(figures->bytes) : Json(nullptr)}});
+  }
+  const TenantSettings& settings = status.tenant.settings;
+  return {{"name", status.tenant.name},
+          {"removed", status.tenant.is_removed},
+          {"databases", std::move(databases)},
+          {"max_bytes", settings.memory},
+          {"eviction", name_of(settings.eviction)},
+          {"ops", status.use.commands_per_second},
+          {"max_ops", settings.rate},
+          {"clients", status.use.clients},
+          {"max_clients", settings.clients}};
 }
 
 Json shard_json(const ShardStatus& shard) {
@@ -236,21 +258,22 @@ std::string move_plan_json(const std::vector<MoveStatus>& moves) {
 std::string cluster_status_json(const ClusterStatus& status) {
   Json shards = Json::array();
   for (const ShardStatus& shard : status.shards) shards.push_back(shard_json(shard));
-  const Json document = {{"cluster", status.cluster},
-                         {"epoch", status.epoch},
-                         {"generation", status.generation},
-                         {"authority", status.authority},
-                         {"shards", std::move(shards)},
-                         {"total", total_json(status.shards)},
-                         {"migration", migration_json(status)},
-                         {"left", left_json(status.left)},
-                         {"given_up", given_up_json(status.given_up)},
-                         {"pending", pending_json(status.pending)},
-                         {"backup", archive_json(archive_of(status.shards))},
-                         {"job", job_json(status.shards)},
-                         {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
-                         {"behind", behind_json(status.behind)},
-                         {"warnings", warnings_json(status)}};
+  Json document = {{"cluster", status.cluster},
+                   {"epoch", status.epoch},
+                   {"generation", status.generation},
+                   {"authority", status.authority},
+                   {"shards", std::move(shards)},
+                   {"total", total_json(status.shards)},
+                   {"migration", migration_json(status)},
+                   {"left", left_json(status.left)},
+                   {"given_up", given_up_json(status.given_up)},
+                   {"pending", pending_json(status.pending)},
+                   {"backup", archive_json(archive_of(status.shards))},
+                   {"job", job_json(status.shards)},
+                   {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
+                   {"behind", behind_json(status.behind)},
+                   {"warnings", warnings_json(status)}};
+  for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/admin/tenant_status.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
@@ -142,6 +143,7 @@ struct ClusterStatus {
   std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
   std::uint64_t revision = 0;
   std::string users_warning;  // about --acl-file; empty: none
+  std::vector<TenantStatus> tenants;
 };
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.

@@ -19,7 +19,7 @@ Decision found(const Decider& decider, const EditMessage& edit, const ServersFil
     return Answer{EditStatus::kRefused, std::move(twins)};
   Topology topology = found_topology(file, rng, edit.know_databases);
   name_founders(topology, edit.founders);
-  if (edit.know_databases) topology.users = edit.first_users;
+  if (edit.know_databases) set_users(topology, edit.first_users);
   // A durable shard may have keys already, and its leader may be anywhere in the list.
   const Shard& first = topology.shards.front();
   const bool is_founder = first.is_durable() ? first.founder == decider.self.replica &&
@@ -153,10 +153,10 @@ Decision decide_users(const Decider& decider, std::string_view change) {
   if (!users) return Answer{EditStatus::kConflict, "the users have changed"};
   if (*users == current.users) return Answer{};
   Topology next = current;
-  next.users = *users;
   next.edited = current.edited_at();  // edits of servers.json that are under way stay valid
   ++next.version.epoch.value;
   if (may_have_forgotten(decider)) ++next.version.generation;
+  set_users(next, std::string(*users));
   return Succeed{std::move(next)};
 }
 

@@ -47,6 +47,7 @@ struct ThreeSpecs {
     };
     return lacks([](const ShardSpec& spec) { return spec.weight; }) ||
            lacks([](const ShardSpec& spec) { return spec.databases; }) ||
+           lacks([](const ShardSpec& spec) { return spec.tenants; }) ||
            std::any_of(earlier->replicas.begin(), earlier->replicas.end(), lacks_replica) ||
            std::any_of(running->replicas.begin(), running->replicas.end(), lacks_replica);
   }

@@ -123,7 +123,7 @@ bool know_revisions(const Servers& servers, const Topology* running) {
 
 bool names_databases(const std::vector<ShardSpec>& specs) {
   return std::any_of(specs.begin(), specs.end(),
-                     [](const ShardSpec& spec) { return !spec.databases.empty(); });
+                     [](const ShardSpec& spec) { return !spec.databases.empty() || !spec.tenants.empty(); });
 }
 
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now) {

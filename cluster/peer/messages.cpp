@@ -252,13 +252,15 @@ void write_message(ByteBuffer& out, const ScriptMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kScript));
   WireWriter writer(out);
   writer.bytes(message.text);
-  if (message.is_loaded) writer.u8(1);
+  if (message.is_loaded || message.tenant != kNoTenant) writer.u8(message.is_loaded ? 1 : 0);
+  if (message.tenant != kNoTenant) writer.varint(message.tenant);
 }
 
 bool read_message(std::string_view body, ScriptMessage& message) {
   WireReader in(body);
   message.text = in.bytes();
   message.is_loaded = in.left() > 0 && in.u8() != 0;
+  message.tenant = in.left() > 0 ? static_cast<TenantId>(in.varint()) : kNoTenant;
   return in.ok();
 }
 
@@ -474,6 +476,7 @@ void write_command_head(ByteBuffer& out, const CommandMessage& message) {
                                       (shares_stamp ? kSharesStamp : 0U) |
                                       unsigned{message.tracking} << kTrackingShift));
   if (in_database) writer.u8(message.database.number);
+  if (message.database.is_for_tenants()) writer.varint(message.tenant);
   if (has_waited) writer.varint(message.waited);
   if (shares_stamp) writer.u8(static_cast<std::uint8_t>(message.sharing));
   writer.u8(static_cast<std::uint8_t>(message.role));
@@ -496,6 +499,7 @@ bool read_message(std::string_view body, CommandMessage& message) {
   if ((flags & kInDatabase) != 0) {
     message.database.number = in.u8();
     if (!message.database.is_whole() || message.database.number > kWholeDatabases) return false;
+    if (message.database.is_for_tenants()) message.tenant = static_cast<TenantId>(in.varint());
   }
   if ((flags & kHasWaited) != 0) message.waited = in.varint();
   if ((flags & kSharesStamp) != 0 && !read_enum(in, StampSharing::kNumbered, message.sharing)) return false;
@@ -649,13 +653,16 @@ std::optional<std::string_view> users_after_change(std::string_view encoded, std
 
 void write_slots(WireWriter& out, const SlotSet& slots) {
   std::array<char, kUnitCount / 8> bits{};
-  bool has_databases = false;
+  std::uint32_t last = 0;
   for_each_unit(slots, [&](std::uint32_t unit) {
     bits[unit / 8] = static_cast<char>(bits[unit / 8] | 1 << unit % 8);
-    has_databases = has_databases || unit >= kSlotCount;
+    last = unit;
   });
-  // Without databases, earlier releases can read it.
-  out.bytes({bits.data(), has_databases ? bits.size() : kSlotCount / 8});
+  // Only as long as the earliest release that knows these units has made it.
+  out.bytes({bits.data(), (last < kSlotCount     ? kSlotCount
+                           : last < kSharedUnits ? kSharedUnits
+                                                 : kUnitCount) /
+                              8});
 }
 
 SlotSet read_slots(WireReader& in) {

@@ -146,7 +146,8 @@ struct DrainMessage {
 // on.
 struct ScriptMessage {
   std::string_view text;
-  bool is_loaded = false;  // by SCRIPT LOAD; older releases ignore it
+  bool is_loaded = false;       // by SCRIPT LOAD; older releases ignore it
+  TenantId tenant = kNoTenant;  // from kLevelOfTenants on
 };
 
 // The client has stopped waiting for a command that was answered with kWaits. A final answer still follows.
@@ -291,6 +292,8 @@ struct CommandMessage {
   std::uint64_t waited = 0;
   StampSharing sharing = StampSharing::kNone;  // from kLevelOfSharedStamps on
   std::uint8_t tracking = 0;                   // TrackingFlags; from kLevelOfTracking on
+  // Only with a database for tenants: the one that the sender takes to be its owner.
+  TenantId tenant = kNoTenant;
 };
 
 enum class ReplyStatus : std::uint8_t {

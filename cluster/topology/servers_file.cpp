@@ -10,6 +10,7 @@
 #include "cluster/topology/server_address.h"
 #include "common/base/database.h"
 #include "common/base/limits.h"
+#include "common/base/tenants.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -36,12 +37,14 @@ class FileReader {
   Result<void> read_replicas(const JsonValue& list, ShardSpec& shard);
   Result<void> read_replica(const JsonValue& value, ShardSpec& shard);
   Result<void> read_databases(const JsonValue& list, ShardSpec& shard);
+  Result<void> read_tenants(const JsonValue& list, ShardSpec& shard);
   Result<void> add_shard(ShardSpec shard, std::size_t line);
 
   ServersFile file_;
   std::map<std::string, std::size_t> name_lines_;
   std::map<Address, std::size_t> address_lines_;
   std::map<std::uint64_t, std::size_t> database_lines_;
+  std::map<std::string, std::size_t> tenant_lines_;
 };
 
 Result<void> read_weight(const JsonValue& value, ShardSpec& shard) {
@@ -137,10 +140,12 @@ Result<void> FileReader::read_shard(const JsonValue& entry) {
       read = read_replicas(member.value, shard);
     } else if (member.name == "databases") {
       read = read_databases(member.value, shard);
+    } else if (member.name == "tenants") {
+      read = read_tenants(member.value, shard);
     } else if (member.name == "addr") {
       read = error_at(member.line, R"("addr" belongs to the short form; here write "name" and "replicas")");
     } else {
-      read = unknown_member(member, R"("name", "weight", "replicas", "databases")");
+      read = unknown_member(member, R"("name", "weight", "replicas", "databases", "tenants")");
     }
     if (!read) return read;
   }
@@ -222,6 +227,24 @@ Result<void> FileReader::read_databases(const JsonValue& list, ShardSpec& shard)
   return {};
 }
 
+Result<void> FileReader::read_tenants(const JsonValue& list, ShardSpec& shard) {
+  if (list.array() == nullptr)
+    return error_at(list.line, R"("tenants" is {}; list names, as in ["shop"])", list.description());
+  for (const JsonValue& value : *list.array()) {
+    if (const Result<void> good = check_tenant_name(value.string() != nullptr ? *value.string() : ""); !good)
+      return error_at(value.line, "{} is no tenant: {}", value.description(), good.error().message);
+    const auto [seen, fresh] = tenant_lines_.emplace(*value.string(), value.line);
+    if (!fresh)
+      return error_at(value.line, "tenant '{}' is listed twice (first on line {})", seen->first,
+                      seen->second);
+    if (tenant_lines_.size() > kTenantDatabases)
+      return error_at(value.line, "there can be at most {} tenants", kTenantDatabases);
+    shard.tenants.push_back(*value.string());
+  }
+  std::sort(shard.tenants.begin(), shard.tenants.end());
+  return {};
+}
+
 Result<void> FileReader::read_short_shard(const JsonValue& entry) {
   ShardSpec shard;
   for (const JsonMember& member : *entry.object()) {
@@ -230,7 +253,8 @@ Result<void> FileReader::read_short_shard(const JsonValue& entry) {
       read = read_replica(member.value, shard);
     } else if (member.name == "weight") {
       read = read_weight(member.value, shard);
-    } else if (member.name == "name" || member.name == "replicas" || member.name == "databases") {
+    } else if (member.name == "name" || member.name == "replicas" || member.name == "databases" ||
+               member.name == "tenants") {
       read = error_at(member.line, R"("{}" belongs to the long form; write {})", member.name, kExample);
     } else {
       read = unknown_member(member, R"("addr", "weight")");
@@ -296,9 +320,11 @@ std::string format_servers_file(const ServersFile& file) {
     for (const Address& address : shard.replicas) {
       replicas += fmt::format("{}\"{}\"", replicas.empty() ? "" : ", ", address.text());
     }
-    const std::string databases =
-        shard.databases.empty() ? ""
+    std::string databases = shard.databases.empty()
+                                ? ""
                                 : fmt::format(R"(, "databases": [{}])", fmt::join(shard.databases, ", "));
+    if (!shard.tenants.empty())
+      databases += fmt::format(R"(, "tenants": ["{}"])", fmt::join(shard.tenants, R"(", ")"));
     text += fmt::format(R"({}    {{"name": "{}", "weight": {}, "replicas": [{}]{}}})", separator, shard.name,
                         shard.weight, replicas, databases);
     separator = ",\n";

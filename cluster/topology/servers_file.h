@@ -21,6 +21,7 @@ struct ShardSpec {
   std::uint32_t weight = 1;
   std::vector<Address> replicas;
   std::vector<std::uint8_t> databases = {};  // the databases (1 to 15) that belong on this shard, ascending
+  std::vector<std::string> tenants = {};     // likewise
   bool operator==(const ShardSpec&) const = default;
 };
 

@@ -33,6 +33,11 @@ SlotSet units_where(std::uint32_t end, IsIn&& is_in) {
   return std::bit_cast<SlotSet>(words);
 }
 
+// All that a server without a topology has: it has no tenants.
+inline SlotSet shared_units() {
+  return ~SlotSet() >> kTenantDatabases;
+}
+
 inline SlotSet units_of(DatabaseSet databases) {
   return units_where(kUnitCount, [databases](std::uint32_t unit) {
     return databases.has(database_of(first_slot_of(unit)));

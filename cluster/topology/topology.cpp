@@ -7,6 +7,7 @@
 
 #include "cluster/topology/server_address.h"
 #include "common/base/limits.h"
+#include "common/base/tenants.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -26,6 +27,9 @@ Result<void> check_shard(const Shard& shard) {
     return Error{fmt::format("shard '{}' has {}", printable(shard.name), what)};
   };
   if (!is_shard_name(shard.name)) return fail("a bad name");
+  for (const std::string& tenant : shard.tenants) {
+    if (!check_tenant_name(tenant)) return fail("a bad tenant");
+  }
   if (shard.id.is_none()) return fail("no id");
   if (shard.weight < 1 || shard.weight > limits::kWeightMax) return fail("a bad weight");
   if (shard.replicas.empty() || shard.replicas.size() > limits::kReplicasMax) {
@@ -106,7 +110,8 @@ SlotSet Topology::units_of(const Shard* shard) const {
 std::vector<ShardSpec> Topology::specs() const {
   std::vector<ShardSpec> specs;
   for (const Shard& shard : shards) {
-    if (!shard.leaves) specs.push_back({shard.name, shard.weight, shard.replicas, shard.databases});
+    if (!shard.leaves)
+      specs.push_back({shard.name, shard.weight, shard.replicas, shard.databases, shard.tenants});
   }
   return specs;
 }
@@ -120,7 +125,7 @@ Result<void> check_slots(const Topology& topology) {
   }
   const std::vector<std::uint16_t>& databases = topology.databases;
   const auto is_shard = [&shards](std::uint16_t index) { return index < shards.size(); };
-  if ((!databases.empty() && databases.size() != kWholeDatabases) ||
+  if ((!databases.empty() && databases.size() < TenantTable::of_users(topology.users).databases_in_use()) ||
       !std::all_of(databases.begin(), databases.end(), is_shard))
     return Error{"a database has no owner"};
   if (topology.wanted.empty()) return {};

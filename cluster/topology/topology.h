@@ -48,6 +48,7 @@ struct Shard {
   // removed.
   bool leaves = false;
   std::vector<std::uint8_t> databases = {};  // the databases that servers.json assigns to this shard
+  std::vector<std::string> tenants = {};     // ... and the tenants
   bool operator==(const Shard&) const = default;
   bool is_durable() const { return !founder.is_none(); }
 };
@@ -67,7 +68,7 @@ struct Topology {
   SlotTable slots{};          // the owner of each slot, as an index into `shards`
   std::string authority;      // the name of the shard that decides the next version
   // The owner of each whole database, as an index into `shards`. Empty while some server or proxy runs a
-  // release before kLevelOfDatabases.
+  // release before kLevelOfDatabases. Those for tenants are added when they are first needed.
   std::vector<std::uint16_t> databases = {};
   // The shard where each unit (slot.h) should be, as an index into `shards`. Empty if no unit has to move.
   std::vector<std::uint16_t> wanted = {};
@@ -147,6 +148,14 @@ struct ShardNews {
 // topology with that epoch.
 Result<Topology> edit_topology(const Topology& current, const ServersFile& file, Rng& rng,
                                bool new_generation, const ShardNews& news = {});
+
+// Gives `next`, which has its new version, these users. New databases of tenants get their shards.
+void set_users(Topology& next, std::string users);
+// Whether a shard in the list names tenants, which releases without users cannot read.
+template <typename Shards>
+bool names_tenants(const Shards& shards) {
+  return std::any_of(shards.begin(), shards.end(), [](const auto& shard) { return !shard.tenants.empty(); });
+}
 
 // Why the revision of `file`, which is in the long form, forbids applying it; empty if it has none, a higher
 // one, or changes nothing.

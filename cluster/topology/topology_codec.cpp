@@ -81,6 +81,9 @@ class PayloadWriter {
     if (format_ < 4) return;
     number(static_cast<std::uint8_t>(shard.databases.size()));
     run(shard.databases.data(), shard.databases.size());
+    if (format_ < 6) return;
+    number(static_cast<std::uint8_t>(shard.tenants.size()));
+    for (const std::string& tenant : shard.tenants) text(tenant);
   }
   void topology(const Topology& topology) {
     run(topology.cluster.bytes.data(), topology.cluster.bytes.size());
@@ -96,6 +99,7 @@ class PayloadWriter {
     const std::size_t slots = std::min<std::size_t>(topology.wanted.size(), kSlotCount);
     run(topology.wanted.data(), slots);
     if (format_ < 4) return;
+    if (format_ >= 6) number(static_cast<std::uint8_t>(topology.databases.size() - kSharedDatabases));
     run(topology.databases.data(), topology.databases.size());
     run(topology.wanted.data() + slots, topology.wanted.size() - slots);
     if (format_ >= 5) number(topology.revision);
@@ -150,9 +154,12 @@ class PayloadReader {
       shard.leaves = number<std::uint8_t>() != 0;
     }
     if (format_ >= 4) {
-      shard.databases.resize(bounded(number<std::uint8_t>(), kWholeDatabases, "too many databases"));
+      shard.databases.resize(bounded(number<std::uint8_t>(), kSharedDatabases, "too many databases"));
       run(shard.databases.data(), shard.databases.size());
     }
+    if (format_ >= 6)
+      shard.tenants.resize(bounded(number<std::uint8_t>(), kTenantDatabases, "too many tenants"));
+    for (std::string& tenant : shard.tenants) tenant = text(kHostBytesMax);
     return shard;
   }
   TopologyVersion version() {
@@ -176,11 +183,13 @@ class PayloadReader {
       run(topology.wanted.data(), topology.wanted.size());
     }
     if (format_ >= 4) {
-      topology.databases.resize(kWholeDatabases);
+      const std::size_t of_tenants = format_ >= 6 ? number<std::uint8_t>() : 0;
+      topology.databases.resize(kSharedDatabases +
+                                bounded(of_tenants, kTenantDatabases, "too many databases"));
       run(topology.databases.data(), topology.databases.size());
       if (!topology.wanted.empty()) {
-        topology.wanted.resize(kUnitCount);
-        run(topology.wanted.data() + kSlotCount, kWholeDatabases);
+        topology.wanted.resize(topology.units());
+        run(topology.wanted.data() + kSlotCount, topology.databases.size());
       }
     }
     if (format_ >= 5) topology.revision = number<std::uint64_t>();
@@ -238,7 +247,8 @@ std::string seal_topology_payload(std::string_view payload, std::uint32_t format
 }
 
 std::string encode_topology(const Topology& topology) {
-  const std::uint32_t format = !topology.users.empty()       ? kTopologyFormat
+  const bool needs_users = !topology.users.empty() || names_tenants(topology.shards);
+  const std::uint32_t format = needs_users                   ? kTopologyFormat
                                : topology.revision != 0      ? kTopologyFormatNoUsers
                                : !topology.databases.empty() ? kTopologyFormatNoRevision
                                : topology.is_at_rest()       ? kTopologyFormatAtRest

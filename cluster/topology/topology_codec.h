@@ -12,7 +12,8 @@
 //             | from format 3 on: version of the last edit, u64 u64 (zeros: this one)
 //             | u8 flags: 1, slots have to move; 2, no slot begins to move
 //             | with flag 1: the shards that 16384 slots move to, u16 each
-//             | from format 4 on: the owners of the databases 1 to 16, u16 each
+//             | from format 6 on: the number of databases for tenants, u8
+//             | from format 4 on: the owners of the databases 1 to 16 and of those, u16 each
 //             | with flag 1: the shards that they move to, u16 each
 //             | from format 5 on: revision u64
 //             | from format 6 on: the users, length u32 | bytes (common/acl/README.md)
@@ -21,6 +22,7 @@
 //          | from format 2 on: founder 16 bytes (zeros: a cache)
 //          | from format 3 on: version of the last hand-over, u64 u64 (zeros: none) | u8 1: it leaves
 //          | from format 4 on: the databases that servers.json wants there: count u8 | u8 each
+//          | from format 6 on: the tenants that it wants there: count u8 | text each
 //
 //   text: length u16 | bytes
 //

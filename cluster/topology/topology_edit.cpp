@@ -5,8 +5,12 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
+#include <tuple>
+#include <utility>
 
 #include "cluster/topology/topology.h"
+#include "common/base/tenants.h"
 #include "common/reactor/draw_id.h"
 
 namespace ringhold {
@@ -33,6 +37,7 @@ std::string describe(const ShardSpec& spec) {
   std::string text;
   for (const Address& address : spec.replicas) text += address.text() + " ";
   text += fmt::format("weight {}", spec.weight);
+  if (!spec.tenants.empty()) text += fmt::format(" tenants {}", fmt::join(spec.tenants, " "));
   return spec.databases.empty() ? text : fmt::format("{} databases {}", text, fmt::join(spec.databases, " "));
 }
 
@@ -47,12 +52,12 @@ std::string describe_change(const ShardSpec& from, const ShardSpec& to) {
   for (const Address& address : from.replicas) {
     if (!contains(to.replicas, address)) add("- " + address.text());
   }
-  if (from.databases != to.databases) {
-    const auto list = [](const ShardSpec& spec) {
-      return spec.databases.empty() ? "any" : fmt::format("{}", fmt::join(spec.databases, " "));
-    };
-    add(fmt::format("databases {} -> {}", list(from), list(to)));
-  }
+  const auto list = [](const auto& items) {
+    return items.empty() ? "any" : fmt::format("{}", fmt::join(items, " "));
+  };
+  if (from.databases != to.databases)
+    add(fmt::format("databases {} -> {}", list(from.databases), list(to.databases)));
+  if (from.tenants != to.tenants) add(fmt::format("tenants {} -> {}", list(from.tenants), list(to.tenants)));
   return text;
 }
 
@@ -94,18 +99,60 @@ Table carry_over(const Table& slots, const std::vector<Shard>& from, const Topol
   return carried;
 }
 
+// The shard that servers.json names for the tenant, which may be null; or kNoOwner.
+std::uint16_t named_shard(const Topology& topology, const Tenant* tenant) {
+  for (std::size_t i = 0; tenant != nullptr && i < topology.shards.size(); ++i) {
+    const std::vector<std::string>& names = topology.shards[i].tenants;
+    if (std::count(names.begin(), names.end(), tenant->name) > 0) return static_cast<std::uint16_t>(i);
+  }
+  return kNoOwner;
+}
+
+// The shard for a database of the tenant: with its database 0, or where tenants have the fewest for its
+// weight. `places` has the shards of the databases so far, or kNoOwner.
+std::uint16_t choose_shard(const Topology& topology, std::span<const std::uint16_t> places,
+                           const Tenant* tenant) {
+  const std::size_t home = tenant != nullptr ? tenant->home().number - 1U : places.size();
+  if (home < places.size() && places[home] != kNoOwner) return places[home];
+  const auto rank = [&](std::uint16_t index) {
+    const Shard& shard = topology.shards[index];
+    const auto count =
+        static_cast<double>(std::count(places.begin() + kSharedDatabases, places.end(), index));
+    return std::tuple(shard.leaves, !shard.is_durable(), !shard.tenants.empty(), (count + 1) / shard.weight);
+  };
+  std::uint16_t best = 0;
+  for (std::size_t i = 1; i < topology.shards.size(); ++i) {
+    if (const auto index = static_cast<std::uint16_t>(i); rank(index) < rank(best)) best = index;
+  }
+  return best;
+}
+
+// Completes `places`, which has a shard or kNoOwner for each whole database.
+void deal_tenants(const Topology& topology, std::span<std::uint16_t> places) {
+  const TenantTable tenants = TenantTable::of_users(topology.users);
+  for (std::size_t at = kSharedDatabases; at < places.size(); ++at) {
+    const Tenant* tenant = tenants.owner({static_cast<std::uint8_t>(at + 1)});
+    if (const std::uint16_t named = named_shard(topology, tenant); named != kNoOwner) places[at] = named;
+    if (places[at] == kNoOwner) places[at] = choose_shard(topology, places, tenant);
+  }
+}
+
 // Whole databases go where the file wants them. Each other that has no owner goes to the shard that has the
 // fewest; of several, to the first by name.
 void deal_databases(Topology& topology) {
   if (topology.databases.empty()) {
     // Older releases could not read it.
-    for (Shard& shard : topology.shards) shard.databases.clear();
+    for (Shard& shard : topology.shards) {
+      shard.databases.clear();
+      shard.tenants.clear();
+    }
     return;
   }
   for (std::size_t i = 0; i < topology.shards.size(); ++i) {
     for (const std::uint8_t number : topology.shards[i].databases)
       topology.databases[number - 1U] = static_cast<std::uint16_t>(i);
   }
+  deal_tenants(topology, topology.databases);
   std::vector<std::size_t> count(topology.shards.size());
   for (const std::uint16_t owner : topology.databases) {
     if (owner != kNoOwner) ++count[owner];
@@ -136,6 +183,7 @@ void keep_in_place(const Topology& current, const std::set<std::string_view>& ke
     next.shards.push_back(shard);
     next.shards.back().leaves = true;
     next.shards.back().databases.clear();
+    next.shards.back().tenants.clear();
   }
   std::sort(next.shards.begin(), next.shards.end(),
             [](const Shard& a, const Shard& b) { return a.name < b.name; });
@@ -226,9 +274,10 @@ Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases) {
   for (const ShardSpec& spec : file.servers) {
     first.shards.push_back({spec.name, draw_id(rng), spec.weight, spec.replicas});
     first.shards.back().databases = spec.databases;
+    first.shards.back().tenants = spec.tenants;
   }
   first.slots = place_slots(ring_shards(first));
-  if (has_databases) first.databases.assign(kWholeDatabases, kNoOwner);
+  if (has_databases) first.databases.assign(kSharedDatabases, kNoOwner);
   deal_databases(first);
   first.authority = first.shards.front().name;
   if (has_databases) first.revision = file.revision.value_or(0);
@@ -246,6 +295,8 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
   if (describe_difference(current.specs(), file.servers).empty() && !is_stuck && !gets_databases &&
       revision == current.revision)
     return current;
+  if (names_tenants(file.servers) && current.users.empty() && !names_tenants(current.shards))
+    return Error{"it names tenants, but the cluster has none: add them first, and save the file again"};
   if (auto free = check_addresses(current, file.servers); !free) return free.error();
   Topology next;
   next.cluster = current.cluster;
@@ -263,14 +314,33 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
                            same == nullptr ? Id128{} : same->founder,
                            same == nullptr ? number : same->settled});
     next.shards.back().databases = spec.databases;
+    next.shards.back().tenants = spec.tenants;
   }
   next.slots = rebalance_slots(carry_over(current.slots, current.shards, next), ring_shards(next));
   next.databases = carry_over(current.databases, current.shards, next);
-  if (gets_databases) next.databases.assign(kWholeDatabases, kNoOwner);
+  if (gets_databases) next.databases.assign(kSharedDatabases, kNoOwner);
   deal_databases(next);
   keep_in_place(current, keepers, next);
   next.authority = choose_authority(current, next, news);
   return next;
+}
+
+void set_users(Topology& next, std::string users) {
+  const TenantTable before = TenantTable::of_users(std::exchange(next.users, std::move(users)));
+  const TenantTable tenants = TenantTable::of_users(next.users);
+  std::vector<std::uint16_t> wanted = next.wanted.empty() ? all_owners(next) : next.wanted;
+  wanted.resize(std::max(next.units(), kSlotCount + tenants.databases_in_use()), kNoOwner);
+  deal_tenants(next, std::span(wanted).subspan(kSlotCount));
+  // A shard's first unit must come by a move, which waits for its replicas and brings the functions.
+  while (next.units() < wanted.size()) {
+    const std::uint16_t place = wanted[next.units()];
+    next.databases.push_back(next.serves(next.shards[place]) ? place : next.slots.front());
+  }
+  next.wanted = wanted == all_owners(next) ? std::vector<std::uint16_t>() : wanted;
+  // A hand-over that is under way has keys of the dropped tenant, and must not count.
+  tenants.cleared_since(before).for_each([&next](Database database) {
+    next.shards[next.owner_of_unit(unit_of(database))].settled = next.version;
+  });
 }
 
 std::string why_revision_refused(const Topology& current, const ServersFile& file) {

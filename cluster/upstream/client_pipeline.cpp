@@ -178,6 +178,7 @@ UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, Repl
   if (request.row->has(kPubSub))
     request.retry_until = command.keeps_retrying ? MonoTime::max() : request.began_at;
   request.database = command.database;
+  request.tenant = tenant_;
   request.tracking = command.tracking;
   request.pipeline = this;
   request.sink = &sink;

@@ -70,6 +70,9 @@ class ClientPipeline {
   // in every pool.
   ClientPipeline(Router& router, std::uint64_t client);
   ~ClientPipeline();
+
+  // The tenant of the commands that are submitted from now on.
+  void set_tenant(TenantId tenant) { tenant_ = tenant; }
   ClientPipeline(const ClientPipeline&) = delete;
   ClientPipeline& operator=(const ClientPipeline&) = delete;
 
@@ -165,6 +168,7 @@ class ClientPipeline {
 
   Router& router_;
   std::uint64_t client_;
+  TenantId tenant_ = kNoTenant;
   std::uint32_t lane_;
   std::uint64_t next_order_ = 0;
   UpstreamRequest* first_ = nullptr;  // all requests that are not done, unordered

@@ -61,7 +61,7 @@ void ClusterClient::on_reply(std::uint64_t tag, std::string_view reply, std::str
   if (replies_.was_slow(tag)) replies_.record_slow(tag, sink_arguments(arguments));
   if (scripts_ != nullptr) {
     if (has_run_scripts(arguments)) forget_unused_scripts(reply, arguments);
-    if (const auto text = loaded_script(reply, arguments)) scripts_->keep_loaded(*text);
+    if (const auto text = loaded_script(reply, arguments)) scripts_->keep_loaded(client_.tenant_id, *text);
   }
   replies_.complete(tag, reply);
 }
@@ -78,10 +78,11 @@ void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t f
 
 // Scripts are remembered before the shard has answered: the client's next commands may name them already.
 void ClusterClient::remember_scripts(const CommandRow& row, Args args) {
-  if (row.id == CommandId::kScriptLoad) return scripts_->remember(args[2]);
+  if (row.id == CommandId::kScriptLoad) return scripts_->remember(client_.tenant_id, args[2]);
   if (row.id == CommandId::kScriptFlush)
-    return is_flush_option(args.subspan(2)) ? scripts_->forget_all() : void();
-  for_each_script_text(row, args, [this](std::string_view text) { scripts_->remember(text); });
+    return is_flush_option(args.subspan(2)) ? scripts_->forget_all(client_.tenant_id) : void();
+  for_each_script_text(row, args,
+                       [this](std::string_view text) { scripts_->remember(client_.tenant_id, text); });
 }
 
 // Forgets scripts that the shard has refused, or whose transaction was not executed.
@@ -93,7 +94,8 @@ void ClusterClient::forget_unused_scripts(std::string_view reply, std::string_vi
   const std::vector<std::string_view> args = sink_arguments(arguments);
   const CommandRow& row = *find_command(args).row;
   if (is_nil && row.id != CommandId::kTransactScripts) return;
-  for_each_script_text(row, args, [this](std::string_view text) { scripts_->forget(text); });
+  for_each_script_text(row, args,
+                       [this](std::string_view text) { scripts_->forget(client_.tenant_id, text); });
 }
 
 void ClusterClient::wait(const CommandRow& row, Args args, bool is_durable_alone) {
@@ -130,7 +132,7 @@ void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_vi
                               SubscriptionHandler& handler) {
   if (subscriptions_ == nullptr)
     subscriptions_ = std::make_unique<RemoteSubscriptions>(router_, client_.id, handler);
-  subscriptions_->begin(id, kind, name);
+  subscriptions_->begin(id, kind, name, client_.tenant_id, client_.channel_database());
 }
 
 void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) {
@@ -140,7 +142,8 @@ void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) 
 void ClusterClient::open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
                               SubscriptionHandler& handler) {
   prepare_route();
-  feeds_.try_emplace(kind, router_, client_.id, handler).first->second.begin(id, kind, name);
+  feeds_.try_emplace(kind, router_, client_.id, handler)
+      .first->second.begin(id, kind, name, client_.tenant_id, client_.channel_database());
 }
 
 void ClusterClient::close_feed(std::uint64_t id, ChannelKind kind) {

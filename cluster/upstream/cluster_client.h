@@ -28,6 +28,7 @@ class ClusterClient : public Upstream, private ReplySink {
   // Created on first use, which chooses the client's lane.
   ClientPipeline& pipeline() {
     if (pipeline_ == nullptr) pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
+    pipeline_->set_tenant(client_.tenant_id);
     return *pipeline_;
   }
   // See ClientPipeline. The command has the client's present protocol, role and database.
@@ -58,6 +59,7 @@ class ClusterClient : public Upstream, private ReplySink {
   TrackedKeys& tracked_keys() override;
 
  protected:
+  const ClientState& client() const { return client_; }
   ReplyStream& replies() const { return replies_; }
 
  private:

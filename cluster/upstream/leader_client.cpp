@@ -81,7 +81,7 @@ void LeaderClient::ask_at(PeerLink& link) {
   link.show_topology();  // by which the request is judged
   if (link.peer_level() >= kLevelOfScripts) {
     for (const ScriptText& script : scripts_)
-      write_message(link.output(), ScriptMessage{script.text, script.is_loaded});
+      write_message(link.output(), ScriptMessage{script.text, script.is_loaded, script.tenant});
   }
   write_message(link.output(), message);
   link.flush();

@@ -16,14 +16,14 @@ bool PatternOrder::is_needed() const {
   return drained_ != router_.topology() || !unanswered_.empty();
 }
 
-void PatternOrder::take(std::uint64_t id, const std::string& shard, std::string_view channel,
+void PatternOrder::take(std::uint64_t id, const std::string& shard, Slot slot, std::string_view channel,
                         std::string_view text) {
-  const bool was_owner = drained_->owner(slot_of(channel)).name == shard;
-  const bool is_owner = router_.topology()->owner(slot_of(channel)).name == shard;
+  const bool was_owner = drained_->has_owner(slot) && drained_->owner(slot).name == shard;
+  const bool is_owner = router_.topology()->has_owner(slot) && router_.topology()->owner(slot).name == shard;
   // The channel may have been at another shard in between, whose messages are held.
   if (was_owner && (!is_owner || held_.empty())) return handler_.on_subscription_message(id, channel, text);
   if (!is_owner && unanswered_.contains(shard)) return;
-  held_.push_back({id, shard, std::string(channel), std::string(text), router_.topology()->version});
+  held_.push_back({id, shard, slot, std::string(channel), std::string(text), router_.topology()->version});
   bytes_ += held_.back().bytes();
   if (bytes_ > limits::kHeldMessageBytesMax) release(router_.topology()->version);
   if (missing_ == 0) ask_shards();
@@ -58,7 +58,7 @@ void PatternOrder::release(TopologyVersion up_to) {
   bytes_ = 0;
   for (const Held& held : std::exchange(held_, {})) {
     held.version <= up_to ? handler_.on_subscription_message(held.id, held.channel, held.text)
-                          : take(held.id, held.shard, held.channel, held.text);
+                          : take(held.id, held.shard, held.slot, held.channel, held.text);
   }
 }
 

@@ -29,12 +29,14 @@ class PatternOrder final : private ReplySink {
   // False: nothing has moved, and messages need not come by way of take().
   bool is_needed() const;
   // Gives the handler a message from `shard` for the subscription `id`, now or later.
-  void take(std::uint64_t id, const std::string& shard, std::string_view channel, std::string_view text);
+  void take(std::uint64_t id, const std::string& shard, Slot slot, std::string_view channel,
+            std::string_view text);
 
  private:
   struct Held {
     std::uint64_t id;
     std::string shard;
+    Slot slot;
     std::string channel;
     std::string text;
     TopologyVersion version;  // when it came

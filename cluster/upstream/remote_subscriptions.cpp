@@ -17,7 +17,10 @@ auto find_tag(const std::map<std::string, std::uint64_t>& tags, std::uint64_t ta
 
 }  // namespace
 
-void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_view name) {
+void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant,
+                                Database home) {
+  pipeline_.set_tenant(tenant);
+  home_ = home;
   Subscription& subscription = all_[id];
   subscription.name = name;
   subscription.kind = kind;
@@ -56,6 +59,7 @@ void RemoteSubscriptions::ask(std::uint64_t id, Subscription& subscription, cons
       command_row(subscription.is_everywhere ? CommandId::kListenEverywhere : CommandId::kListen);
   const std::string_view args[] = {row.name, name, kind};
   ClientCommand command{row, args};
+  command.database = home_;
   command.keeps_retrying = keeps_retrying;
   subscription.is_everywhere ? pipeline_.submit_to_shard(command, shard, *this, tag)
                              : pipeline_.submit(command, *this, tag);
@@ -147,7 +151,8 @@ void RemoteSubscriptions::on_event(std::uint64_t tag, std::string_view channel, 
   if (pattern_order_ != nullptr && pattern_order_->is_needed() && !is_about_keys(channel)) {
     const Subscription& subscription = all_[id->second];
     if (subscription.kind == ChannelKind::kPattern)
-      return pattern_order_->take(id->second, find_tag(subscription.tags, tag)->first, channel, text);
+      return pattern_order_->take(id->second, find_tag(subscription.tags, tag)->first,
+                                  slot_of(channel, home_), channel, text);
   }
   handler_.on_subscription_message(id->second, channel, text);
 }

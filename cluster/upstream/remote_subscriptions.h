@@ -27,7 +27,8 @@ class RemoteSubscriptions final : private ReplySink {
     pipeline_.ignore_order();
   }
 
-  void begin(std::uint64_t id, ChannelKind kind, std::string_view name);
+  // `home`: see ChannelName. It is the same for all subscriptions that exist at one time.
+  void begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant, Database home);
   void end(std::uint64_t id);
   // Registers subscriptions at new shards.
   void on_topology_changed();
@@ -55,6 +56,7 @@ class RemoteSubscriptions final : private ReplySink {
   // A separate pipeline, so that the client's commands do not wait for a shard that is down.
   ClientPipeline pipeline_;
   SubscriptionHandler& handler_;
+  Database home_;
   std::unique_ptr<PatternOrder> pattern_order_;  // null until the first pattern
   std::map<std::uint64_t, Subscription> all_;
   std::unordered_map<std::uint64_t, std::uint64_t> by_tag_;

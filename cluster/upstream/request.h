@@ -74,6 +74,7 @@ struct RequestState {
   Role role = Role::kClient;
   Database database;
   std::uint8_t tracking = 0;  // TrackingFlags
+  TenantId tenant = kNoTenant;
   // The destination: the owner of `slot` or, if it concerns all keys of one shard, `shard`.
   Slot slot;
   std::string shard;

@@ -38,7 +38,7 @@ void Router::go_alone(const Shard& shard) {
   if (alone_ != nullptr && alone_->shards.front() == shard) return;
   auto alone = std::make_shared<Topology>();
   alone->shards = {shard};
-  alone->databases.assign(kWholeDatabases, 0);
+  alone->databases.assign(kSharedDatabases, 0);
   alone_ = std::move(alone);
   if (topology_.current() == nullptr) on_topology_changed();
 }

@@ -11,6 +11,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/base/tenants.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -32,6 +33,16 @@ bool is_outdated(std::string_view reply) {
 
 // A larger command's arguments are not kept a second time, beside its parts'.
 constexpr std::size_t kKeptArgumentBytes = 64 * limits::kKiB;
+
+// Whether the shard has keys that a command on all shards concerns. A tenant's are on few.
+bool is_concerned(const Topology& topology, const Shard& shard, Database database) {
+  if (!database.is_for_tenants()) return topology.serves(shard);
+  bool has_any = false;
+  TenantTable::of_users(topology.users).flushed_with(database).for_each([&](Database one) {
+    has_any = has_any || &topology.shards[topology.owner_of_unit(unit_of(one))] == &shard;
+  });
+  return has_any;
+}
 
 // SCAN … COUNT n asks for n elements in all, so each of N shards is asked for its share of them.
 std::vector<std::string_view> scan_arguments(std::span<const std::string_view> args, std::size_t shards,
@@ -111,8 +122,10 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
   std::vector<std::string> shards;
   for (const Shard& shard : topology->shards) {
     // A new one may not even be there yet: it has no keys, and nobody waits for it.
-    const bool is_asked = request.shard.empty() ? topology->serves(shard) : request.shard == shard.name;
-    if (only != nullptr ? only == &shard : is_asked) shards.push_back(shard.name);
+    const bool is_asked = only != nullptr         ? only == &shard
+                          : request.shard.empty() ? is_concerned(*topology, shard, request.database)
+                                                  : request.shard == shard.name;
+    if (is_asked) shards.push_back(shard.name);
   }
   if (shards.empty()) return router.fail_without_shard(request);
   const bool is_numbered = is_flush(*request.row) && !request.is_stamped();

@@ -10,60 +10,75 @@
 namespace ringhold {
 
 // Many clients send the text each time: SHA-1 would take longer than all else that is done for them here.
-void ScriptTexts::remember(std::string_view text) {
+void ScriptTexts::remember(TenantId tenant, std::string_view text) {
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   std::string fast(sizeof hash, '\0');
   std::memcpy(fast.data(), &hash, sizeof hash);
   const auto nothing = [](const std::string& /*name*/) {};
   const std::lock_guard lock(mutex_);
-  if (const std::string* known = seen_.find(fast); known != nullptr && texts_.find(*known) != nullptr) return;
+  Cache& cache = caches_[tenant];
+  if (const std::string* known = cache.seen.find(fast);
+      known != nullptr && cache.texts.find(*known) != nullptr)
+    return;
   std::string name = sha1_hex(text);
-  seen_.add(std::move(fast), name, sizeof hash, nothing);
+  cache.seen.add(std::move(fast), name, sizeof hash, nothing);
   auto kept = std::make_shared<const std::string>(text);
-  if (Text* found = texts_.find(name); found != nullptr) {
+  if (Text* found = cache.texts.find(name); found != nullptr) {
     *found = std::move(kept);
   } else {
-    texts_.add(std::move(name), std::move(kept), text.size(), nothing);
+    cache.texts.add(std::move(name), std::move(kept), text.size(), nothing);
   }
 }
 
-void ScriptTexts::keep_loaded(std::string_view text) {
+void ScriptTexts::keep_loaded(TenantId tenant, std::string_view text) {
   const std::string name = sha1_hex(text);
   const std::lock_guard lock(mutex_);
+  Cache& cache = caches_[tenant];
   // A script that is no longer here was flushed while its SCRIPT LOAD was in flight.
-  const Text* found = texts_.find(name);
-  if (found != nullptr && *found != nullptr && texts_.can_load(name, text.size()))
-    texts_.load(name, *found, text.size());
+  const Text* found = cache.texts.find(name);
+  if (found != nullptr && *found != nullptr && cache.texts.can_load(name, text.size()))
+    cache.texts.load(name, *found, text.size());
 }
 
-bool ScriptTexts::is_loaded(std::string_view name) {
+bool ScriptTexts::is_loaded(TenantId tenant, std::string_view name) {
   const std::lock_guard lock(mutex_);
-  return texts_.is_loaded(name);
+  Cache& cache = caches_[tenant];
+  return cache.texts.is_loaded(name);
 }
 
-std::shared_ptr<const std::string> ScriptTexts::find(std::string_view name) {
+std::shared_ptr<const std::string> ScriptTexts::find(TenantId tenant, std::string_view name) {
   const std::lock_guard lock(mutex_);
-  const Text* found = texts_.find(name);
+  Cache& cache = caches_[tenant];
+  const Text* found = cache.texts.find(name);
   return found == nullptr ? nullptr : *found;
 }
 
-ScriptTexts::Figures ScriptTexts::figures() {
+ScriptTexts::Figures ScriptTexts::figures(TenantId tenant) {
   const std::lock_guard lock(mutex_);
-  return {texts_.size(), texts_.bytes()};
+  Cache& cache = caches_[tenant];
+  return {cache.texts.size(), cache.texts.bytes()};
 }
 
-void ScriptTexts::forget(std::string_view text) {
+void ScriptTexts::forget(TenantId tenant, std::string_view text) {
   const std::lock_guard lock(mutex_);
+  Cache& cache = caches_[tenant];
   const std::string name = sha1_hex(text);
-  if (Text* found = texts_.find(name); found != nullptr && !texts_.is_loaded(name)) found->reset();
-  seen_.clear();
+  if (Text* found = cache.texts.find(name); found != nullptr && !cache.texts.is_loaded(name)) found->reset();
+  cache.seen.clear();
 }
 
-void ScriptTexts::forget_all() {
+void ScriptTexts::forget_all(TenantId tenant) {
   const std::lock_guard lock(mutex_);
+  Cache& cache = caches_[tenant];
   ++generation_;
-  texts_.clear();
-  seen_.clear();
+  cache.texts.clear();
+  cache.seen.clear();
+}
+
+void ScriptTexts::keep_only(const TenantTable& tenants) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(
+      caches_, [&](const auto& one) { return one.first != kNoTenant && tenants.find(one.first) == nullptr; });
 }
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// ScriptTexts: the scripts that clients of a proxy have sent, by their SHA-1.
+// ScriptTexts: the scripts that clients of a proxy have sent, by their SHA-1. Each tenant has its own.
 //
 // A client that has sent a script once then uses its SHA-1, in pipelines that it cannot repeat. So a proxy
 // sends the text first to a server that may not have it: one that was restarted, has just become the leader,
@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -18,24 +19,27 @@
 #include "common/base/limits.h"
 #include "common/base/recently_used.h"
 #include "common/base/script_cache.h"
+#include "common/base/tenants.h"
 
 namespace ringhold {
 
 class ScriptTexts {
  public:
-  void remember(std::string_view text);
+  void remember(TenantId tenant, std::string_view text);
   // The shards have accepted SCRIPT LOAD of this text: other texts do not displace it.
-  void keep_loaded(std::string_view text);
-  bool is_loaded(std::string_view name);
+  void keep_loaded(TenantId tenant, std::string_view text);
+  bool is_loaded(TenantId tenant, std::string_view name);
   // Null if no client has sent it recently.
-  std::shared_ptr<const std::string> find(std::string_view name);
+  std::shared_ptr<const std::string> find(TenantId tenant, std::string_view name);
   struct Figures {
     std::size_t count = 0;
     std::size_t bytes = 0;
   };
-  Figures figures();
-  void forget(std::string_view text);
-  void forget_all();
+  Figures figures(TenantId tenant);
+  void forget(TenantId tenant, std::string_view text);
+  void forget_all(TenantId tenant);
+  // Forgets the scripts of tenants that were dropped.
+  void keep_only(const TenantTable& tenants);
   // Changes when all scripts are flushed, also at the servers.
   std::uint64_t generation() const { return generation_; }
 
@@ -44,9 +48,12 @@ class ScriptTexts {
 
   std::atomic<std::uint64_t> generation_ = 1;
   std::mutex mutex_;
-  ScriptCache<Text> texts_;
-  // Their names, by a faster hash.
-  RecentlyUsed<std::string> seen_{limits::kScriptsMax, limits::kScriptTextBytesMax};
+  struct Cache {
+    ScriptCache<Text> texts;
+    // Their names, by a faster hash.
+    RecentlyUsed<std::string> seen{limits::kScriptsMax, limits::kScriptTextBytesMax};
+  };
+  std::map<TenantId, Cache> caches_;
 };
 
 }  // namespace ringhold

@@ -284,6 +284,7 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
     share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
   message.database = broken(Bug::kDatabaseLostOnRetry) && request.retries > 0 ? Database() : request.database;
+  message.tenant = request.tenant;
   if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
     const auto waited = world_.clock.turn_time() - request.began_at;
     message.waited =
@@ -316,12 +317,14 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
   INVARIANT(decode_arguments(request.arguments.view(), args));
   for_each_script_name(*request.row, args, [&](std::string_view given) {
     const std::string name = to_lower(given);
-    if (lane.scripts.contains(name)) return;
-    const auto text = options_.scripts->find(name);
+    const std::string told = request.tenant == kNoTenant ? name : fmt::format("{} {}", name, request.tenant);
+    if (lane.scripts.contains(told)) return;
+    const auto text = options_.scripts->find(request.tenant, name);
     if (text == nullptr) return;
-    write_message(lane.link->output(), ScriptMessage{*text, options_.scripts->is_loaded(name)});
+    write_message(lane.link->output(),
+                  ScriptMessage{*text, options_.scripts->is_loaded(request.tenant, name), request.tenant});
     if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
-    lane.scripts.insert(name);
+    lane.scripts.insert(told);
   });
 }
 

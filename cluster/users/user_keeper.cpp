@@ -22,10 +22,17 @@ std::string error_reply(std::string_view text) {
   return fmt::format("-{}\r\n", escape_controls(text));
 }
 
-// ACL SETUSER, DELUSER, REVOKE and UNREVOKE. `words` follow the subcommand.
+// `words` follow the subcommand.
 Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& users) {
   if (id == CommandId::kAclSetuser) {
     if (const Result<void> set = users.set_user(words.front(), words.subspan(1)); !set) return set.error();
+  } else if (id == CommandId::kAclTenant) {
+    if (const Result<void> set = users.set_tenant(words.front(), words.subspan(1)); !set) return set.error();
+  } else if (id == CommandId::kAclDeltenant || id == CommandId::kAclDroptenant) {
+    const Result<bool> was_there = id == CommandId::kAclDeltenant ? users.remove_tenant(words.front())
+                                                                  : users.drop_tenant(words.front());
+    if (!was_there) return was_there.error();
+    return fmt::format(":{:d}\r\n", *was_there);
   } else if (id == CommandId::kAclDeluser) {
     int count = 0;
     for (const std::string_view name : words) {
@@ -76,6 +83,12 @@ void UserKeeper::on_topology_changed() {
   }
   if (is_first && (file_ != nullptr || has_unpublished())) want_file();
   if (!changes_.empty()) timer_->start({});
+}
+
+std::string UserKeeper::first_users() const {
+  acl::UserSet first = *users_;
+  first.tenants.assign(first.change);
+  return first.empty() ? "" : first.encode();
 }
 
 // The file may be left over from another use of the directory.
@@ -139,6 +152,7 @@ void UserKeeper::begin(Change& change) {
         error_reply("ERR This instance is not configured to use an ACL file: start it with --acl-file"));
   const bool is_local = !has_topology_ && cluster_users_.empty() && (!change.id || options_.is_standalone());
   if (!has_topology_ && !is_local) return;
+  if (is_local && change.id == CommandId::kAclTenant) return finish(error_reply(kTenantsNeedCluster));
   if (users_->is_partial)
     return finish(
         error_reply("ERR some users have rules of a later release: upgrade this process, or use another"));
@@ -161,6 +175,7 @@ void UserKeeper::begin(Change& change) {
     adopt(std::move(next));
     return finish(change.reply);
   }
+  next.tenants.assign(next.change);
   change.sent = next.change;
   is_asking_ = true;
   if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);

@@ -42,7 +42,7 @@ class UserKeeper {
   void change(CommandId id, std::vector<std::string> args, Done done);
 
   // The users for a cluster that this process founds.
-  std::string first_users() const { return users_->empty() ? "" : users_->encode(); }
+  std::string first_users() const;
   // For `ringhold status`; empty if all is well.
   std::string warning() const { return file_ != nullptr ? file_->warning() : ""; }
 

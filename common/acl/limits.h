@@ -1,6 +1,7 @@
 // Limits of users and their rules.
 #pragma once
 
+#include <chrono>
 #include "common/base/limits.h"
 
 namespace ringhold::limits {
@@ -19,5 +20,11 @@ inline constexpr std::size_t kUserRequestsMax = 128;
 inline constexpr std::size_t kUserChangesMax = 1024;
 inline constexpr std::size_t kAclLogEntriesMax = 10'000;
 inline constexpr std::size_t kAclLogTextBytesMax = 1024;  // of a key or a name in an entry
+
+// A tenant may send the commands of this much time at once, so that short pipelines do not wait.
+inline constexpr std::chrono::milliseconds kTenantBurst{100};
+// A pipeline that is above the rate goes on in steps of at most so many commands: single ones would cost more
+// CPU, and larger steps would delay other tenants.
+inline constexpr std::size_t kTenantStepCommandsMax = 16;
 
 }  // namespace ringhold::limits

@@ -36,6 +36,7 @@ Result<void> Selector::apply(std::string_view rule) {
   if (is("allkeys") || is("~*") || is("resetkeys")) {
     has_all_keys_ = !is("resetkeys");
     keys_.clear();
+    prefixes_.clear();
   } else if (is("allchannels") || is("&*") || is("resetchannels")) {
     has_all_channels_ = !is("resetchannels");
     channels_.clear();
@@ -66,7 +67,13 @@ Result<void> Selector::add_keys(std::string_view rule) {
   const bool has_both = head.empty() || head == "%RW" || head == "%WR";
   if (!has_both && head != "%R" && head != "%W") return Error{kRuleSyntaxError};
   const unsigned rights = has_both ? kBothRights : head == "%R" ? kReadRight : kWriteRight;
-  return add_pattern(keys_, rule.substr(std::min(tilde + 1, rule.size())), rights);
+  const std::string_view text = rule.substr(std::min(tilde + 1, rule.size()));
+  const std::size_t known = keys_.size();
+  Result<void> added = add_pattern(keys_, text, rights);
+  const std::string_view plain = text.substr(0, text.find_first_of("*?[\\"));
+  if (keys_.size() > known && has_both && !plain.empty() && text.substr(plain.size()) == "*")
+    prefixes_.emplace_back(plain);
+  return added;
 }
 
 Result<void> Selector::add_pattern(std::vector<Pattern>& patterns, std::string_view text, unsigned rights) {
@@ -85,13 +92,11 @@ Result<void> Selector::add_pattern(std::vector<Pattern>& patterns, std::string_v
 
 Result<void> Selector::set_databases(std::string_view list) {
   databases_.reset();
-  for (std::size_t at = 0; at <= list.size();) {
-    const std::size_t end = std::min(list.find(',', at), list.size());
-    const auto number = parse_uint64(list.substr(at, end - at));
+  for (const std::string_view word : split_at(list, ',')) {
+    const auto number = parse_uint64(word);
     if (!number) return Error{kRuleSyntaxError};
     if (*number >= databases_.size()) return Error{"The provided database ID is out of range"};
     databases_.set(*number);
-    at = end + 1;
   }
   return {};
 }

@@ -2,6 +2,7 @@
 // as a whole.
 #pragma once
 
+#include <algorithm>
 #include <bitset>
 #include <cstdint>
 #include <string>
@@ -32,6 +33,20 @@ class Selector {
 
   // `checked_as`: the command that the selector must allow.
   Denial check(const Request& request, CommandId checked_as) const;
+  // True only if check() allows the command. It knows just the usual case: one key, which a rule such as
+  // ~shop:* allows.
+  bool plainly_allows(const Request& request) const {
+    const KeySpec& keys = request.row.keys;
+    const bool has_one_key =
+        keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 && !keys.patterns;
+    if (!has_one_key || request.row.routing != Routing::kKeys || !commands_.allows(request.row.id) ||
+        !databases_[static_cast<std::size_t>(request.database)])
+      return false;
+    const std::string_view key = request.args[1];
+    return has_all_keys_ || std::any_of(prefixes_.begin(), prefixes_.end(), [key](const std::string& prefix) {
+             return key.starts_with(prefix.front()) && key.starts_with(prefix);
+           });
+  }
   // A client's pattern must be one of the rules, letter by letter.
   bool allows_channel(std::string_view name, bool is_pattern) const;
   // `flags`: KeyFlag.
@@ -67,6 +82,7 @@ class Selector {
   bool has_all_keys_ = false;
   bool has_all_channels_ = false;
   std::vector<Pattern> keys_;
+  std::vector<std::string> prefixes_;  // of those that give both rights, and are plain up to a last star
   std::vector<Pattern> channels_;
   std::bitset<kSelectableDatabases> databases_ = std::bitset<kSelectableDatabases>().set();
 };

@@ -9,6 +9,7 @@
 
 #include "common/acl/limits.h"
 #include "common/base/sha256.h"
+#include "common/base/tenants.h"
 #include "common/base/text.h"
 
 namespace ringhold::acl {
@@ -79,7 +80,15 @@ Result<void> User::apply_rule(std::string_view rule) {
     return {};
   }
   if (is("reset")) {
+    // Leaving its tenant would give it other keys.
+    std::string tenant = tenant_;
     *this = User(name_);
+    tenant_ = std::move(tenant);
+  } else if (is("notenant")) {
+    tenant_.clear();
+  } else if (equals_ignore_case(rule.substr(0, 7), "tenant=")) {
+    tenant_ = rule.substr(7);
+    return check_tenant_name(tenant_);
   } else if (is("clearselectors")) {
     selectors_.resize(1);
   } else if (rule.find_first_of("><#!") == 0) {
@@ -133,6 +142,8 @@ bool User::has_password(std::string_view password) const {
 }
 
 Denial User::check(const Request& request) const {
+  if (!tenant_.empty() && !request.row.is_open_to_tenants())
+    return {Denial::Reason::kCommand, 0, request.row.name};
   switch (request.row.id) {
     case CommandId::kClientStamp:
       return {};  // without it, the write behind it could be executed twice
@@ -204,9 +215,10 @@ std::string User::selectors_text() const {
   return text;
 }
 
-std::string User::text() const {
-  std::string text = "user " + name_;
-  for (const std::string_view flag : flags()) text.append(" ").append(flag);
+std::string User::rules_text() const {
+  std::string text;
+  for (const std::string_view flag : flags()) text.append(text.empty() ? "" : " ").append(flag);
+  if (!tenant_.empty()) text += " tenant=" + tenant_;
   for (const std::string& hash : hashes_) text.append(" #").append(hash);
   return text + " " + selectors_text();
 }

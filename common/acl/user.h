@@ -39,6 +39,8 @@ class User {
   bool needs_no_password() const { return needs_no_password_; }
   bool logs_in_by_certificate() const { return by_certificate_; }
   bool is_admin() const { return is_admin_; }
+  // Empty if it belongs to none.
+  const std::string& tenant() const { return tenant_; }
   // Its duration does not reveal how much of the password is right.
   bool has_password(std::string_view password) const;
 
@@ -49,7 +51,7 @@ class User {
   bool allows_channel(std::string_view name, bool is_pattern) const;
   bool may_read(std::string_view key, std::int64_t database) const;
   bool allows_database(std::int64_t number) const;
-  // Whether no check is needed.
+  // Whether its selectors allow everything.
   bool is_unrestricted() const { return selectors_.front().allows_everything(); }
 
   std::vector<std::string_view> flags() const;
@@ -57,7 +59,8 @@ class User {
   // The first one is that of the rules outside parentheses.
   const std::vector<Selector>& selectors() const { return selectors_; }
   // Its line in ACL LIST and in files.
-  std::string text() const;
+  std::string text() const { return "user " + name_ + " " + rules_text(); }
+  std::string rules_text() const;
   // Name and selectors. They go with a script to its shard, which checks the script's calls.
   const std::string& caller_text() const { return caller_text_; }
 
@@ -69,6 +72,7 @@ class User {
   std::string selectors_text() const;
 
   std::string name_;
+  std::string tenant_;
   bool is_on_ = false;
   bool needs_no_password_ = false;
   bool by_certificate_ = false;

@@ -47,15 +47,10 @@ Result<std::string> parse_key_hash(std::string_view text) {
       "expected sha256: and 64 hex digits, the hash of a public key; `ringhold revoke FILE` computes it"};
 }
 
-std::string_view take_line(std::string_view& text) {
-  const std::string_view line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(text.size(), line.size() + 1));
-  return line;
-}
-
 bool UserSet::has_edits() const {
-  return !deleted.empty() ||
-         std::any_of(users.begin(), users.end(), [](const auto& one) { return one.second.is_edited; });
+  return !deleted.empty() || std::any_of(tenants.all().begin(), tenants.all().end(), [](const Tenant& one) {
+    return one.is_edited;
+  }) || std::any_of(users.begin(), users.end(), [](const auto& one) { return one.second.is_edited; });
 }
 
 const UserSet::Entry* UserSet::find(std::string_view name) const {
@@ -87,9 +82,46 @@ Result<bool> UserSet::delete_user(std::string_view name) {
   return true;
 }
 
+Result<void> UserSet::set_tenant(std::string_view name, Words settings) {
+  const Tenant* before = tenants.find(name);
+  TenantSettings next = before != nullptr ? before->settings : TenantSettings();
+  Result<void> good = check_tenant_name(name);
+  if (good) good = next.apply(settings);
+  if (!good) return Error{"ERR " + good.error().message};
+  tenants.define(name, next, /*is_edit=*/true);
+  return {};
+}
+
+Result<bool> UserSet::remove_tenant(std::string_view name) {
+  const Tenant* tenant = tenants.find(name);
+  if (tenant == nullptr || tenant->is_removed) return false;
+  for (auto next = users.begin(); next != users.end();) {
+    const UserPtr user = (next++)->second.user;
+    if (user->tenant() != name) continue;
+    if (Result<bool> gone = delete_user(user->name()); !gone) return gone;
+  }
+  tenants.remove(name, /*is_edit=*/true);
+  return true;
+}
+
+Result<bool> UserSet::drop_tenant(std::string_view name) {
+  const Tenant* tenant = tenants.find(name);
+  if (tenant == nullptr) return false;
+  if (!tenant->is_removed)
+    return Error{
+        fmt::format("ERR tenant '{0}' is in use: first remove it with `ringhold tenant remove {0}`", name)};
+  tenants.drop(name);
+  return true;
+}
+
 Result<void> UserSet::check() const {
+  if (Result<void> fits = tenants.check(); !fits) return fits;
   const User& fallback = *find(kDefaultUser)->user;
   for (const auto& [name, entry] : users) {
+    const std::string& own = entry.user->tenant();
+    if (const Tenant* tenant = tenants.find(own); !own.empty() && (tenant == nullptr || tenant->is_removed))
+      return Error{
+          fmt::format("user '{}' belongs to tenant '{}', which is not defined", printable(name), own)};
     if (!entry.user->logs_in_by_certificate() || !fallback.is_on() || !fallback.needs_no_password()) continue;
     return Error{
         fmt::format("user '{}' has the rule cert, but every certificate may log in as 'default': turn that "
@@ -103,7 +135,7 @@ Result<void> UserSet::check() const {
 
 std::string UserSet::encode() const {
   if (change == 0) return {};
-  std::string text = fmt::format("change {}\nrevision {}\n", change, revision);
+  std::string text = tenants.encode() + fmt::format("change {}\nrevision {}\n", change, revision);
   for (const auto& [name, entry] : users)
     text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text());
   for (const std::string& name : deleted) text += fmt::format("deleted {}\n", name);
@@ -114,6 +146,7 @@ std::string UserSet::encode() const {
 
 UserSet UserSet::decode(std::string_view text) {
   UserSet set;
+  set.tenants = TenantTable::take(text, set.is_partial);
   while (!text.empty()) {
     const std::vector<std::string_view> words = words_of(take_line(text));
     const std::string_view kind = words.size() == 2 ? words[0] : "";

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/acl/user.h"
+#include "common/base/tenants.h"
 
 namespace ringhold::acl {
 
@@ -26,12 +27,13 @@ struct UserSet {
   std::uint64_t change = 0;    // counts the changes; 0: no user has ever been defined
   std::uint64_t revision = 0;  // the highest of a file that was applied
   std::map<std::string, Entry, std::less<>> users;
+  TenantTable tenants;
   std::vector<std::string> deleted;            // by commands, since a file was last applied; the oldest first
   std::set<std::string, std::less<>> revoked;  // "sha256:" and the hash of a public key
   std::vector<std::uint64_t> requests;         // the random ids of the last changes; the oldest first
   bool is_partial = false;  // it has lines of a later release, and must not be changed here
 
-  bool empty() const { return users.empty() && revoked.empty(); }
+  bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
   // Whether commands have changed users since a file was last applied.
   bool has_edits() const;
   // Null if there is none. Unless `default` is defined, it may do everything and needs no password.
@@ -41,6 +43,11 @@ struct UserSet {
   Result<void> set_user(std::string_view name, Words rules);
   // False if there was no such user.
   Result<bool> delete_user(std::string_view name);
+  Result<void> set_tenant(std::string_view name, Words settings);
+  // Deletes its users, and keeps its keys. False if there was no such tenant.
+  Result<bool> remove_tenant(std::string_view name);
+  // Gives up the keys of a tenant that was removed. Likewise.
+  Result<bool> drop_tenant(std::string_view name);
   // What must hold for a whole set. The error is a sentence.
   Result<void> check() const;
 
@@ -54,7 +61,5 @@ using UserSetPtr = std::shared_ptr<const UserSet>;
 Result<void> check_user_name(std::string_view name);
 // "sha256:HASH" in its canonical form.
 Result<std::string> parse_key_hash(std::string_view text);
-// Removes the first line from `text`, and returns it.
-std::string_view take_line(std::string_view& text);
 
 }  // namespace ringhold::acl

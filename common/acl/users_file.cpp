@@ -35,6 +35,15 @@ Result<void> parse_user(Words words, UserSet& set) {
   return Error{fmt::format("Duplicate user '{}'", printable(words[1]))};
 }
 
+Result<void> parse_tenant(Words words, UserSet& set) {
+  if (Result<void> good = check_tenant_name(words[1]); !good) return good;
+  if (set.tenants.find(words[1]) != nullptr) return Error{fmt::format("Duplicate tenant '{}'", words[1])};
+  TenantSettings settings;
+  if (Result<void> good = settings.apply(words.subspan(2)); !good) return good;
+  set.tenants.define(words[1], settings, /*is_edit=*/false);
+  return set.tenants.check();
+}
+
 // "# revision 12" is a comment to Redis.
 Result<void> parse_comment(std::string_view text, UserSet& set) {
   const std::vector<std::string_view> words = words_of(text);
@@ -65,43 +74,60 @@ Result<void> parse_users_line(std::string_view line, UserSet& set) {
     return Error{"it is not UTF-8, and its code page is unknown; save the file as UTF-8"};
   if (Result<void> plain = check_blanks(line); !plain) return plain;
   if (words.size() >= 2 && equals_ignore_case(words[0], "user")) return parse_user(words, set);
+  if (words.size() >= 2 && equals_ignore_case(words[0], "tenant")) return parse_tenant(words, set);
   if (words.size() != 2 || !equals_ignore_case(words[0], "revoke"))
-    return Error{"write `user NAME RULE...`, `revoke sha256:HASH` or a comment, without quotation marks"};
+    return Error{
+        "write `user NAME RULE...`, `tenant NAME SETTING...`, `revoke sha256:HASH` or a comment, without "
+        "quotation marks"};
   Result<std::string> hash = parse_key_hash(words[1]);
   if (!hash) return hash.error();
   set.revoked.insert(std::move(*hash));
   return {};
 }
 
-bool agree_on(const UserSet& a, const UserSet& b, std::string_view name) {
-  const auto in_a = a.users.find(name);
-  const auto in_b = b.users.find(name);
-  if (in_a == a.users.end() || in_b == b.users.end()) return in_a == a.users.end() && in_b == b.users.end();
-  return in_a->second.user->text() == in_b->second.user->text();
-}
+// What a line defines: "user" or "tenant", and the name.
+using Subject = std::pair<std::string_view, std::string>;
+constexpr std::string_view kTenantWord = "tenant";
 
-std::set<std::string> differing_users(const UserSet& a, const UserSet& b) {
-  std::set<std::string> names;
-  for (const UserSet* set : {&a, &b}) {
-    for (const auto& [name, entry] : set->users) {
-      if (!agree_on(a, b, name)) names.insert(name);
-    }
+// Empty if the set does not define it.
+std::string line_of(const UserSet& set, const Subject& subject) {
+  if (subject.first == kTenantWord) {
+    const Tenant* tenant = set.tenants.find(subject.second);
+    return tenant != nullptr && !tenant->is_removed ? tenant->text() : "";
   }
-  return names;
+  const auto found = set.users.find(subject.second);
+  return found != set.users.end() ? found->second.user->text() : "";
 }
 
-std::string name_users(const std::set<std::string>& names) {
+bool agree_on(const UserSet& a, const UserSet& b, const Subject& subject) {
+  return line_of(a, subject) == line_of(b, subject);
+}
+
+std::set<Subject> differing_subjects(const UserSet& a, const UserSet& b) {
+  std::set<Subject> subjects;
+  for (const UserSet* set : {&a, &b}) {
+    for (const auto& [name, entry] : set->users) subjects.emplace("user", name);
+    for (const Tenant& tenant : set->tenants.all()) subjects.emplace(kTenantWord, tenant.name);
+  }
+  std::erase_if(subjects, [&](const Subject& one) { return agree_on(a, b, one); });
+  return subjects;
+}
+
+std::string name_subjects(const std::set<Subject>& subjects) {
   constexpr std::size_t kNamed = 5;
   std::string text;
   std::size_t count = 0;
-  for (const std::string& name : names) {
-    if (count++ == kNamed) return fmt::format("{} and {} more", text, names.size() - kNamed);
-    text += fmt::format("{}user '{}'", text.empty() ? "" : ", ", printable(name));
+  for (const auto& [kind, name] : subjects) {
+    if (count++ == kNamed) return fmt::format("{} and {} more", text, subjects.size() - kNamed);
+    text += fmt::format("{}{} '{}'", text.empty() ? "" : ", ", kind, printable(name));
   }
   return text;
 }
 
-bool is_changed_by_command(const UserSet& running, const std::string& name) {
+bool is_changed_by_command(const UserSet& running, const Subject& subject) {
+  const auto& [kind, name] = subject;
+  if (kind == kTenantWord)
+    return running.tenants.find(name) != nullptr && running.tenants.find(name)->is_edited;
   const auto found = running.users.find(name);
   return found != running.users.end() ? found->second.is_edited
                                       : std::count(running.deleted.begin(), running.deleted.end(), name) > 0;
@@ -124,13 +150,16 @@ Result<UserSet> parse_users_file(std::string_view bytes) {
 
 std::string format_users_file(const UserSet& set, std::uint64_t revision) {
   std::string text = revision == 0 ? "" : fmt::format("# revision {}\n", revision);
+  for (const Tenant& tenant : set.tenants.all()) {
+    if (!tenant.is_removed) text += tenant.text() + "\n";
+  }
   for (const auto& [name, entry] : set.users) text += entry.user->text() + "\n";
   for (const std::string& hash : set.revoked) text += fmt::format("revoke {}\n", hash);
   return text;
 }
 
 std::string describe_difference(const UserSet& a, const UserSet& b) {
-  std::string text = name_users(differing_users(a, b));
+  std::string text = name_subjects(differing_subjects(a, b));
   if (a.revoked != b.revoked) text += text.empty() ? "revocations" : ", revocations";
   return text;
 }
@@ -148,15 +177,15 @@ std::string why_file_refused(const UserSet& running, const UserSet& file, const 
   }
   if (basis == nullptr) return {};
   const bool is_higher = file.revision > running.revision;
-  std::set<std::string> undone = differing_users(running, file);
-  std::erase_if(undone, [&](const std::string& name) {
+  std::set<Subject> undone = differing_subjects(running, file);
+  std::erase_if(undone, [&](const Subject& name) {
     return !is_changed_by_command(running, name) && (is_higher || agree_on(running, *basis, name));
   });
   if (!undone.empty()) {
     return fmt::format(
         "it would undo what was changed elsewhere in {}; ACL SAVE writes the running users into it, "
         "ACL LOAD applies it all the same",
-        name_users(undone));
+        name_subjects(undone));
   }
   if (file.revision != 0 && !is_higher)
     return fmt::format("it changes {}, but not its revision: give it revision {}", difference,
@@ -174,6 +203,10 @@ void replace_by_file(UserSet& next, const UserSet& file) {
     entry.created = before != nullptr ? before->created : next.change;
   }
   next.users = std::move(users);
+  for (const Tenant& tenant : std::vector(next.tenants.all()))
+    next.tenants.remove(tenant.name, /*is_edit=*/false);
+  for (const Tenant& tenant : file.tenants.all())
+    next.tenants.define(tenant.name, tenant.settings, /*is_edit=*/false);
   next.deleted.clear();
   next.revoked = file.revoked;
   next.revision = std::max(next.revision, file.revision);

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/database.h"
+
 namespace ringhold {
 
 // The values are used in messages between servers.
@@ -28,6 +30,7 @@ inline bool is_about_keys(std::string_view channel) {
 
 struct ChannelName {
   ChannelKind kind = ChannelKind::kChannel;
+  Database home;  // Tenant::home of the tenant that it belongs to, else 0. It has the channel's slot
   std::string text;
   // NOLINTNEXTLINE(modernize-use-nullptr): a false alarm of clang-tidy 14 on defaulted <=>
   auto operator<=>(const ChannelName&) const = default;

@@ -4,11 +4,19 @@
 #include <string>
 
 #include "common/base/database.h"
+#include "common/base/tenants.h"
 
 namespace ringhold {
 
 inline std::string name_of(Database database) {
   return database == kOneRedis ? "one-redis" : std::to_string(database.number);
+}
+
+// "shop/0" for that of a tenant.
+inline std::string name_of(Database database, const TenantTable& tenants) {
+  const Tenant* owner = tenants.owner(database);
+  return owner == nullptr ? name_of(database)
+                          : owner->name + "/" + std::to_string(tenants.number_of(database));
 }
 
 }  // namespace ringhold

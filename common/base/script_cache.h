@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/database.h"
 #include "common/base/limits.h"
 #include "common/base/recently_used.h"
 
@@ -20,6 +21,7 @@ namespace ringhold {
 struct ScriptText {
   std::string text;
   bool is_loaded = false;
+  TenantId tenant = kNoTenant;
 };
 
 template <typename Value>

@@ -27,6 +27,8 @@ Slot portable_slot_of(std::string_view key);
 
 inline constexpr std::uint32_t kSlotsOfDatabase = 1024;
 inline constexpr std::uint32_t kAllSlots = kSlotCount + kWholeDatabases * kSlotsOfDatabase;
+// Without those of tenants.
+inline constexpr std::uint32_t kSharedSlots = kSlotCount + kSharedDatabases * kSlotsOfDatabase;
 
 // The slots of a database: from the first up to, but not including, the end.
 constexpr std::uint32_t first_slot(Database database) {
@@ -48,10 +50,15 @@ inline Slot slot_of(std::string_view key, Database database) {
 // A unit is what has an owner: a slot of database 0, or a whole database. They are numbered together: first
 // the slots, then the databases.
 inline constexpr std::uint32_t kUnitCount = kSlotCount + kWholeDatabases;
+inline constexpr std::uint32_t kSharedUnits = kSlotCount + kSharedDatabases;
 
 constexpr std::uint16_t unit_of(Slot slot) {
   return slot.value < kSlotCount ? slot.value
                                  : static_cast<std::uint16_t>(kSlotCount + database_of(slot).number - 1);
+}
+// Precondition: it is whole.
+constexpr std::uint32_t unit_of(Database database) {
+  return kSlotCount + database.number - 1U;
 }
 // The unit's slot, or the first slot of its database.
 constexpr Slot first_slot_of(std::uint32_t unit) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/result.h"
 
@@ -33,5 +34,10 @@ std::string printable(std::string_view bytes, std::size_t bytes_max = 64);
 // Makes one line of valid UTF-8 that cannot steer a terminal: control characters, line and paragraph
 // separators, overrides of the writing direction and malformed bytes become \xNN. Other text is unchanged.
 std::string escape_controls(std::string_view bytes);
+
+// The parts between the separators, with the empty ones.
+std::vector<std::string_view> split_at(std::string_view text, char separator);
+// Removes the first line from `text`, and returns it.
+std::string_view take_line(std::string_view& text);
 
 }  // namespace ringhold

@@ -413,7 +413,9 @@ enum class CommandId : std::uint16_t {
   // users (rows_acl.h)
   kAcl,
   kAclCat,
+  kAclDeltenant,
   kAclDeluser,
+  kAclDroptenant,
   kAclDryrun,
   kAclGenpass,
   kAclGetuser,
@@ -425,6 +427,8 @@ enum class CommandId : std::uint16_t {
   kAclRevoked,
   kAclSave,
   kAclSetuser,
+  kAclTenant,
+  kAclTenants,
   kAclUnrevoke,
   kAclUsers,
   kAclWhoami,

@@ -165,6 +165,7 @@ struct CommandRow {
   bool is_for_process() const {
     return routing == Routing::kProcess || routing == Routing::kCluster || routing == Routing::kMember;
   }
+  bool is_open_to_tenants() const { return (flags & (kTenant | kTenantFiltered)) != 0; }
   bool is_short_form() const { return !rewrite.empty(); }
   bool is_subcommand() const { return name.find('|') != std::string_view::npos; }
   bool has(CommandFlag flag) const { return (flags & flag) != 0; }

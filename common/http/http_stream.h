@@ -112,10 +112,10 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   State state_ = State::kHead;
   std::string authorization_;  // the session's present credentials; empty: only the certificate
   bool is_login_stale_ = false;
-  std::string asked_;                      // credentials that the session is checking
-  std::uint8_t database_ = 0;              // that the session has selected
-  std::optional<std::uint8_t> selecting_;  // the database that the session is selecting
-  ByteBuffer chunks_;                      // a body of unknown length, until it is whole
+  std::string asked_;                         // credentials that the session is checking
+  std::optional<std::uint8_t> database_ = 0;  // that the session has selected, if that is known
+  std::optional<std::uint8_t> selecting_;     // the database that the session is selecting
+  ByteBuffer chunks_;                         // a body of unknown length, until it is whole
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<ReadAhead> read_ahead_;  // null until the client has blocked it
   MonoTime wakes_at_{};                    // when it fires

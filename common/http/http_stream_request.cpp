@@ -51,7 +51,7 @@ void HttpStream::take_head() {
 // The client may do what it asks for.
 void HttpStream::carry_out() {
   if (!plan_.is_command) return refuse_and_skip(plan_.answer);
-  if (plan_.database.value_or(database_) != database_) return select(*plan_.database);
+  if (plan_.database && plan_.database != database_) return select(*plan_.database);
   const std::size_t bytes_max = plan_.takes_body ? options_.body_bytes_max : limits::kHttpSkippedBytesMax;
   const std::uint64_t announced = parser_.request().content_length.value_or(0);
   if (announced > bytes_max) {
@@ -110,6 +110,7 @@ bool HttpStream::translate_preparation() {
   output().consume(end + 2);
   const bool is_refused = text.starts_with('-');
   const int status = text.starts_with("-NOPERM ")                      ? 403
+                     : text.starts_with("-ERR DB index")               ? 400
                      : selecting_ || text.starts_with("-CLUSTERDOWN ") ? 503
                                                                        : 401;
   if (const auto selected = std::exchange(selecting_, std::nullopt)) {
@@ -123,7 +124,8 @@ bool HttpStream::translate_preparation() {
     return true;
   }
   authorization_ = asked_;
-  if (asked_.empty()) database_ = 0;  // after RESET
+  if (database_ != 0) database_.reset();  // the user's tenant may lack it
+  if (asked_.empty()) database_ = 0;      // after RESET
   if (const auto refused = refusal_if_unauthenticated()) {
     refuse_and_skip(*refused);
   } else {

@@ -36,6 +36,17 @@ std::string_view ClientState::caller_text() const {
   return rules != nullptr ? rules->caller_text() : std::string_view();
 }
 
+std::optional<Database> ClientState::database_at(std::int64_t number) const {
+  if (number < 0 || number >= kSelectableDatabases) return std::nullopt;
+  const auto index = static_cast<std::uint8_t>(number);
+  if (tenant == nullptr) return index == 0 ? first_database : Database{index};
+  return tenant->settings.numbers[index] ? std::optional(tenant->databases[index]) : std::nullopt;
+}
+
+Database ClientState::channel_database() const {
+  return tenant != nullptr ? tenant->home() : Database();
+}
+
 // Fields of features that do not exist here hold what Redis shows for a client that does not use them.
 std::string client_info_line(const ClientState& client, MonoTime now) {
   const std::size_t total_bytes = sizeof(ClientState) + client.input_bytes + client.output_bytes;

@@ -3,11 +3,13 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/base/stamp.h"
+#include "common/base/tenants.h"
 #include "common/command/command_table.h"
 #include "common/reactor/address.h"
 #include "common/reactor/clock.h"
@@ -40,7 +42,9 @@ struct ClientState {
   std::string lib_version;
   std::string user = "default";
   std::shared_ptr<const acl::User> rules;  // null: it may do all that its role allows
-  std::uint64_t user_created = 0;          // see acl::UserSet::Entry
+  std::shared_ptr<const Tenant> tenant;    // of its user, or null; shared with copies of this state
+  TenantId tenant_id = kNoTenant;
+  std::uint64_t user_created = 0;  // see acl::UserSet::Entry
   std::string certificate_name;
   std::string certificate_key;  // PeerInfo::key_hash
   Login login = Login::kRole;
@@ -50,14 +54,15 @@ struct ClientState {
   ReplyMode reply_mode = ReplyMode::kOn;
   bool no_evict = false;
   bool no_touch = false;
-  bool knows_cluster = false;      // has sent CLUSTER, ASKING or READONLY: gets -MOVED instead of forwarding
-  bool readonly = false;           // READONLY
-  bool asking = false;             // ASKING, for the next command
-  Stamp stamp;                     // CLIENT STAMP, for the next command
-  Database database;               // that is selected
-  Database first_database;         // that SELECT 0 selects
-  bool close_after_reply = false;  // QUIT, or killed
-  bool is_waiting = false;         // for an element (BLPOP)
+  bool knows_cluster = false;  // has sent CLUSTER, ASKING or READONLY: gets -MOVED instead of forwarding
+  bool readonly = false;       // READONLY
+  bool asking = false;         // ASKING, for the next command
+  Stamp stamp;                 // CLIENT STAMP, for the next command
+  Database database;           // that is selected
+  Database first_database;     // that SELECT 0 selects, unless it has a tenant
+  std::optional<int> lacking_number;  // it was selected before AUTH, and the tenant has no such database
+  bool close_after_reply = false;     // QUIT, or killed
+  bool is_waiting = false;            // for an element (BLPOP)
   bool is_monitor = false;
   // CLIENT TRACKING
   std::uint8_t tracking = 0;  // TrackingFlags, for the present command; 0: it is off
@@ -79,15 +84,27 @@ struct ClientState {
   std::int64_t queued = -1;  // commands between MULTI and EXEC; -1: there was no MULTI
 
   // A database's number, as the client sees it; and that of the selected one.
-  int number_of(Database which) const { return which == first_database ? 0 : which.number; }
+  int number_of(Database which) const {
+    if (tenant != nullptr) return tenant->number_of(which).value_or(0);
+    return which == first_database ? 0 : which.number;
+  }
   int database_number() const { return number_of(database); }
+  // The database that SELECT selects by that number, if there is one.
+  std::optional<Database> database_at(std::int64_t number) const;
+  bool sees(Database which) const { return database_at(number_of(which)) == which; }
+  // ChannelName::home
+  Database channel_database() const;
+  // Whether it is shown the clients of that tenant, and what they do.
+  bool oversees(TenantId other) const {
+    return other == tenant_id || (tenant == nullptr && role >= Role::kAdmin);
+  }
   // acl::User::caller_text; empty if it has no restrictions.
   std::string_view caller_text() const;
   // The database in which a command is executed. FLUSHALL clears more than the selected one.
   Database database_of(const CommandRow& row) const {
     // Channels are the same for all databases.
-    if (row.group == CommandGroup::kPubsub) return {};
-    return row.id == CommandId::kFlushall ? first_database : database;
+    if (row.group == CommandGroup::kPubsub) return channel_database();
+    return row.id == CommandId::kFlushall ? *database_at(0) : database;
   }
 };
 

@@ -16,7 +16,7 @@ std::uint32_t KeySample::draw(std::uint32_t below) {
 }
 
 void KeySample::record(std::span<const std::string_view> args, std::span<const std::uint32_t> keys,
-                       Database database, MonoTime now) {
+                       Database database, MonoTime now, TenantId tenant) {
   // A fixed distance would always meet the same key of a client that repeats itself.
   commands_left_ = 1 + draw(2 * limits::kKeySampleEvery - 1);
   const std::string_view key = args[keys[draw(static_cast<std::uint32_t>(keys.size()))]];
@@ -29,6 +29,7 @@ void KeySample::record(std::span<const std::string_view> args, std::span<const s
   if (key.size() > limits::kKeySampleKeyBytesMax) use.key += "...";
   use.database = database;
   use.at = now;
+  use.tenant = tenant;
   next_ = (next_ + 1) % limits::kKeySampleUses;
 }
 

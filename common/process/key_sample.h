@@ -22,13 +22,14 @@ class KeySample {
     std::string key;  // at most limits::kKeySampleKeyBytesMax, and then "..."
     Database database;
     MonoTime at{};
+    TenantId tenant = kNoTenant;
   };
 
   // Called on the hot path, for every command: whether record() is to be called for it.
   bool is_due() { return --commands_left_ == 0; }
   // One of the command's keys, whose positions in `args` are given; the next use is due some commands later.
   void record(std::span<const std::string_view> args, std::span<const std::uint32_t> keys, Database database,
-              MonoTime now);
+              MonoTime now, TenantId tenant = kNoTenant);
   // The command had no keys: the next one is due.
   void pass() { commands_left_ = 1; }
 

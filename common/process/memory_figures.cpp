@@ -30,8 +30,8 @@ MemoryFigures memory_figures(const ProcessSnapshot& process) {
   for (const ClientState& client : process.workers.clients) {
     figures.clients_bytes += client.input_bytes + client.output_bytes;
   }
-  // A proxy shows the cluster's memory, which maxmemory bounds, and not its own.
-  if (process.facts.kind == "proxy") {
+  // A proxy shows the cluster's memory, which maxmemory bounds, and not its own. A tenant is shown its keys'.
+  if (process.facts.kind == "proxy" || process.is_of_tenant) {
     figures.resident_bytes = process.store.resident_bytes;
     figures.allocated_bytes = process.store.used_bytes;
   }

@@ -12,6 +12,7 @@
 #include "common/process/latency_reply.h"
 #include "common/process/memory_reply.h"
 #include "common/process/protocol_examples.h"
+#include "common/process/tenant_view.h"
 
 namespace ringhold {
 
@@ -71,9 +72,10 @@ void config_get(ServerCommandContext& context) {
     return;
   }
   context.reply.map(pairs->size());
-  for (const auto& [name, value] : *pairs) {
-    context.reply.bulk(name);
-    context.reply.bulk(value);
+  const Tenant* tenant = context.client.tenant.get();
+  for (const ConfigPair& pair : *pairs) {
+    context.reply.bulk(pair.first);
+    context.reply.bulk(tenant != nullptr ? parameter_for(*tenant, pair) : pair.second);
   }
 }
 
@@ -139,6 +141,7 @@ void slowlog_len(ServerCommandContext& context) {
 
 void slowlog_reset(ServerCommandContext& context) {
   context.effects.reset_slowlog = true;
+  if (context.client.role < Role::kAdmin) context.effects.slowlog_of = context.client.tenant_id;
   context.reply.ok();
 }
 
@@ -217,7 +220,7 @@ void client_kill(ServerCommandContext& context) {
     return;
   }
   const std::optional<std::string>& user = kill->filter.user;
-  if (user && !context.users.has_user(*user)) {
+  if (user && context.client.tenant == nullptr && !context.users.has_user(*user)) {
     context.reply.error(fmt::format("ERR No such user '{}'", *user));
     return;
   }
@@ -305,7 +308,15 @@ void execute_server_command(ServerCommandContext& context) {
     context.reply.error(fmt::format("ERR '{}' is not available here", context.row.name));
     return;
   }
-  entry->execute(context);
+  if (context.users.users().tenants.databases_in_use() == kSharedDatabases &&
+      context.client.tenant == nullptr)
+    return entry->execute(context);
+  const TenantView view(context);
+  const ProcessSnapshot process = view.process();
+  ServerCommandContext confined{context.row, context.args,   context.reply, context.client,
+                                process,     context.config, context.users};
+  entry->execute(confined);
+  context.effects = std::move(confined.effects);
 }
 
 WorkerSnapshot take_snapshot(ServerNeeds needs, const ServerStats& stats, const Slowlog& slowlog,

@@ -145,12 +145,14 @@ struct ProcessSnapshot {
   BackupState backup = {};
   ReplicationFigures replication = {};
   Database first_database = {};  // ClientState::first_database, of the calling client
+  bool is_of_tenant = false;     // see TenantView
 };
 
 // What the caller must do after the call, on every loop of the process, before the client's next command.
 struct ServerEffects {
   bool reset_stats = false;  // CONFIG RESETSTAT; the store's hits, misses, ... too
   bool reset_slowlog = false;
+  std::optional<TenantId> slowlog_of;       // see Slowlog::reset
   std::vector<std::uint64_t> kill_clients;  // ids: abort these connections. The asking client is never among
                                             // them: its own close_after_reply is set instead
   struct Unblocked {

@@ -107,7 +107,8 @@ void Slowlog::record(const CommandRow& row, std::span<const std::string_view> ar
                        .usec = usec,
                        .args = kept_arguments(said),
                        .client_address = client.address.text(),
-                       .client_name = client.name});
+                       .client_name = client.name,
+                       .tenant = client.tenant_id});
   next_id_ += stride_;
   if (entries_.size() > length_max_) entries_.pop_back();
 }

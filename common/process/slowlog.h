@@ -29,6 +29,7 @@ struct SlowlogEntry {
   std::vector<std::string> args;
   std::string client_address;
   std::string client_name;
+  TenantId tenant = kNoTenant;
 };
 
 class Slowlog {
@@ -54,7 +55,11 @@ class Slowlog {
 
   // Newest first.
   const std::deque<SlowlogEntry>& entries() const { return entries_; }
-  void reset() { entries_.clear(); }
+  // Only the entries of that tenant, if one is given.
+  void reset(std::optional<TenantId> tenant = {}) {
+    std::erase_if(entries_,
+                  [tenant](const SlowlogEntry& entry) { return !tenant || entry.tenant == tenant; });
+  }
 
   std::int64_t threshold_us() const { return threshold_us_; }  // slowlog-log-slower-than
   void set_threshold_us(std::int64_t value) { threshold_us_ = value; }

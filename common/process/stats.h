@@ -105,6 +105,13 @@ class ServerStats {
 
   // CONFIG RESETSTAT: all counters to zero, as Redis does; the peak of memory and what is open stay.
   void reset();
+  // Figures that count nothing but commands.
+  static ServerStats of_commands(std::uint64_t total, double per_second) {
+    ServerStats stats;
+    stats.traffic_.commands = total;
+    stats.merged_rates_.commands = per_second;
+    return stats;
+  }
   // Merges the figures of another loop of the same process: totals and rates add up.
   void add(const ServerStats& other);
 

@@ -8,22 +8,36 @@ namespace {
 
 using UserEntry = acl::UserSet::Entry;
 
+// The client keeps the number of its database.
+void set_tenant(ClientState& client, std::shared_ptr<const Tenant> tenant) {
+  const int number = client.lacking_number.value_or(client.database_number());
+  client.tenant_id = tenant != nullptr ? tenant->id : kNoTenant;
+  client.tenant = std::move(tenant);
+  client.database = client.database_at(number).value_or(*client.database_at(0));
+  client.lacking_number = client.database_at(number) ? std::nullopt : std::optional(number);
+}
+
 void set_unrestricted(ClientState& client, Login login, std::string_view name, Role role) {
   client.login = login;
   client.user = name;
   client.role = role;
   client.rules = nullptr;
+  set_tenant(client, nullptr);
 }
 
-void set_user(ClientState& client, Login login, const UserEntry& entry) {
+}  // namespace
+
+void UserDirectory::set_user(ClientState& client, Login login, const UserEntry& entry) const {
   const acl::User& user = *entry.user;
   set_unrestricted(client, login, user.name(),
                    std::max(client.certificate_role, user.is_admin() ? Role::kAdmin : Role::kClient));
   client.user_created = entry.created;
   if (!user.is_unrestricted()) client.rules = entry.user;
+  if (user.tenant().empty()) return;
+  const Tenant* tenant = users_->tenants.find(user.tenant());
+  client.role = tenant != nullptr ? Role::kClient : Role::kNone;
+  if (tenant != nullptr) set_tenant(client, std::make_shared<const Tenant>(*tenant));
 }
-
-}  // namespace
 
 bool UserDirectory::has_no_default_password() const {
   if (!users_->users.contains(acl::kDefaultUser)) return !local_users_.has_passwords();
@@ -52,9 +66,14 @@ void UserDirectory::log_in(ClientState& client) const {
 bool UserDirectory::log_in(ClientState& client, std::string_view name, std::string_view password) const {
   if (is_revoked(client)) return false;
   const bool has_certificate = client.certificate_role != Role::kNone;
+  const UserEntry* named = user_of_certificate(client);
   if (const auto found = users_->users.find(name); found != users_->users.end()) {
     const acl::User& user = *found->second.user;
-    if (!(user.has_password(password) || (user.needs_no_password() && has_certificate)) || !user.is_on())
+    // A tenant's certificate opens no door outside its tenant.
+    const bool is_confined =
+        named != nullptr && !named->user->tenant().empty() && named->user->tenant() != user.tenant();
+    if (!(user.has_password(password) || (user.needs_no_password() && has_certificate && !is_confined)) ||
+        !user.is_on())
       return false;
     set_user(client, Login::kPassword, found->second);
     return true;
@@ -70,7 +89,25 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
   return role.has_value();
 }
 
+// A client must not go on with other keys than it had.
 bool UserDirectory::renew(ClientState& client, bool are_first) const {
+  const std::shared_ptr<const Tenant> tenant = client.tenant;
+  const TenantId tenant_id = client.tenant_id;
+  const Database database = client.database;
+  const int number = client.database_number();
+  const bool has_had_keys =
+      client.role != Role::kNone && (tenant != nullptr ? tenant_id != kNoTenant : !are_first);
+  if (renew_user(client, are_first) && client.database_number() == number &&
+      (!has_had_keys || client.tenant_id == tenant_id))
+    return true;
+  // Its commands that are under way end as they have begun.
+  set_tenant(client, tenant);
+  client.database = database;
+  client.role = Role::kNone;
+  return false;
+}
+
+bool UserDirectory::renew_user(ClientState& client, bool are_first) const {
   if (client.login == Login::kHealthPort) return true;
   const bool is_implicit = client.login == Login::kDefault || client.login == Login::kCertificate;
   const bool is_named_now = client.login == Login::kDefault && user_of_certificate(client) != nullptr;
@@ -83,10 +120,7 @@ bool UserDirectory::renew(ClientState& client, bool are_first) const {
   const bool is_same = client.login == Login::kLocal
                            ? !users_->users.contains(client.user)
                            : entry != nullptr && entry->created == client.user_created;
-  if (!is_same || is_revoked(client)) {
-    client.role = Role::kNone;
-    return false;
-  }
+  if (!is_same || is_revoked(client)) return false;
   if (client.login != Login::kLocal) set_user(client, client.login, *entry);
   return true;
 }

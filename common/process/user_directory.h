@@ -12,18 +12,21 @@
 #include "common/process/acl_log.h"
 #include "common/process/authenticator.h"
 #include "common/process/client_state.h"
+#include "common/process/tenant_meter.h"
 
 namespace ringhold {
 
 class UserDirectory {
  public:
-  // Both outlive it.
-  UserDirectory(const Authenticator& local_users, AclLog& log) : local_users_(local_users), log_(log) {}
+  // All three outlive it.
+  UserDirectory(const Authenticator& local_users, AclLog& log, TenantMeters& meters)
+      : local_users_(local_users), log_(log), meters_(meters) {}
 
   // Those of --password-file.
   const Authenticator& local_users() const { return local_users_; }
   const acl::UserSet& users() const { return *users_; }
   AclLog& log() const { return log_; }
+  TenantMeters& meters() const { return meters_; }
   bool has_user(std::string_view name) const {
     return users_->find(name) != nullptr || local_users_.has_user(name);
   }
@@ -36,6 +39,7 @@ class UserDirectory {
   // The owner then calls RespSession::on_users_changed.
   void replace(acl::UserSetPtr users, bool are_first) {
     users_ = std::move(users);
+    meters_.keep_only(users_->tenants);
     if (are_first) patience_.reset();
   }
 
@@ -50,10 +54,13 @@ class UserDirectory {
   }
 
  private:
+  void set_user(ClientState& client, Login login, const acl::UserSet::Entry& entry) const;
+  bool renew_user(ClientState& client, bool are_first) const;
   const acl::UserSet::Entry* user_of_certificate(const ClientState& client) const;
 
   const Authenticator& local_users_;
   AclLog& log_;
+  TenantMeters& meters_;
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
   std::optional<std::chrono::milliseconds> patience_;
 };

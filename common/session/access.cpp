@@ -6,12 +6,14 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/process/standalone.h"
 
 namespace ringhold {
 
 // Commands about the process do not wait: they tell why there is no topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
   if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;
+  if (client_.tenant != nullptr) return true;
   if (row.id == CommandId::kAuth || row.id == CommandId::kHello) {
     const auto is_auth = [](std::string_view word) { return equals_ignore_case(word, "auth"); };
     const Args credentials(std::find_if(args.begin(), args.end(), is_auth), args.end());
@@ -43,6 +45,19 @@ void ClientAccess::on_users_changed() {
   if (!awaits_users_) timer_.reset();
 }
 
+bool ClientAccess::do_rules_allow(const CommandRow& row, Args args) const {
+  const acl::Request request{row, args, client_.database_number()};
+  return row.group != CommandGroup::kHttp &&
+         (client_.rules->selectors().front().plainly_allows(request) || !client_.rules->check(request));
+}
+
+acl::Denial ClientAccess::check(const CommandRow& row, Args args, Database database) const {
+  if (client_.tenant != nullptr && !row.is_open_to_tenants())
+    return {acl::Denial::Reason::kCommand, 0, row.name};
+  return client_.rules != nullptr ? client_.rules->check({row, args, client_.number_of(database)})
+                                  : acl::Denial();
+}
+
 std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database database,
                                       bool is_in_transaction) {
   if (lacks_users_for(row, args))
@@ -53,8 +68,16 @@ std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database
     client_.close_after_reply = true;
     return "NOPERM this certificate has been revoked";
   }
+  // The shard executes its part of a transaction first, in the database of the present tenant.
+  if (row.id == CommandId::kAuth && is_in_transaction && !environment_.users.users().tenants.all().empty())
+    return "ERR Command not allowed inside a transaction";
   if (row.has(kNoAuth)) return {};
   if (client_.role == Role::kNone) return "NOAUTH Authentication required.";
+  if (client_.tenant != nullptr) {
+    if (client_.tenant_id == kNoTenant) return std::string(kTenantsNeedCluster);
+    if (row.group == CommandGroup::kCluster) return std::string(kClusterDisabled);
+    if (client_.lacking_number && row.is_for_shards()) return "ERR DB index is out of range";
+  }
   const auto record = [&](const acl::Denial& denial, const std::string& why) {
     const Clock& clock = environment_.world.clock;
     environment_.users.log().record(
@@ -62,13 +85,11 @@ std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database
         client_info_line(client_, clock.turn_time()), clock.wall_ms());
     environment_.audit.record_refusal(row, why, client_, replies_.stream().peer());
   };
-  const int number = client_.number_of(database);
-  if (const acl::Denial denial =
-          client_.rules != nullptr ? client_.rules->check({row, args, number}) : acl::Denial()) {
+  if (const acl::Denial denial = check(row, args, database)) {
     record(denial, fmt::format("because the user may not use this {}", denial.reason_name()));
     return denial.error(printable(client_.user));
   }
-  if (client_.role < row.role) {
+  if (!has_role_for(row)) {
     record({acl::Denial::Reason::kCommand, 0, row.name},
            fmt::format("which needs the role {}", role_name(row.role)));
     return fmt::format("NOPERM '{}' needs the role {}; this connection has the role {}", row.name,

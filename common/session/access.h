@@ -19,9 +19,13 @@ class ClientAccess {
 
   // For a command on keys in its full form. If this is false, why_refused() decides.
   bool is_plainly_allowed(const CommandRow& row, Args args) const {
-    if (client_.role == Role::kNone || client_.role < row.role || awaits_users_) return false;
-    return client_.rules == nullptr || (row.group != CommandGroup::kHttp &&
-                                        !client_.rules->check({row, args, client_.database_number()}));
+    if (client_.role == Role::kNone || client_.role < row.role || awaits_users_ || client_.tenant != nullptr)
+      return false;
+    return client_.rules == nullptr || do_rules_allow(row, args);
+  }
+  // The same for any command, without a record.
+  bool is_allowed(const CommandRow& row, Args args) const {
+    return client_.role != Role::kNone && has_role_for(row) && !check(row, args, client_.database);
   }
   // The error for a command in its full form; empty if it is allowed.
   std::string why_refused(const CommandRow& row, Args args, Database database, bool is_in_transaction);
@@ -32,6 +36,12 @@ class ClientAccess {
   void on_users_changed();
 
  private:
+  bool do_rules_allow(const CommandRow& row, Args args) const;
+  // What a tenant may use is confined to it, and needs no role.
+  bool has_role_for(const CommandRow& row) const {
+    return client_.role >= row.role || client_.tenant != nullptr;
+  }
+  acl::Denial check(const CommandRow& row, Args args, Database database) const;
   bool lacks_users_for(const CommandRow& row, Args args) const;
 
   const SessionEnvironment& environment_;

@@ -38,6 +38,13 @@ void list_users(ConnectionContext& context) {
     context.reply.bulk(context.row.id == CommandId::kAclUsers ? name : line);
 }
 
+void list_tenants(ConnectionContext& context) {
+  std::vector<std::string> lines;
+  for (const Tenant& tenant : context.users.users().tenants.all())
+    lines.push_back((tenant.is_removed ? "# removed: " : "") + tenant.text());
+  reply_texts(context.reply, lines);
+}
+
 // Names and values in turn.
 std::vector<std::string> selector_fields(const acl::Selector& selector) {
   std::vector<std::string> fields = {"commands", selector.commands_text(), "keys", selector.keys_text(),
@@ -52,7 +59,8 @@ void describe_user(ConnectionContext& context) {
   const acl::UserSet::Entry* entry = context.users.users().find(context.args[2]);
   if (entry == nullptr) return reply.null();
   const acl::User& user = *entry->user;
-  const std::vector<std::string> own = selector_fields(user.selectors().front());
+  std::vector<std::string> own = selector_fields(user.selectors().front());
+  if (!user.tenant().empty()) own.insert(own.end(), {"tenant", user.tenant()});
   reply.map(3 + own.size() / 2);
   reply.bulk("flags");
   reply.set(user.flags().size());
@@ -149,6 +157,8 @@ void handle_acl(ConnectionContext& context) {
       return answer_about_log(context);
     case CommandId::kAclRevoked:
       return reply_texts(context.reply, context.users.users().revoked);
+    case CommandId::kAclTenants:
+      return list_tenants(context);
     case CommandId::kAclWhoami:
       return context.reply.bulk(context.client.user);
     default:

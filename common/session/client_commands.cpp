@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "common/base/limits.h"
+#include "common/base/sha1.h"
 #include "common/base/text.h"
 #include "common/session/connection_handlers.h"
 
@@ -16,6 +17,12 @@ namespace ringhold {
 namespace {
 // Until a stamp's deadline its shard keeps the reply, and what is kept is bounded for all clients together.
 constexpr std::chrono::seconds kStampTimeMax{120};
+
+// A shard answers a known stamp with the reply that it has kept, so a tenant must not reach others' sessions.
+std::uint64_t session_within(TenantId tenant, std::uint64_t session) {
+  if (tenant == kNoTenant) return session;
+  return std::stoull(sha1_hex(fmt::format("{} {}", tenant, session)).substr(0, 16), nullptr, 16) | 1U;
+}
 }  // namespace
 
 Result<void> check_client_attribute(std::string_view what, std::string_view text) {
@@ -45,8 +52,8 @@ void handle_client_stamp(ConnectionContext& context) {
     return context.reply.error(
         fmt::format("ERR the deadline of a stamp is in milliseconds since 1970, and at most {} s from now",
                     kStampTimeMax.count()));
-  context.client.stamp = {session, sequence, acknowledged_below, static_cast<UnixMs>(deadline),
-                          StampSharing::kSame};
+  context.client.stamp = {session_within(context.client.tenant_id, session), sequence, acknowledged_below,
+                          static_cast<UnixMs>(deadline), StampSharing::kSame};
   context.reply.ok();
 }
 

@@ -142,8 +142,7 @@ void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_vi
   for (const auto& [database, key, writer] : all) {
     const int number = client_.number_of(database);
     const bool is_visible =
-        (number == 0 ? database == client_.first_database : number < kSelectableDatabases) &&
-        (client_.rules == nullptr || client_.rules->may_read(key, number));
+        client_.sees(database) && (client_.rules == nullptr || client_.rules->may_read(key, number));
     if (is_visible && writer != client_.id) keys.emplace_back(key);
   }
   if (all.empty() || !keys.empty()) queue_.add(std::move(keys), last_read_);

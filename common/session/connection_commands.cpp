@@ -29,9 +29,10 @@ void handle_quit(ConnectionContext& context) {
 }
 
 void handle_select(ConnectionContext& context) {
-  const Result<Database> database = database_named(context.args[1], context.client.first_database);
+  const Result<Database> database = database_named(context.args[1], context.client);
   if (!database) return context.reply.error(database.error().message);
   context.client.database = *database;
+  context.client.lacking_number.reset();
   context.reply.ok();
 }
 
@@ -56,13 +57,14 @@ void handle_client_getname(ConnectionContext& context) {
 
 }  // namespace
 
-Result<Database> database_named(std::string_view number, Database first) {
+Result<Database> database_named(std::string_view number, const ClientState& client) {
   const std::optional<std::int64_t> index = parse_int64(number);
   if (!index) return Error{"ERR value is not an integer or out of range"};
   if (*index < INT_MIN || *index > INT_MAX)
     return Error{"ERR value is out of range, value must between -2147483648 and 2147483647"};
-  if (*index < 0 || *index >= kSelectableDatabases) return Error{"ERR DB index is out of range"};
-  return *index == 0 ? first : Database{static_cast<std::uint8_t>(*index)};
+  const std::optional<Database> database = client.database_at(*index);
+  if (!database) return Error{"ERR DB index is out of range"};
+  return *database;
 }
 
 void execute_connection_command(ConnectionContext& context) {

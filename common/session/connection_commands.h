@@ -37,7 +37,7 @@ struct ConnectionContext {
 // HELLO 3 changes client.version; its own reply is in the new version already.
 void execute_connection_command(ConnectionContext& context);
 
-// The database that SELECT `number` selects for a client whose database 0 is `first`; or Redis's error.
-Result<Database> database_named(std::string_view number, Database first);
+// The database that SELECT `number` selects for the client; or Redis's error.
+Result<Database> database_named(std::string_view number, const ClientState& client);
 
 }  // namespace ringhold

@@ -75,9 +75,9 @@ void write_hello(const ConnectionContext& context) {
   reply.bulk("id");
   reply.integer(static_cast<std::int64_t>(context.client.id));
   reply.bulk("mode");
-  reply.bulk(context.identity.mode);
+  reply.bulk(context.client.tenant != nullptr ? "standalone" : context.identity.mode);
   reply.bulk("role");
-  reply.bulk(context.identity.role);
+  reply.bulk(context.client.tenant != nullptr ? "master" : context.identity.role);
   reply.bulk("modules");
   reply.array(0);
 }
@@ -118,7 +118,8 @@ void handle_reset(ConnectionContext& context) {
   client.knows_cluster = false;
   client.readonly = false;
   client.asking = false;
-  client.database = client.first_database;
+  client.database = *client.database_at(0);
+  client.lacking_number.reset();
   context.reply.simple("RESET");
 }
 

@@ -25,6 +25,10 @@ bool is_allowed_while_listening(const CommandRow& row) {
          row.id == CommandId::kReset;
 }
 
+bool may_log_in(const CommandRow& row) {
+  return row.id == CommandId::kAuth || row.id == CommandId::kHello || row.id == CommandId::kReset;
+}
+
 // The row that executes XREAD or XREADGROUP with BLOCK.
 const CommandRow& waiting_row(const CommandRow& row) {
   return command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
@@ -106,8 +110,14 @@ bool RequestRunner::run_other(Args args) {
   if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
   const CommandRow* row = found.row;
   if (row != nullptr && must_wait(*row, args)) return false;
+  const bool is_one_too_many = limits_ != nullptr && !limits_->admits_client();
+  if (limits_ != nullptr && !is_one_too_many && !is_finishing_ && !limits_->begin_command(parser_.consumed()))
+    return false;
   begin_request();
-  if (row == nullptr) {
+  if (is_one_too_many) {
+    refuse(row, "ERR max number of clients reached");
+    client_.close_after_reply = true;
+  } else if (row == nullptr) {
     refuse(found.rejected, found.error);
   } else if (only_listens() && !is_allowed_while_listening(*row)) {
     refuse(row, fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
@@ -148,12 +158,21 @@ Args RequestRunner::with_hidden_types(const CommandRow& row, Args args, std::str
   return rewritten_;
 }
 
+bool RequestRunner::follow_tenant() {
+  if (std::exchange(tenant_, client_.tenant_id) == client_.tenant_id) return true;
+  limits_ = tenant_ == kNoTenant ? nullptr : std::make_unique<TenantLimits>(environment_, client_, replies_);
+  client_.stamp = {};
+  return client_.subscriptions() == 0 && client_.tracking == 0 && !client_.is_monitor &&
+         blocked() == nullptr && (transactions_ == nullptr || transactions_->is_empty());
+}
+
 bool RequestRunner::on_users_changed() {
+  if (!follow_tenant()) return false;
   access_.on_users_changed();
   has_new_rules_ = true;
   set_bulk_bytes_max(bulk_bytes_max_);
   const CommandRow& monitor = command_row(CommandId::kMonitor);
-  if (client_.is_monitor && !access_.is_plainly_allowed(monitor, {&monitor.name, 1})) return false;
+  if (client_.is_monitor && !access_.is_allowed(monitor, {&monitor.name, 1})) return false;
   if (client_.role == Role::kNone)
     return client_.subscriptions() + client_.tracking_prefixes == 0 && blocked() == nullptr;
   if (client_.rules == nullptr) return true;
@@ -165,6 +184,9 @@ bool RequestRunner::on_users_changed() {
 bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (access_.must_wait(row, args)) return true;
   if (is_in_transaction() && transactions_->queues(row)) return false;
+  // Commands that are under way need the tenant that has sent them.
+  if (may_log_in(row) && !replies_.queue().empty() && !environment_.users.users().tenants.all().empty())
+    return true;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
   if (environment_.pause.is_possible() && pause().holds(exec != nullptr ? *exec : row)) return true;
@@ -254,7 +276,7 @@ void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow&
 void RequestRunner::sample_keys(const CommandRow& row, Args args) {
   std::vector<std::uint32_t> positions;
   if (!key_positions(row, args, positions) || positions.empty()) return environment_.keys.pass();
-  environment_.keys.record(args, positions, client_.database, client_.last_active_at);
+  environment_.keys.record(args, positions, client_.database, client_.last_active_at, client_.tenant_id);
 }
 
 void RequestRunner::execute(const CommandRow& row, Args args) {
@@ -313,6 +335,10 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
   execute_connection_command(context);
   if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
   if (row.id == CommandId::kReset) reset();
+  if (!follow_tenant()) {
+    client_.role = Role::kNone;
+    client_.close_after_reply = has_new_rules_ = true;
+  }
 }
 
 void RequestRunner::reset() {

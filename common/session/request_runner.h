@@ -10,6 +10,7 @@
 #include "common/session/monitor.h"
 #include "common/session/session_environment.h"
 #include "common/session/subscriber.h"
+#include "common/session/tenant_limits.h"
 #include "common/session/transaction_runner.h"
 
 namespace ringhold {
@@ -41,6 +42,8 @@ class RequestRunner {
   bool is_paused() const { return pause_ != nullptr && pause_->is_holding(); }
   // The client has got other rules. False if they do not allow what it listens to, or waits for.
   bool on_users_changed();
+  // The client has logged in. False if that has changed its tenant while it listens, watches or queues.
+  bool follow_tenant();
   // Replies have left the queue.
   void on_replies() {
     if (tracker_ != nullptr) tracker_->on_replies();
@@ -107,6 +110,8 @@ class RequestRunner {
   std::unique_ptr<ClientTracker> tracker_;
   std::unique_ptr<Monitor> monitor_;
   std::unique_ptr<ClientPause> pause_;
+  std::unique_ptr<TenantLimits> limits_;     // null without a tenant
+  TenantId tenant_ = kNoTenant;              // as of follow_tenant()
   std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
   bool monitors_ = false;       // the last command was a monitoring one; or HTTP, and none yet

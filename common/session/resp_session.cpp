@@ -24,8 +24,9 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   client_.certificate_role = peer.role;
   client_.certificate_name = peer.exact_name;
   client_.certificate_key = peer.key_hash;
-  environment_.users.log_in(client_);
   client_.database = client_.first_database = environment_.first_database;
+  if (!environment_.pages.is_health_only) environment_.users.log_in(client_);
+  runner_.follow_tenant();
   client_.connected_at = client_.last_active_at = world().clock.turn_time();
   environment_.stats.record_connection();
   set_bulk_bytes_max(limits::kBulkBytesMax);
@@ -33,7 +34,6 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   if (environment_.pages.is_health_only) {
     client_.login = Login::kHealthPort;
     client_.role = Role::kClient;
-    client_.rules = nullptr;
   }
   if (peer.protocol == Protocol::kHttp || environment_.pages.is_health_only) {
     speak_http();

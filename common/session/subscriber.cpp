@@ -66,7 +66,7 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
   ReplyWriter writer = begin_change();
   std::vector<std::pair<std::uint64_t, std::string_view>> added;
   for (const std::string_view name : names) {
-    if (const auto [entry, is_new] = ids_.try_emplace({kind, std::string(name)}, next_id_); is_new) {
+    if (const auto [entry, is_new] = ids_.try_emplace({kind, {}, std::string(name)}, next_id_); is_new) {
       names_[next_id_] = &entry->first;
       added.emplace_back(next_id_++, name);
       ++count(kind);
@@ -90,7 +90,7 @@ void Subscriber::unsubscribe(ChannelKind kind, Args given) {
   if (names.empty()) confirm(writer, kind, "unsubscribe", std::nullopt);
   std::vector<std::uint64_t> removed;
   for (const std::string& name : names) {
-    if (const auto found = ids_.find({kind, name}); found != ids_.end()) {
+    if (const auto found = ids_.find({kind, {}, name}); found != ids_.end()) {
       removed.push_back(found->second);
       drop(found->second);
     }

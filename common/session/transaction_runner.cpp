@@ -23,7 +23,7 @@ std::string TransactionRunner::queue(const CommandRow& row, Args args) {
     return why;
   if (row.id == CommandId::kSelect) {
     // An invalid number is reported when SELECT is executed.
-    const Result<Database> selected = database_named(args[1], client_.first_database);
+    const Result<Database> selected = database_named(args[1], client_);
     if (selected.ok()) transaction_.select(*selected);
   }
   client_.last_command = &row;
@@ -35,14 +35,15 @@ std::string TransactionRunner::queue(const CommandRow& row, Args args) {
 
 std::string TransactionRunner::first_refusal(
     const std::function<std::string(const CommandRow&, Args, Database)>& check) {
+  if (!client_.sees(transaction_.database().value_or(client_.database)))
+    return "ERR DB index is out of range";
   Database database = client_.database;
   for (std::size_t i = 0; i < transaction_.commands(); ++i) {
     const Args args = transaction_.command(i);
     const CommandRow& row = *find_command_row(args);
     if (std::string why = check(row, args, database); !why.empty()) return why;
     if (row.id != CommandId::kSelect) continue;
-    if (const Result<Database> selected = database_named(args[1], client_.first_database))
-      database = *selected;
+    if (const Result<Database> selected = database_named(args[1], client_)) database = *selected;
   }
   return {};
 }

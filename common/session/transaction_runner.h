@@ -47,6 +47,10 @@ class TransactionRunner final : private ReplyFilter {
   void abort() { transaction_.abort(); }
   // Discards the transaction, and stops watching keys.
   void end();
+  // Whether no command is queued or being executed, and no key is watched.
+  bool is_empty() const {
+    return steps_ == nullptr && transaction_.commands() == 0 && !transaction_.watches();
+  }
 
   // The command that EXEC would send to a shard now; null if EXEC would fail.
   const CommandRow* exec_row() const;

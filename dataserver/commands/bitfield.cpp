@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bit_arguments.h"
 #include "dataserver/commands/command_events.h"
@@ -153,6 +154,7 @@ void bitfield(CommandContext& context) {
   if (!steps) return;
   const std::uint64_t bytes_needed = bytes_written(*steps);
   if (bytes_needed == 0) return read_fields(context, *steps);
+  if (!context.bounds.fits_quota(bytes_needed)) return context.reply.error(kOutOfMemory);
   change_fields(context, *steps, bytes_needed);
 }
 

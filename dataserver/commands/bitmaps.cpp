@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/base/text.h"
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bit_arguments.h"
 #include "dataserver/commands/handler_tables.h"
@@ -97,6 +98,7 @@ void setbit(CommandContext& context) {
   if (!offset) return;
   const auto bit = parse_int64(context.args[3]);
   if (!bit || *bit < 0 || *bit > 1) return context.reply.error(kNoBit);
+  if (!context.bounds.fits_quota(*offset / 8)) return context.reply.error(kOutOfMemory);
   const auto result = bitmaps::set_bit(context.store, context.args[1], *offset, *bit == 1, context.now);
   if (result.status != Status::kOk) return reply_error(context, result.status);
   context.reply.integer(result.before ? 1 : 0);

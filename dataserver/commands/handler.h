@@ -32,10 +32,14 @@ struct CostBounds {
   std::uint64_t memory_ceiling = 0;
   // Of the reply to a write, for one that was executed before under another bound; 0: the usual one.
   std::size_t recorded_reply_bytes_max = 0;
+  std::uint64_t quota_ceiling = 0;  // like memory_ceiling, for the selected database
 
   // Whether a command may build a value of this size. Most need not ask: theirs is no larger than its
   // sources.
-  bool allows_value(std::uint64_t bytes) const { return memory_ceiling == 0 || bytes <= memory_ceiling; }
+  bool allows_value(std::uint64_t bytes) const {
+    return (memory_ceiling == 0 || bytes <= memory_ceiling) && fits_quota(bytes);
+  }
+  bool fits_quota(std::uint64_t bytes) const { return quota_ceiling == 0 || bytes <= quota_ceiling; }
 };
 
 // Everything that a command on keys can use. Its effect must depend on nothing else, because every replica

@@ -29,22 +29,20 @@ void dbsize(CommandContext& context) {
 }
 
 // FLUSHALL and FLUSHDB [ASYNC | SYNC]: ASYNC and SYNC are the same here, since the keys are gone at once and
-// the memory is freed in slices. FLUSHALL clears what its client can SELECT: database 0 of the others, or
-// what stands in its place behind a proxy's second door, and 1 to 15.
+// the memory is freed in slices. FLUSHALL clears what its client can SELECT.
 void flush(CommandContext& context) {
   if (!is_flush_option(context.args.subspan(1))) return context.reply.error(errors::kSyntax);
   Store& store = context.store;
   // In a transaction or script, too.
-  if (store.is_loading() && equals_ignore_case(context.args[0], "flushall"))
+  if (store.is_loading(store.database()) && equals_ignore_case(context.args[0], "flushall"))
     return context.reply.error(kLoadInProgress);
-  const Database hidden = store.database() == kOneRedis ? Database() : kOneRedis;
   if (equals_ignore_case(context.args[0], "flushdb") && !broken(Bug::kFlushdbFlushesAll)) {
     store.flush(store.database());
-  } else if (store.figures(hidden).keys == 0) {
+  } else if (!store.database().is_for_tenants() && store.tenants().all().empty() &&
+             store.figures(store.database() == kOneRedis ? Database() : kOneRedis).keys == 0) {
     store.flush();
   } else {
-    store.flush(store.database());
-    for (std::uint8_t number = 1; number < kSelectableDatabases; ++number) store.flush(Database{number});
+    store.tenants().flushed_with(store.database()).for_each([&store](Database one) { store.flush(one); });
   }
   context.reply.ok();
 }

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "common/base/bug.h"
 #include "common/base/text.h"
 #include "common/command/lookup_error.h"
 #include "common/command/stream_options.h"
@@ -27,6 +28,15 @@ bool delivers_few_entries(std::span<const std::string_view> args) {
 }
 
 }  // namespace
+
+MemoryBound quota_of(const Store& store, Database database) {
+  const Tenant* tenant = store.tenants().owner(database);
+  if (tenant == nullptr) return {};
+  Evictable which{tenant->settings.eviction, database};
+  if (broken(Bug::kNeighbourEvicted)) which.database.reset();
+  return {tenant->settings.memory, store.evictable(which) > 0 ? std::optional(which) : std::nullopt,
+          database};
+}
 
 Growth growth_of(const CommandRow& row, std::span<const std::string_view> args) {
   if (is_transaction(row)) {

@@ -1,4 +1,4 @@
-// --max-memory: the bound, and how much a command may add to the store.
+// --max-memory and tenants' quotas: the bounds, and how much a command may add to the store.
 #pragma once
 
 #include <algorithm>
@@ -11,17 +11,23 @@
 #include "common/base/limits.h"
 #include "common/command/command_table.h"
 #include "dataserver/store/eviction.h"
+#include "dataserver/store/store.h"
 
 namespace ringhold {
 
 struct MemoryBound {
-  std::uint64_t bytes_max = 0;         // of Store::live_bytes(); 0: there is no bound
-  std::optional<Evictable> evictable;  // nullopt: no key may be evicted now
+  std::uint64_t bytes_max = 0;            // of used(); 0: there is no bound
+  std::optional<Evictable> evictable;     // nullopt: no key may be evicted now
+  std::optional<Database> database = {};  // nullopt: it bounds the whole store
+
+  std::uint64_t used(const Store& store) const { return store.live_bytes({.database = database}); }
 
   // Above this, not even a transaction or script that has begun adds to the store; 0: there is no bound.
   std::uint64_t ceiling() const {
+    const std::uint64_t overdraft = limits::kMemoryOverdraftBytes;
     return bytes_max == 0 ? 0
-                          : bytes_max + bytes_max / limits::kOverMemoryPart + limits::kMemoryOverdraftBytes;
+                          : bytes_max + bytes_max / limits::kOverMemoryPart +
+                                (database ? std::min(overdraft, bytes_max) : overdraft);
   }
   // Above this, a command that needs room is refused. Precondition: there is a bound.
   std::uint64_t refuses_above() const { return evictable ? ceiling() : bytes_max; }
@@ -32,6 +38,9 @@ struct MemoryBound {
                           : std::min(most, std::max<std::uint64_t>(bytes_max, limits::kMemoryOverdraftBytes));
   }
 };
+
+// The quota of the database's tenant, if there is one.
+MemoryBound quota_of(const Store& store, Database database);
 
 // Ascending.
 enum class Growth : std::uint8_t {

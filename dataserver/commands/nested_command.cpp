@@ -28,14 +28,19 @@ void publish_later(const CommandRow& row, CommandContext& context) {
     return context.reply.error("ERR the script has published too much: publish less per call");
   messages.push_back({row.id == CommandId::kPublish ? ChannelKind::kChannel : ChannelKind::kShard,
                       std::string(context.args[1]), std::string(context.args[2]),
-                      before + sizeof(SentMessage) + context.args[1].size() + context.args[2].size()});
+                      before + sizeof(SentMessage) + context.args[1].size() + context.args[2].size(),
+                      context.store.tenant(), context.store.tenants().home_of(context.store.database())});
   context.reply.integer(0);
 }
 
 // A transaction's plain writes add little more than its arguments, so these are never refused halfway.
 bool passes_ceiling(const CommandRow& row, const CommandContext& context) {
   const std::uint64_t ceiling = context.bounds.memory_ceiling;
-  if (ceiling == 0 || context.store.live_bytes() <= ceiling) return false;
+  const std::uint64_t quota = context.bounds.quota_ceiling;
+  const Store& store = context.store;
+  if ((ceiling == 0 || store.live_bytes() <= ceiling) &&
+      (quota == 0 || store.figures(store.database()).bytes <= quota))
+    return false;
   return growth_of(row, context.args) >= (context.in_script ? Growth::kByArguments : Growth::kAny);
 }
 

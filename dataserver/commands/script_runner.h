@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/database.h"
 #include "common/base/result.h"
 #include "dataserver/commands/handler.h"
 
@@ -28,6 +29,8 @@ struct RunningFunction {
 class ScriptRunner {
  public:
   virtual ~ScriptRunner() = default;
+  // The runner that has the scripts of a tenant; this one for kNoTenant.
+  virtual ScriptRunner& of(TenantId tenant) = 0;
   // Executes EVAL or a similar command. Writes one reply.
   virtual void run(CommandContext& context) = 0;
   // Registers a script and returns its SHA-1, or an error for the client.

@@ -15,8 +15,13 @@ namespace {
 constexpr std::string_view kNoScripts = "ERR scripts cannot run here";
 constexpr std::string_view kNonsense = "ERR the recorded writes of this script are malformed";
 
+// That of the selected database's tenant. Precondition: scripts can run here.
+ScriptRunner& runner_of(const CommandContext& context) {
+  return context.scripts->of(context.store.tenant());
+}
+
 void eval(CommandContext& context) {
-  context.scripts == nullptr ? context.reply.error(kNoScripts) : context.scripts->run(context);
+  context.scripts == nullptr ? context.reply.error(kNoScripts) : runner_of(context).run(context);
 }
 
 void call_script(CommandContext& context) {
@@ -33,25 +38,27 @@ void call_script(CommandContext& context) {
 void script_exists(CommandContext& context) {
   const auto names = context.args.subspan(2);
   context.reply.array(names.size());
+  // Compiling may pause, and other clients select their databases meanwhile.
+  ScriptRunner* runner = context.scripts != nullptr ? &runner_of(context) : nullptr;
   for (const std::string_view name : names)
-    context.reply.integer(context.scripts != nullptr && context.scripts->has(to_lower(name)) ? 1 : 0);
+    context.reply.integer(runner != nullptr && runner->has(to_lower(name)) ? 1 : 0);
 }
 
 void script_flush(CommandContext& context) {
   if (!is_flush_option(context.args.subspan(2)))
     return context.reply.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
-  if (context.scripts != nullptr) context.scripts->forget_all();
+  if (context.scripts != nullptr) runner_of(context).forget_all();
   context.reply.ok();
 }
 
 void script_kill(CommandContext& context) {
-  const std::string why = context.scripts == nullptr ? std::string(kNoScripts) : context.scripts->kill();
+  const std::string why = context.scripts == nullptr ? std::string(kNoScripts) : runner_of(context).kill();
   why.empty() ? context.reply.ok() : context.reply.error(why);
 }
 
 void script_load(CommandContext& context) {
   if (context.scripts == nullptr) return context.reply.error(kNoScripts);
-  const Result<std::string> name = context.scripts->load(context.args[2]);
+  const Result<std::string> name = runner_of(context).load(context.args[2]);
   name.ok() ? context.reply.bulk(*name) : context.reply.error(name.error().message);
 }
 

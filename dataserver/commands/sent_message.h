@@ -13,6 +13,8 @@ struct SentMessage {
   std::string channel;
   std::string text;
   std::size_t bytes_so_far = 0;  // the memory of this one and of its command's earlier ones
+  TenantId tenant = kNoTenant;
+  Database home = {};  // see ChannelName
 };
 
 }  // namespace ringhold

@@ -1,6 +1,7 @@
 // Commands on parts of string values, and on strings that are numbers.
 #include <limits>
 
+#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
@@ -38,6 +39,8 @@ void setrange(CommandContext& context) {
   const auto offset = integer_argument(context, context.args[2]);
   if (!offset) return;
   if (*offset < 0) return context.reply.error("ERR offset is out of range");
+  if (!context.bounds.fits_quota(static_cast<std::uint64_t>(*offset)))
+    return context.reply.error(kOutOfMemory);
   reply_length(context,
                strings::set_range(context.store, context.args[1], *offset, context.args[3], context.now));
 }

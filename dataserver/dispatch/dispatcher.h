@@ -67,10 +67,11 @@ class Dispatcher {
   Verdict admit_to_log(Call& call, AdmissionFacts facts);
   bool has_room(const Call& call) {
     MemoryLimit& memory = shard_.memory();
-    return memory.bytes_max() == 0 || !needs_room(*call.row, call.args) || memory.make_room(call.args);
+    return !memory.may_bound(call.database) || !needs_room(*call.row, call.args) ||
+           memory.make_room(call.args, call.database);
   }
   Growth growth(const Call& call) const {
-    return shard_.memory().bytes_max() == 0 ? Growth::kNone : growth_of(*call.row, call.args);
+    return shard_.memory().may_bound(call.database) ? growth_of(*call.row, call.args) : Growth::kNone;
   }
   std::string_view encode(const Call& call);
 

@@ -7,6 +7,15 @@ namespace ringhold {
 
 namespace {
 
+// Those of tenants come last: earlier releases lack them.
+template <typename Status, typename Visit>
+void for_each_figure(Status& status, const Visit& visit) {
+  for (const DatabaseSet part : {DatabaseSet::shared(), DatabaseSet::for_tenants()}) {
+    for (auto* figures : {&status.keys, &status.bytes})
+      part.for_each([&](Database one) { visit((*figures)[one.number], one.is_for_tenants()); });
+  }
+}
+
 void write_spec(WireWriter& out, const LoadSpec& spec) {
   out.u64(spec.name);
   out.u64(spec.run);
@@ -102,8 +111,7 @@ std::string encode_load_status(const LoadStatus& status) {
   WireWriter out(bytes);
   out.u8(status.job ? 1 : 0);
   if (status.job) write_job(out, *status.job);
-  for (const std::uint64_t keys : status.keys) out.varint(keys);
-  for (const std::uint64_t used : status.bytes) out.varint(used);
+  for_each_figure(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
   return std::string(bytes.view());
 }
 
@@ -114,8 +122,9 @@ std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
     status.job = read_job(in);
     if (!status.job) return std::nullopt;
   }
-  for (std::uint64_t& keys : status.keys) keys = in.varint();
-  for (std::uint64_t& used : status.bytes) used = in.varint();
+  for_each_figure(status, [&in](std::uint64_t& figure, bool is_optional) {
+    figure = is_optional && in.left() == 0 ? 0 : in.varint();
+  });
   return in.ok() ? std::optional(std::move(status)) : std::nullopt;
 }
 

@@ -17,6 +17,8 @@ namespace {
 
 constexpr const char* kMalformedLoad = "ERR the arguments of LOAD are malformed";
 
+constexpr const char* kTenantDropped = "a tenant that it loads was dropped: give the job up with --abort";
+
 std::string displaced() {
   return fmt::format("{} the job has ended, or another process has taken it over", kLoadDisplaced);
 }
@@ -148,10 +150,24 @@ std::string_view ShardLoader::refusal(const CommandRow& row, Database database) 
   const bool is_about_keys =
       row.routing != Routing::kScatter || (row.group != CommandGroup::kScripting && !row.has(kAdminFlag));
   if (!job_->closes() || !is_about_keys) return {};
-  if (row.id == CommandId::kFlushall) return kLoadInProgress;
+  if (row.id == CommandId::kFlushall) {
+    const DatabaseSet loaded = job_->spec.databases;
+    const bool is_apart = database.is_for_tenants() ? !loaded.meets(store_.tenants().flushed_with(database))
+                                                    : (loaded.any() || job_->error == kTenantDropped) &&
+                                                          !loaded.meets(DatabaseSet::shared());
+    return is_apart ? std::string_view() : kLoadInProgress;
+  }
   if (!job_->spec.databases.has(database)) return {};
   if (job_->phase != LoadPhase::kReadable) return kLoadInProgress;
   return row.is_read_only() || row.id == CommandId::kWatch ? std::string_view() : kImportFollows;
+}
+
+void ShardLoader::give_up(Database database) {
+  if (!restricts_ || !job_->spec.databases.has(database)) return;
+  drop_open_values(*job_, store_);
+  job_->spec.databases.remove(database);
+  job_->error = kTenantDropped;
+  update_restrictions();
 }
 
 void ShardLoader::set_job(std::optional<LoadJob> job) {

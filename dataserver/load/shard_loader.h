@@ -30,6 +30,8 @@ class ShardLoader {
   bool restricts() const { return restricts_; }
   // The error for a client's command; empty if it may be executed. Precondition: restricts().
   std::string_view refusal(const CommandRow& row, Database database) const;
+  // The database's tenant was dropped: a job that loads it fails, and no longer touches it.
+  void give_up(Database database);
   // The units that must not move.
   const SlotSet& pinned() const { return pinned_; }
 

@@ -235,9 +235,23 @@ void SlotMigrator::carry_out(MoveStep step) {
   }
 }
 
+namespace {
+
+// The scripts that clients of these units may name.
+std::vector<ScriptText> scripts_for(LocalShard& shard, const SlotSet& units) {
+  std::vector<ScriptText> all = shard.scripts().texts(limits::kMoveScriptBytesMax);
+  for (const Tenant& tenant : shard.store().tenants().all()) {
+    if ((units_of(tenant.all_databases()) & units).none()) continue;
+    for (ScriptText& text : shard.scripts().of(tenant.id).texts(limits::kMoveScriptBytesMax))
+      all.push_back(std::move(text));
+  }
+  return all;
+}
+
+}  // namespace
+
 void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
-  if (is_last)
-    leaders_.at(mover_.set()->to)->send_scripts(shard_.scripts().texts(limits::kMoveScriptBytesMax));
+  if (is_last) leaders_.at(mover_.set()->to)->send_scripts(scripts_for(shard_, mover_.set()->slots));
   send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
     ByteBuffer replies;
     ByteBuffer functions;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 #include "common/tracking/limits.h"
@@ -24,7 +25,7 @@ bool may_match_key_events(ChannelKind kind, std::string_view name) {
 void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
   const auto args = held.args;
   const auto kind = static_cast<ChannelKind>(args[2].empty() ? 'c' : args[2].front());
-  const ChannelName name{kind, std::string(args[1])};
+  const ChannelName name{kind, held.database, std::string(args[1])};
   Subscribers& subscribers = names_[name];
   subscribers.is_everywhere = find_command(args).row->id == CommandId::kListenEverywhere;
   if (kind == ChannelKind::kPattern && subscribers.pattern == nullptr) {
@@ -83,13 +84,16 @@ std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string
   return count;
 }
 
-std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, std::string_view text) {
+std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text) {
+  const auto& [kind, home, channel] = name;
   std::size_t count = 0;
-  if (const auto found = names_.find({kind, std::string(channel)}); found != names_.end())
+  if (const auto found = names_.find(name); found != names_.end())
     count = deliver(found->second, channel, text);
   if (kind == ChannelKind::kShard) return count;
-  for (auto next = names_.lower_bound({ChannelKind::kPattern, {}});
-       next != names_.end() && next->first.kind == ChannelKind::kPattern; ++next) {
+  for (auto next = names_.lower_bound({ChannelKind::kPattern, home, {}});
+       next != names_.end() && next->first.kind == ChannelKind::kPattern &&
+       (next->first.home == home || broken(Bug::kChannelShared));
+       ++next) {
     const Subscribers& subscribers = next->second;
     if (subscribers.pattern != nullptr && subscribers.pattern->matches(channel))
       count += deliver(subscribers, channel, text);
@@ -100,18 +104,18 @@ std::size_t ChannelRegistry::send(ChannelKind kind, std::string_view channel, st
 void ChannelRegistry::report_subscribers(ChannelKind kind) const {
   const auto& report = kind == ChannelKind::kPrefix ? on_prefix_subscribers : on_monitors;
   if (!is_feed(kind) || !report) return;
-  const auto first = names_.lower_bound({kind, {}});
+  const auto first = names_.lower_bound({kind, {}, {}});
   report(first != names_.end() && first->first.kind == kind);
 }
 
-void ChannelRegistry::for_each_prefix(const std::function<void(const std::string&)>& visit) const {
-  for (auto next = names_.lower_bound({ChannelKind::kPrefix, {}});
+void ChannelRegistry::for_each_prefix(const std::function<void(const ChannelName&)>& visit) const {
+  for (auto next = names_.lower_bound({ChannelKind::kPrefix, {}, {}});
        next != names_.end() && next->first.kind == ChannelKind::kPrefix; ++next)
-    visit(next->first.text);
+    visit(next->first);
 }
 
-bool ChannelRegistry::feed(ChannelKind kind, const std::string& name, std::string_view text) {
-  const auto found = names_.find({kind, name});
+bool ChannelRegistry::feed(const ChannelName& name, std::string_view text) {
+  const auto found = names_.find(name);
   if (found == names_.end()) return true;
   std::vector<Request> missed;
   for (const auto& [handler, requests] : found->second.groups) {
@@ -121,7 +125,7 @@ bool ChannelRegistry::feed(ChannelKind kind, const std::string& name, std::strin
       for (const std::uint64_t request : requests) missed.emplace_back(handler, request);
     }
   }
-  if (kind == ChannelKind::kPrefix && !missed.empty()) {
+  if (name.kind == ChannelKind::kPrefix && !missed.empty()) {
     world_.scheduler.defer(guard_.wrap([this, missed] {
       for (const Request& one : missed) {
         if (requests_.contains(one)) cancel(*one.first, one.second);
@@ -133,48 +137,50 @@ bool ChannelRegistry::feed(ChannelKind kind, const std::string& name, std::strin
 
 // If all servers know the channel, only one of them sends the message.
 bool ChannelRegistry::is_served_here(const ChannelName& name, const Subscribers& subscribers) const {
-  return !subscribers.is_everywhere || shard_.placement().ownership().owns(slot_of(name.text));
+  return !subscribers.is_everywhere || shard_.placement().ownership().owns(slot_of(name.text, name.home));
 }
 
-std::size_t ChannelRegistry::count(ChannelKind kind, std::string_view name) const {
-  const auto found = names_.find({kind, std::string(name)});
+std::size_t ChannelRegistry::count(const ChannelName& name) const {
+  const auto found = names_.find(name);
   if (found == names_.end() || !is_served_here(found->first, found->second)) return 0;
   std::size_t count = 0;
   for (const Group& group : found->second.groups) count += group.requests.size();
   return count;
 }
 
-void ChannelRegistry::list(ChannelKind kind, std::span<const std::string_view> pattern,
+void ChannelRegistry::list(ChannelKind kind, Database home, std::span<const std::string_view> pattern,
                            ReplyWriter& reply) const {
   const Result<Glob> glob = Glob::parse(pattern.empty() ? std::string_view("*") : pattern.front());
   if (!glob) return reply.error(glob.error().message);
   std::vector<std::string_view> found;
   for (const auto& [name, subscribers] : names_) {
-    if (name.kind == kind && is_served_here(name, subscribers) && glob->matches(name.text))
+    if (name.kind == kind && name.home == home && is_served_here(name, subscribers) &&
+        glob->matches(name.text))
       found.emplace_back(name.text);
   }
   reply.array(found.size());
   for (const std::string_view name : found) reply.bulk(name);
 }
 
-void ChannelRegistry::answer(const CommandRow& row, std::span<const std::string_view> args,
-                             ReplyWriter& reply) const {
+void ChannelRegistry::answer(const Call& call, ReplyWriter& reply) const {
+  const CommandRow& row = *call.row;
+  const Database home = call.database;
   const bool is_sharded =
       row.id == CommandId::kPubsubShardchannels || row.id == CommandId::kPubsubShardnumsub;
   const ChannelKind kind = is_sharded ? ChannelKind::kShard : ChannelKind::kChannel;
-  const auto own = args.subspan(2);
+  const auto own = call.args.subspan(2);
   if (row.id == CommandId::kPubsubNumpat) {
-    const auto patterns = std::count_if(names_.begin(), names_.end(), [](const auto& entry) {
-      return entry.first.kind == ChannelKind::kPattern;
+    const auto patterns = std::count_if(names_.begin(), names_.end(), [home](const auto& entry) {
+      return entry.first.kind == ChannelKind::kPattern && entry.first.home == home;
     });
     return reply.integer(patterns);
   }
   if (row.id == CommandId::kPubsubChannels || row.id == CommandId::kPubsubShardchannels)
-    return list(kind, own, reply);
+    return list(kind, home, own, reply);
   reply.array(2 * own.size());
   for (const std::string_view name : own) {
     reply.bulk(name);
-    reply.integer(static_cast<std::int64_t>(count(kind, name)));
+    reply.integer(static_cast<std::int64_t>(count({kind, home, std::string(name)})));
   }
 }
 
@@ -194,7 +200,9 @@ std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
 void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::string_view> args,
                                    ReplyWriter& reply) const {
   if (row.id == CommandId::kPubsubNumpat) {
-    const auto is_pattern = [](const auto& entry) { return entry.first.kind == ChannelKind::kPattern; };
+    const auto is_pattern = [](const auto& entry) {
+      return entry.first.kind == ChannelKind::kPattern && !entry.first.home.is_whole();
+    };
     const auto at_proxies = std::count_if(names_.begin(), names_.end(), [&](const auto& entry) {
       return is_pattern(entry) && !own_.contains(entry.first) && count_at_proxies(entry.first) > 0;
     });
@@ -204,7 +212,7 @@ void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::s
       row.id == CommandId::kPubsubShardnumsub ? ChannelKind::kShard : ChannelKind::kChannel;
   reply.array(2 * (args.size() - 2));
   for (const std::string_view text : args.subspan(2)) {
-    const ChannelName name{kind, std::string(text)};
+    const ChannelName name{kind, {}, std::string(text)};
     const auto own = own_.find(name);
     reply.bulk(text);
     reply.integer(static_cast<std::int64_t>(count_at_proxies(name) + (own == own_.end() ? 0 : own->second)));
@@ -229,8 +237,9 @@ void ChannelRegistry::return_unserved() {
   if (is_new) settled_at_ = world_.clock.turn_time() + limits::kListenersReturn;
   for (auto next = requests_.begin(); next != requests_.end();) {
     const auto request = next++;
-    const bool is_here = names_.find(request->second)->second.is_everywhere ||
-                         shard_.placement().ownership().owns(slot_of(request->second.text));
+    const bool is_here =
+        names_.find(request->second)->second.is_everywhere ||
+        shard_.placement().ownership().owns(slot_of(request->second.text, request->second.home));
     if (leads && is_here) continue;
     const Request who = request->first;
     remove(request);

@@ -39,15 +39,16 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
   MonoTime settled_at() const { return settled_at_; }
   // Returns the number of clients that receive it.
-  std::size_t send(ChannelKind kind, std::string_view channel, std::string_view text);
+  std::size_t send(const ChannelName& name, std::string_view text);
 
   // Sends a message of a feed, but not to links that are congested; then it returns false. Their
   // subscriptions to a prefix end soon, which tells their clients of the gap.
-  bool feed(ChannelKind kind, const std::string& name, std::string_view text);
-  void for_each_prefix(const std::function<void(const std::string&)>& visit) const;
+  bool feed(const ChannelName& name, std::string_view text);
+  void for_each_prefix(const std::function<void(const ChannelName&)>& visit) const;
+  bool has(const ChannelName& name) const { return names_.contains(name); }
 
   // PUBSUB ...
-  void answer(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
+  void answer(const Call& call, ReplyWriter& reply) const;
 
   // This server's share of PUBSUB NUMSUB, SHARDNUMSUB or NUMPAT, which clients of Redis Cluster add up over
   // all nodes: its own clients, and the clients of proxies for the channels that it serves.
@@ -82,9 +83,10 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;
   void remove(std::map<Request, ChannelName>::iterator request);
   bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;
-  std::size_t count(ChannelKind kind, std::string_view name) const;
+  std::size_t count(const ChannelName& name) const;
   std::size_t count_at_proxies(const ChannelName& name) const;
-  void list(ChannelKind kind, std::span<const std::string_view> pattern, ReplyWriter& reply) const;
+  void list(ChannelKind kind, Database home, std::span<const std::string_view> pattern,
+            ReplyWriter& reply) const;
   void return_unserved();
   void report_subscribers(ChannelKind kind) const;
 

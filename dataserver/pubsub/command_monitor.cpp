@@ -32,10 +32,9 @@ bool append_quoted(std::string& line, std::string_view argument) {
   return has_room;
 }
 
-std::string monitor_line(UnixMs now, Database database, std::string_view client,
+std::string monitor_line(UnixMs now, int database, std::string_view client,
                          std::span<const std::string_view> args) {
-  std::string line = fmt::format("+{}.{:03}000 [{} {}]", now / 1000, now % 1000,
-                                 database == kOneRedis ? 0 : database.number, client);
+  std::string line = fmt::format("+{}.{:03}000 [{} {}]", now / 1000, now % 1000, database, client);
   for (const std::string_view argument : args) {
     if (!append_quoted(line, argument)) break;
   }
@@ -45,7 +44,7 @@ std::string monitor_line(UnixMs now, Database database, std::string_view client,
 }  // namespace
 
 CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels)
-    : world_(world), channels_(channels) {
+    : world_(world), store_(shard.store()), channels_(channels) {
   channels.on_monitors = [this, &scripts = shard.scripts()](bool has_monitors) {
     is_on_ = has_monitors;
     scripts.hooks.on_call = nullptr;
@@ -68,25 +67,35 @@ void CommandMonitor::report(const Call& call, std::string_view client) {
   if (is_transaction(*call.row)) add_word("exec");
 }
 
-// A reply may be half written into the link of a subscriber, so the lines leave later.
+// Administrators see the commands of tenants too, under the numbers from 17 on.
 void CommandMonitor::add_line(std::span<const std::string_view> args, Database database,
                               std::string_view client) {
-  if (lines_.empty()) world_.scheduler.defer(guard_.wrap([this] { send(); }));
-  if (lines_.size() > limits::kFeedBytesMax) {
-    ++dropped_;
-    return;
-  }
-  lines_ += monitor_line(world_.clock.wall_ms(), database, client, args);
+  add_line_for(store_.tenants().home_of(database), store_.tenants().number_of(database), args, client);
+  if (database.is_for_tenants()) add_line_for({}, database.number, args, client);
 }
 
-void CommandMonitor::send() {
-  const auto count = static_cast<std::uint64_t>(std::count(lines_.begin(), lines_.end(), '\n'));
-  if (dropped_ > 0) {
-    const std::string number = std::to_string(dropped_);
-    const std::string_view words[] = {"(lines dropped)", number};
-    lines_ += monitor_line(world_.clock.wall_ms(), {}, "lua", words);
+// A reply may be half written into the link of a subscriber, so the lines leave later.
+void CommandMonitor::add_line_for(Database home, int number, std::span<const std::string_view> args,
+                                  std::string_view client) {
+  if (!channels_.has({ChannelKind::kMonitor, home, ""})) return;
+  auto& [lines, dropped] = feeds_[home];
+  if (lines.empty()) world_.scheduler.defer(guard_.wrap([this, home] { send(home); }));
+  if (lines.size() > limits::kFeedBytesMax) {
+    ++dropped;
+    return;
   }
-  dropped_ = channels_.feed(ChannelKind::kMonitor, "", std::exchange(lines_, {})) ? 0 : dropped_ + count;
+  lines += monitor_line(world_.clock.wall_ms(), number, client, args);
+}
+
+void CommandMonitor::send(Database home) {
+  auto& [lines, dropped] = feeds_[home];
+  const auto count = static_cast<std::uint64_t>(std::count(lines.begin(), lines.end(), '\n'));
+  if (dropped > 0) {
+    const std::string number = std::to_string(dropped);
+    const std::string_view words[] = {"(lines dropped)", number};
+    lines += monitor_line(world_.clock.wall_ms(), 0, "lua", words);
+  }
+  dropped = channels_.feed({ChannelKind::kMonitor, home, ""}, std::exchange(lines, {})) ? 0 : dropped + count;
 }
 
 }  // namespace ringhold

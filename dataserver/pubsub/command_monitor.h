@@ -2,6 +2,7 @@
 // that have sent MONITOR. One per server.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -19,13 +20,20 @@ class CommandMonitor {
 
  private:
   void add_line(std::span<const std::string_view> args, Database database, std::string_view client);
-  void send();
+  void add_line_for(Database home, int number, std::span<const std::string_view> args,
+                    std::string_view client);
+  void send(Database home);
+
+  struct Feed {
+    std::string lines;  // of this turn, as simple strings
+    std::uint64_t dropped = 0;
+  };
 
   World world_;
+  const Store& store_;
   ChannelRegistry& channels_;
   bool is_on_ = false;
-  std::string lines_;  // of this turn, as simple strings
-  std::uint64_t dropped_ = 0;
+  std::map<Database, Feed> feeds_;  // by ChannelName::home
   Guard guard_;
 };
 

@@ -53,7 +53,8 @@ void KeyTracking::note_for_broadcast(const HashedKey& key, std::uint64_t writer)
 
 void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
   for (std::uint32_t slot = first; slot < end; ++slot) flushed_.set(slot);
-  has_flushed_ = true;
+  for (std::uint32_t slot = first; slot < end; slot += kSlotsOfDatabase)
+    flushed_homes_.add(shard_.store().tenants().home_of(database_of(Slot{static_cast<std::uint16_t>(slot)})));
   send_soon();
 }
 
@@ -95,9 +96,11 @@ void KeyTracking::send() {
   if (has_prefixes_) broadcast();
   changed_.clear();
   changed_bytes_ = 0;
-  if (std::exchange(has_flushed_, false)) {
+  if (std::exchange(flushed_homes_, {}).any()) {
     table_.remove_if([this](Slot slot) { return flushed_.test(slot.value); },
                      [this](const TrackingTable::Entry& entry) {
+                       // Other tenants on the same link keep what they have cached.
+                       if (database_of(entry.slot).is_for_tenants()) return report(entry);
                        for (const TrackingTable::Reader& link : entry.readers)
                          outboxes_[link.id].is_all = true;
                      });
@@ -109,13 +112,16 @@ void KeyTracking::send() {
 }
 
 void KeyTracking::broadcast() {
-  const bool is_all = has_flushed_ || changed_bytes_ > limits::kFeedBytesMax;
-  channels_.for_each_prefix([this, is_all](const std::string& prefix) {
+  const TenantTable& tenants = shard_.store().tenants();
+  channels_.for_each_prefix([&](const ChannelName& prefix) {
+    const bool is_all = flushed_homes_.has(prefix.home) || changed_bytes_ > limits::kFeedBytesMax;
     ByteBuffer keys;
-    for (auto next = changed_.lower_bound({prefix, {}});
-         !is_all && next != changed_.end() && next->first.first.starts_with(prefix); ++next)
-      append_invalidation(keys, {next->first.second, next->first.first, next->second});
-    if (is_all || !keys.empty()) channels_.feed(ChannelKind::kPrefix, prefix, keys.view());
+    for (auto next = changed_.lower_bound({prefix.text, {}});
+         !is_all && next != changed_.end() && next->first.first.starts_with(prefix.text); ++next) {
+      const auto& [key, database] = next->first;
+      if (tenants.home_of(database) == prefix.home) append_invalidation(keys, {database, key, next->second});
+    }
+    if (is_all || !keys.empty()) channels_.feed(prefix, keys.view());
   });
 }
 

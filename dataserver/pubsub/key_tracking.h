@@ -58,7 +58,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
   std::map<std::uint64_t, Outbox> outboxes_;  // by link
   std::bitset<kAllSlots> flushed_;            // in this turn
-  bool has_flushed_ = false;
+  DatabaseSet flushed_homes_;                 // see ChannelName
   // For broadcasts: the keys that have changed in this turn, with their writers.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
   std::size_t changed_bytes_ = 0;

@@ -39,11 +39,6 @@ std::pair<std::string_view, KeyEventClass> name_and_class(KeyEvent event) {
   return {};
 }
 
-// The database's number as its clients know it.
-int shown_number(Database database) {
-  return database == kOneRedis ? 0 : database.number;
-}
-
 }  // namespace
 
 KeyspaceNotifications::KeyspaceNotifications(Scheduler& scheduler, LocalShard& shard,
@@ -86,7 +81,7 @@ void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, Name
   const std::uint64_t ahead = shard_.batch_ahead();
   if (std::exchange(ahead_, ahead) != ahead) committed_ = events_.size();
   events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
-                 {name, which, std::move(key)});
+                 {name, which, shard_.store().tenants().id_of(key.database), std::move(key)});
   if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
 }
 
@@ -120,12 +115,16 @@ void KeyspaceNotifications::publish() {
   if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
-  for (const auto& [event, which, key] : events) {
-    const int database = shown_number(key.database);
+  for (const auto& [event, which, tenant, key] : events) {
+    if (tenant != shard_.store().tenants().id_of(key.database)) continue;  // it has been dropped
+    const int database = shard_.store().tenants().number_of(key.database);
+    const Database home = shard_.store().tenants().home_of(key.database);
     if (by_key)
-      channels_.send(ChannelKind::kChannel, fmt::format("__keyspace@{}__:{}", database, key.name), event);
+      channels_.send({ChannelKind::kChannel, home, fmt::format("__keyspace@{}__:{}", database, key.name)},
+                     event);
     if (by_event)
-      channels_.send(ChannelKind::kChannel, fmt::format("__keyevent@{}__:{}", database, event), key.name);
+      channels_.send({ChannelKind::kChannel, home, fmt::format("__keyevent@{}__:{}", database, event)},
+                     key.name);
   }
 }
 

@@ -30,6 +30,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
   struct Event {
     std::string_view name;
     KeyEventClass which;
+    TenantId tenant;
     NamedKey key;
   };
   void on_event(KeyEvent what, const HashedKey& key) override;

@@ -13,7 +13,8 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
   for (const SentMessage& message : messages) {
     const char kind[] = {static_cast<char>(message.kind), '\0'};
     const std::string_view args[] = {row.name, message.channel, kind, message.text};
-    pipeline_->submit({row, args}, *this, 0);
+    pipeline_->set_tenant(message.tenant);
+    pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, 0);
   }
 }
 

@@ -128,7 +128,8 @@ class BatchDigest {
   // The first key from a random place in a random slot. In time, this finds differences that no write
   // touches.
   void add_other_key() {
-    const auto slot = static_cast<std::uint32_t>(digest_mix(seed_, 1) % kAllSlots);
+    const std::uint32_t slots = end_slot({store_.tenants().databases_in_use()});
+    const auto slot = static_cast<std::uint32_t>(digest_mix(seed_, 1) % slots);
     bool is_found = false;
     const auto add = [this, &is_found](const Entry& entry) {
       if (entry.is_due(now_)) return;

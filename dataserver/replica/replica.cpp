@@ -87,7 +87,10 @@ void Replica::submit(const ReplicaCommand& command, ReplicaClient& client, std::
   }
   open_.waiting.push_back(std::move(waiting));
   open_.runs_ahead = open_.runs_ahead || command.runs_scripts;
-  open_.growth = std::max(open_.growth, command.growth);
+  if (command.growth != Growth::kNone) {
+    open_.growth = std::max(open_.growth, command.growth);
+    open_.growing.add(command.command.database);
+  }
   // One turn may bring many megabytes: an entry that has to be cut is copied once more.
   if (writer_.bytes() >= batch_bytes()) close_batch();
   close_at_turn_end();
@@ -494,8 +497,19 @@ void Replica::give_up_old() {
     open_.waiting.push_back(std::move(waiting));
     open_.runs_ahead = batch.runs_ahead;
     open_.growth = batch.growth;
+    open_.growing = batch.growing;
   }
 }
+
+namespace {
+
+bool empties_databases(std::string_view encoded, const TenantTable& present) {
+  if (present.databases_in_use() == kSharedDatabases) return false;
+  const Result<Topology> next = decode_topology(encoded);
+  return next && TenantTable::of_users(next->users).cleared_since(present).any();
+}
+
+}  // namespace
 
 void Replica::propose_topology(TopologyVersion expected, std::string_view topology,
                                std::function<void()> done) {
@@ -506,6 +520,12 @@ void Replica::propose_topology(TopologyVersion expected, std::string_view topolo
     return;
   }
   const std::string payload = encode_topology_payload(expected, topology);
+  // The writes of a tenant that it drops must not get into the database of the next one.
+  if (empties_databases(topology, store_.tenants())) {
+    return propose_behind(payload, [done = std::move(done)](bool /*is_applied*/) {
+      if (done) done();
+    });
+  }
   driver_.propose(raft::make_payload(payload),
                   [done = std::move(done)](raft_io::ProposalEnd /*end*/, const std::string& /*why*/) {
                     if (done) done();

@@ -223,6 +223,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
     raft::Payload payload;          // the whole batch, as sent by the clients
     bool runs_ahead = false;        // see must_run_ahead
     Growth growth = Growth::kNone;  // the most of its commands
+    DatabaseSet growing;            // the databases of those that have any
     bool is_running = false;        // its scripts are running, and it is not in the log yet
     raft::Term term;                // in which the scripts began
     std::vector<Waiting> waiting;

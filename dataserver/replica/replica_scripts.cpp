@@ -20,12 +20,18 @@ constexpr std::chrono::milliseconds kAheadPause{1};
 // memory differently, so only the leader can say where it ends. Once true, it stays so for that batch.
 bool Replica::must_run_ahead() {
   if (open_.runs_ahead || open_.growth == Growth::kNone) return open_.runs_ahead;
+  if (log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
+  const std::uint64_t added = limits::kGrowthPerByte * (proposed_bytes_ + writer_.bytes());
+  const auto check = [&](const MemoryBound& bound, std::uint64_t most) {
+    if (bound.bytes_max != 0 && (open_.growth == Growth::kAny || bound.used(store_) + added > most))
+      open_.runs_ahead = true;
+  };
   const MemoryBound memory = options_.scripts.memory();
-  if (memory.bytes_max == 0 || log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly))
-    return false;
-  const std::uint64_t most =
-      store_.live_bytes() + limits::kGrowthPerByte * (proposed_bytes_ + writer_.bytes());
-  open_.runs_ahead = open_.growth == Growth::kAny || most > memory.refuses_above();
+  check(memory, memory.refuses_above());
+  (open_.growing & DatabaseSet::for_tenants()).for_each([&](Database database) {
+    const MemoryBound quota = quota_of(store_, database);
+    check(quota, quota.bytes_max);
+  });
   return open_.runs_ahead;
 }
 

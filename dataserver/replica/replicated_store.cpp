@@ -266,6 +266,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   context.writes = lead.writes;
   context.messages = taker == nullptr ? nullptr : &messages_;
   context.bounds.memory_ceiling = lead.memory_ceiling;
+  context.bounds.quota_ceiling = lead.quota_ceiling;
   // Replicas of earlier releases execute it whatever the size of its reply.
   if (is_old_write && lead.writes == nullptr)
     context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;

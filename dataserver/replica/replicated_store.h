@@ -167,6 +167,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   struct Lead {
     CommandWrites* writes = nullptr;  // if set, the log gets these instead of the command
     std::uint64_t memory_ceiling = 0;
+    std::uint64_t quota_ceiling = 0;
     bool is_refused = false;  // for lack of memory
   };
   // `taker`: of an own command, or null. False if the stamp or a fence keeps it from being executed.
@@ -176,7 +177,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
-  void evict_ahead(const BatchHead& head, BatchWriter& log);
+  // For the quota of `bounded`; or, without one, for the shard's bound.
+  void evict_ahead(const BatchHead& head, std::optional<Database> bounded, BatchWriter& log);
   bool take_ahead(const BatchHead& head);
   void lose_state();
   void drop_keys();

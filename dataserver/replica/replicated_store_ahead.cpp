@@ -67,23 +67,32 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const CommandRow& row = *find_command(args).row;
   std::vector<std::uint32_t> keys;
   const bool has_keys = key_positions(row, args, keys).ok() && !keys.empty();
-  const bool is_bounded = scripts_.memory().bytes_max != 0 && has_keys && !row.is_read_only() &&
-                          !broken(Bug::kMemoryCheckedTooEarly);
+  const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
+  const bool is_bounded = (scripts_.memory().bytes_max != 0 || has_quota) && has_keys &&
+                          !row.is_read_only() && !broken(Bug::kMemoryCheckedTooEarly);
   const Growth growth = is_bounded ? growth_of(row, args) : Growth::kNone;
-  if (growth != Growth::kNone || (is_bounded && runs_scripts(row))) evict_ahead(head, log);
+  if (growth != Growth::kNone || (is_bounded && runs_scripts(row))) {
+    if (has_quota) evict_ahead(head, command.database, log);
+    evict_ahead(head, std::nullopt, log);
+  }
 
   const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
+  const MemoryBound quota = is_bounded ? quota_of(store_, command.database) : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites writes(seed, state_.level(), memory.script_writes_max());
   Lead lead;
   if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
-  if (lead.writes != nullptr || !is_transaction(row)) lead.memory_ceiling = memory.ceiling();
-  if (growth != Growth::kNone && needs_room(row, args)) {
-    lead.is_refused = store_.live_bytes() > memory.refuses_above();
-  } else if (growth != Growth::kNone && lead.writes == nullptr) {
-    lead.is_refused = store_.live_bytes() > memory.ceiling();
+  if (lead.writes != nullptr || !is_transaction(row)) {
+    lead.memory_ceiling = memory.ceiling();
+    lead.quota_ceiling = quota.ceiling();
   }
+  const auto refuses = [&](const MemoryBound& bound) {
+    if (bound.bytes_max == 0 || growth == Growth::kNone) return false;
+    if (needs_room(row, args)) return bound.used(store_) > bound.refuses_above();
+    return lead.writes == nullptr && bound.used(store_) > bound.ceiling();
+  };
+  lead.is_refused = refuses(memory) || refuses(quota);
   // A repeated MSET gets past its stamp, since it may have slots left to write.
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
@@ -110,11 +119,11 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
 }
 
 // LoggedEviction would come only behind the whole batch.
-void ReplicatedStore::evict_ahead(const BatchHead& head, BatchWriter& log) {
+void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database> bounded, BatchWriter& log) {
   for (int slice = 0; slice < limits::kSlicesInOneStep; ++slice) {
-    const MemoryBound memory = scripts_.memory();
-    if (!memory.evictable || store_.live_bytes() <= memory.bytes_max) return;
-    const std::vector<NamedKey> keys = store_.pick_victims(log_time_, store_.live_bytes() - memory.bytes_max,
+    const MemoryBound memory = bounded ? quota_of(store_, *bounded) : scripts_.memory();
+    if (memory.bytes_max == 0 || !memory.evictable || memory.used(store_) <= memory.bytes_max) return;
+    const std::vector<NamedKey> keys = store_.pick_victims(log_time_, memory.used(store_) - memory.bytes_max,
                                                            limits::kEvictKeysPerSlice, *memory.evictable);
     if (keys.empty()) return;
     const Database database = keys.front().database;  // others have their turn next

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/log.h"
 #include "common/base/slot.h"
 #include "dataserver/replica/shared_stamps.h"
 
@@ -29,11 +30,19 @@ void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
   // Earlier changes of imported slots are unknown here, so every watched key counts as changed. Releases that
   // do so at every topology cannot read one with users.
   const TopologyPtr& before = moves_.topology();
-  const bool keeps_slots = !topology->users.empty() && before != nullptr &&
-                           before->shards == topology->shards && before->slots == topology->slots &&
-                           before->databases == topology->databases;
+  const bool keeps_slots =
+      !topology->users.empty() && before != nullptr && before->shards == topology->shards &&
+      before->slots == topology->slots && before->units() <= topology->units() &&
+      std::equal(before->databases.begin(), before->databases.end(), topology->databases.begin());
   if (!keeps_slots) changed_keys_.end();
+  const TenantTable tenants = store_.tenants();
   moves_.apply_topology(std::move(topology), own, /*keys_move=*/level_ >= kLevelOfMoves);
+  store_.tenants().cleared_since(tenants).for_each([this](Database database) {
+    if (const std::uint64_t keys = store_.figures(database).keys; keys > 0)
+      log::info("deleting {} keys of a tenant that no longer has database {}", keys, database.number);
+    loader_.give_up(database);
+    store_.flush(database);
+  });
 }
 
 bool ShardState::apply_move(std::string_view payload) {

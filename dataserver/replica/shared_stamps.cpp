@@ -159,10 +159,12 @@ void flush_except(CommandContext& context, const SlotSet& spared) {
 void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed) {
   const Database own = context.store.database();
   flush_except(context, flushed);
-  for (std::uint8_t number = 1; row.id == CommandId::kFlushall && number < kSelectableDatabases; ++number) {
-    context.store.select(Database{number});
+  if (row.id != CommandId::kFlushall) return;
+  context.store.tenants().flushed_with(own).for_each([&](Database database) {
+    if (database == own) return;
+    context.store.select(database);
     flush_except(context, flushed);
-  }
+  });
   context.store.select(own);
 }
 

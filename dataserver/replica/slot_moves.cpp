@@ -51,7 +51,7 @@ bool is_any_wanted_at(const Topology& topology, const SlotSet& units, const Shar
 }  // namespace
 
 SlotMoves::SlotMoves(Store& store) : store_(store) {
-  owned_.set();
+  owned_ = shared_units();
 }
 
 Store& SlotMoves::hidden() {
@@ -68,7 +68,8 @@ Store& SlotMoves::hidden() {
 
 void SlotMoves::note_owned(const Id128& own) {
   own_ = topology_ == nullptr ? nullptr : topology_->find_shard(own);
-  owned_ = topology_ == nullptr ? ~SlotSet() : topology_->units_of(own_);
+  owned_ = topology_ == nullptr ? shared_units() : topology_->units_of(own_);
+  store_.set_tenants(topology_ == nullptr ? TenantTable() : TenantTable::of_users(topology_->users));
 }
 
 void SlotMoves::apply_topology(TopologyPtr topology, const Id128& own, bool keys_move) {
@@ -76,8 +77,8 @@ void SlotMoves::apply_topology(TopologyPtr topology, const Id128& own, bool keys
   note_owned(own);
   if (fence_ && (own_ == nullptr || own_->settled != fence_->number)) set_fence({});
   if (!keys_move) return;
-  for_each_slot(~owned_, [this](Slot slot) {
-    if (store_.slot_size(slot) > 0 && topology_->has_owner(slot)) store_.drop_slot(slot);
+  for_each_slot(~owned_ & ~SlotSet() >> (kUnitCount - topology_->units()), [this](Slot slot) {
+    if (store_.slot_size(slot) > 0) store_.drop_slot(slot);
   });
   for (auto it = arriving_.begin(); it != arriving_.end();) {
     const Arriving& arriving = it->second;

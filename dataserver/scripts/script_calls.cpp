@@ -88,7 +88,7 @@ bool ScriptCalls::may_call(std::span<const std::string_view> args) {
 
 acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::string_view> args) const {
   if (rights_.user == nullptr || broken(Bug::kScriptUnchecked)) return {};
-  const acl::Request request{row, args, database_ == kOneRedis ? 0 : database_.number};
+  const acl::Request request{row, args, context_.store.tenants().number_of(database_)};
   if (const acl::Denial denial = rights_.user->check(request)) return denial;
   return rights_.user->hidden_types(request).empty()
              ? acl::Denial()
@@ -100,13 +100,14 @@ void ScriptCalls::select(std::string_view number, ReplyWriter& reply) {
   const auto wanted = parse_int64(number);
   if (!wanted) return reply.error("ERR value is not an integer or out of range");
   if (*wanted < 0 || *wanted >= kSelectableDatabases) return reply.error("ERR DB index is out of range");
-  const std::int64_t own = database_ == kOneRedis ? 0 : database_.number;
+  const std::int64_t own = context_.store.tenants().number_of(database_);
   is_at_home_ = *wanted == own;
   reply.ok();
 }
 
 std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std::string_view> args) {
   if (row.has(kNoScript) || row.has(kInternal)) return kNotAllowed;
+  if (database_.is_for_tenants() && !row.is_open_to_tenants()) return kNotAllowed;
   if (row.has(kMayBlock) && asks_to_wait(args))
     return row.is_write() ? "ERR xreadgroup command is not allowed with BLOCK option from scripts"
                           : "ERR xread command is not allowed with BLOCK option from scripts";

@@ -19,6 +19,28 @@ ScriptEngine::ScriptEngine(Options options) : options_(std::move(options)) {}
 
 ScriptEngine::~ScriptEngine() = default;
 
+ScriptEngine& ScriptEngine::of(TenantId tenant) {
+  if (tenant == tenant_) return *this;
+  std::unique_ptr<ScriptEngine>& engine = tenants_[tenant];
+  if (engine == nullptr) {
+    engine = std::make_unique<ScriptEngine>(options_);
+    engine->hooks_ = hooks_;
+    engine->tenant_ = tenant;
+  }
+  return *engine;
+}
+
+void ScriptEngine::keep_only(const TenantTable& tenants) {
+  std::erase_if(tenants_, [&tenants](const auto& one) { return tenants.find(one.first) == nullptr; });
+}
+
+ScriptEngine& ScriptEngine::busy_engine() {
+  for (const auto& [tenant, engine] : tenants_) {
+    if (engine->running_ != nullptr) return *engine;
+  }
+  return *this;
+}
+
 lua::Interpreter& ScriptEngine::interpreter() {
   if (lua_ != nullptr) return *lua_;
   lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end, options_.is_slice_over);
@@ -66,7 +88,7 @@ std::vector<ScriptText> ScriptEngine::texts(std::size_t bytes_max) const {
   std::vector<ScriptText> found;
   known_.for_each([&](const Known& script, bool is_loaded) {
     if (script->shebang.size() + script->text.size() > bytes_max) return;
-    found.push_back({script->shebang + script->text, is_loaded});
+    found.push_back({script->shebang + script->text, is_loaded, tenant_});
     bytes_max -= found.back().text.size();
   });
   return found;
@@ -215,7 +237,7 @@ void ScriptEngine::run(CommandContext& context) {
   if (is_full && !script->may_run_without_memory)
     return context.reply.error("OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
-  ScriptCalls calls(context, std::move(rights), options_.now, hooks);
+  ScriptCalls calls(context, std::move(rights), options_.now, *hooks_);
   running_ = &calls;
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;
@@ -232,15 +254,16 @@ void ScriptEngine::forget_all() {
 }
 
 void ScriptEngine::end_now() {
-  if (running_ != nullptr) lua_->kill();
+  if (ScriptEngine& busy = busy_engine(); busy.running_ != nullptr) busy.lua_->kill();
 }
 
 std::string ScriptEngine::kill() {
-  if (running_ == nullptr) return "NOTBUSY No scripts in execution right now.";
-  if (running_->has_written())
+  const ScriptCalls* running = busy_engine().running_;
+  if (running == nullptr) return "NOTBUSY No scripts in execution right now.";
+  if (running->has_written())
     return "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either "
            "wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.";
-  lua_->kill();
+  end_now();
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "common/base/script_cache.h"
+#include "common/base/tenants.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"
@@ -39,6 +40,11 @@ class ScriptEngine final : public ScriptRunner {
   };
   explicit ScriptEngine(Options options);
   ~ScriptEngine() override;
+
+  // Each tenant has an engine, and so a state of Lua, of its own.
+  ScriptEngine& of(TenantId tenant) override;
+  // Destroys those of tenants that were dropped. Precondition: no script has paused.
+  void keep_only(const TenantTable& tenants);
 
   void run(CommandContext& context) override;
   Result<std::string> load(std::string_view text) override;
@@ -64,6 +70,8 @@ class ScriptEngine final : public ScriptRunner {
   // Null if the text has rules of a later release.
   acl::UserPtr caller_of(std::string_view text);
   lua::Interpreter& interpreter();
+  // The tenant's engine that is running a script, or else this one.
+  ScriptEngine& busy_engine();
   using Known = std::shared_ptr<const lua::Script>;  // shared with the one that is running
   Known add(lua::Script script, bool is_loaded);
   // Compiles it and makes it known; returns its name.
@@ -74,6 +82,9 @@ class ScriptEngine final : public ScriptRunner {
   void learn_functions(const FunctionLibraries& libraries);
 
   Options options_;
+  const ScriptCalls::Hooks* hooks_ = &hooks;  // in the engine of a tenant: those of the first engine
+  TenantId tenant_ = kNoTenant;
+  std::map<TenantId, std::unique_ptr<ScriptEngine>> tenants_;
   ScriptCache<Known> known_;
   std::unique_ptr<lua::Interpreter> lua_;
   std::map<std::string, acl::UserPtr, std::less<>> callers_;  // by their texts

@@ -3,6 +3,7 @@
 #include "cluster/admin/cluster_commands.h"
 #include "cluster/admin/cluster_metrics.h"
 #include "cluster/admin/member_commands.h"
+#include "cluster/admin/tenant_status.h"
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
 #include "dataserver/membership/member_commands.h"
@@ -60,6 +61,8 @@ std::string AdminCommands::metrics(const ProcessSnapshot& process) const {
              "Commands that were forwarded to another server.")
       .sample(static_cast<double>(forwarder_.forwarded()));
   info_.write_replica_metrics(out);
+  write_tenant_use_metrics(
+      out, tenant_statuses(process_.users, placement_.topology().current().get(), {}, clock_.turn_time()));
   return out.take();
 }
 

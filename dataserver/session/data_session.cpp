@@ -86,14 +86,15 @@ bool DataSession::must_wait(const CommandRow& row) {
 std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
   const bool needs_keys = dispatcher_.is_too_busy_for(row) || row.id == CommandId::kPing;
   if (needs_keys && shard_.work().is_long()) return kBusy;
-  return row.has(kDenyOom) && !shard_.work().is_busy() && !shard_.memory().make_room(args)
+  return row.has(kDenyOom) && !shard_.work().is_busy() && !shard_.memory().make_room(args, client().database)
              ? kOutOfMemory
              : std::string_view();
 }
 
 void DataSession::execute(const CommandRow& row, Args args) {
   if (row.has(kPubSub) || row.routing == Routing::kShard) {
-    if (row.gather == Gather::kMost && placement_.topology().current() != nullptr) {
+    if (row.gather == Gather::kMost && client().tenant == nullptr &&
+        placement_.topology().current() != nullptr) {
       ReplyWriter writer = replies().write();
       return channels_.answer_share(row, args, writer);
     }
@@ -119,6 +120,7 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
+         (row.routing == Routing::kScatter && client().tenant != nullptr) ||
          (row.routing == Routing::kSplit && placement_.ownership().count() < kSlotCount);
 }
 
@@ -128,6 +130,11 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   // All keys of a whole database are in one place.
   const Slot home{static_cast<std::uint16_t>(first_slot(database))};
   const bool is_elsewhere = is_of_one_shard(row, database) && !placement_.ownership().owns(home);
+  if (client().tenant != nullptr) {
+    // A tenant's FLUSHALL is not for this shard alone.
+    own_in_pipeline_ = true;
+    return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
+  }
   const bool leads = shard_.leads() && !shard_.follows() && !is_elsewhere;
   const Shard* own = !leads && forwarder_.can_forward() ? forwarder_.own_shard() : nullptr;
   if (is_elsewhere && forwarder_.can_forward()) return forward(row, args);
@@ -143,7 +150,8 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
 // A stale value must not get into a cache, where it would stay.
 bool DataSession::may_answer_as_follower(const CommandRow& row) const {
   return row.is_read_only() && client().tracking == 0 && (client().readonly || allows_stale_reads_) &&
-         shard_.is_current(fresh_time());
+         shard_.is_current(fresh_time()) &&
+         shard_.store().tenants().id_of(client().database) == client().tenant_id;
 }
 
 void DataSession::execute_on_keys(const CommandRow& row, Args args) {
@@ -185,6 +193,10 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
 }
 
 void DataSession::run_here(Call& call) {
+  if (call.database.is_for_tenants()) {
+    if (const std::string_view why = shard_.why_not_of(client().tenant_id, call.database); !why.empty())
+      return replies().error(why);
+  }
   if (client().tracking != 0)
     feeds_.tracking.on_command(call, client().tracking, client().id, KeyTracking::kOwnClients);
   if (feeds_.monitor.is_on()) feeds_.monitor.report(call, client().address.text());

@@ -41,7 +41,7 @@ void ForwardingClient::subscribe(std::uint64_t id, ChannelKind kind, std::string
   prepare_route();
   if (!forwarder_.can_forward())
     return handler.on_subscription_changed(id, "-CLUSTERDOWN no topology is known yet\r\n");
-  channels_.add_own(subscribed_[id] = {kind, std::string(name)});
+  channels_.add_own(subscribed_[id] = {kind, client().channel_database(), std::string(name)});
   ClusterClient::subscribe(id, kind, name, handler);
 }
 

@@ -141,7 +141,7 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const InviteMessage& invi
 }
 
 void PeerControl::on_message(PeerConnection& /*peer*/, const ScriptMessage& script) {
-  shard_.scripts().learn(script.text, script.is_loaded);
+  shard_.scripts().of(script.tenant).learn(script.text, script.is_loaded);
 }
 
 void PeerControl::on_message(PeerConnection& /*peer*/, const TransferMessage& transfer) {

@@ -192,7 +192,7 @@ bool PeerSession::handle(const Frame& frame) {
   if (!peer_.has_greeted || type != PeerMessage::kEndWait) return control_.handle(peer_, frame);
   EndWaitMessage message;
   if (!read_message(frame.body, message)) return false;
-  for (HeldRequests* holder : holders_.all()) holder->cancel(*this, message.request);
+  cancel(message.request);
   return true;
 }
 
@@ -275,6 +275,10 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (call.stamp->session != 0 && message.sharing != StampSharing::kNumbered && !shard_.deduplicates())
     return refuse(kNoStamps);
   if (placement_.topology().remembered() != nullptr) return send_back(ReplyStatus::kNotOwner);
+  if (call.database.is_for_tenants()) {
+    if (const std::string_view why = shard_.why_not_of(message.tenant, call.database); !why.empty())
+      return refuse(why);
+  }
   if (message.role < row.role)
     return refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
   if (const Result<void> keys = dispatcher_.find_keys(call); !keys) return refuse(keys.error().message);
@@ -371,15 +375,17 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
   execute(call, reply);
   const std::int64_t usec = timer_.end(call.row->id);
   process_.stats.record_reply(call.row->id, replies_.written());
-  if (process_.slowlog.is_slow(usec))
+  if (process_.slowlog.is_slow(usec)) {
+    peer_.client.tenant_id = placement_.ownership().tenants().id_of(call.database);
     process_.slowlog.record(*call.row, call.args, usec, world_.clock.wall_ms(), peer_.client);
+  }
   process_.stats.record_output(replies_.end());
 }
 
 void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   const CommandRow& row = *call.row;
   if (row.group == CommandGroup::kPubsub) {
-    holders_.channels.answer(row, call.args, reply);
+    holders_.channels.answer(call, reply);
   } else if (!row.is_for_shards() || row.id == CommandId::kSetParameters) {
     control_.execute(call, reply);
   } else if (is_merged_by_keys(row)) {
@@ -405,12 +411,25 @@ void PeerSession::hold(const CommandMessage& message, const Call& call) {
   const CommandRow& row = *call.row;
   const std::string known = with_last_ids(shard_.store(), row, call.args, call.database, shard_.log_time());
   write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
+  if (call.database.is_for_tenants()) held_of_tenants_[message.request] = message.tenant;
   HeldRequests* holder = &holders_.blocked;
   if (row.has(kPubSub)) holder = &holders_.channels;
   if (row.id == CommandId::kWaitCopies) holder = &holders_.acks;
   holder->add({call.args, known.empty() ? message.arguments : known, call.resp, call.database, *call.stamp,
                call.sender, shard_.log_time() - static_cast<UnixMs>(message.waited)},
               *this, message.request);
+}
+
+void PeerSession::on_tenants_changed() {
+  std::vector<std::uint64_t> ended;
+  for (const auto& [request, tenant] : held_of_tenants_) {
+    if (placement_.ownership().tenants().find(tenant) == nullptr) ended.push_back(request);
+  }
+  for (const std::uint64_t request : ended) cancel(request);
+}
+
+void PeerSession::cancel(std::uint64_t request) {
+  for (HeldRequests* holder : holders_.all()) holder->cancel(*this, request);
 }
 
 void PeerSession::publish_when_settled(const CommandMessage& message, const Call& call) {
@@ -435,12 +454,14 @@ void PeerSession::publish_when_settled(const CommandMessage& message, const Call
 // The peer may have subscribers, so the reply follows the message.
 void PeerSession::publish(std::uint64_t request, const Call& call) {
   const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
-  const std::string reply = fmt::format(":{}\r\n", holders_.channels.send(kind, call.args[1], call.args[3]));
+  const std::string reply = fmt::format(
+      ":{}\r\n", holders_.channels.send({kind, call.database, std::string(call.args[1])}, call.args[3]));
   write_message(stream_.output(), ReplyMessage{request, ReplyStatus::kDone, reply});
   process_.stats.record_call(CommandId::kPublish, 0, reply);
 }
 
 void PeerSession::on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) {
+  held_of_tenants_.erase(request);
   if (peer_.is_closing) return;
   write_reply(request, status, reply);
   stream_.flush();
@@ -448,6 +469,7 @@ void PeerSession::on_unblocked(std::uint64_t request, ReplyStatus status, std::s
 }
 
 void PeerSession::on_unsubscribed(std::uint64_t request, ReplyStatus status) {
+  held_of_tenants_.erase(request);
   if (!peer_.is_open()) return;
   write_message(stream_.output(), ReplyMessage{request, status, "+OK\r\n"});
   stream_.flush();

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -55,6 +56,8 @@ class PeerSession final : private StreamHandler,
   void resume();
   // Answers what has been received, says Goodbye, closes.
   void finish();
+  // Ends the waiting commands and subscriptions of dropped tenants, whose databases others may get.
+  void on_tenants_changed();
   // See KeyTracking::Send.
   void invalidate(std::string_view keys);
 
@@ -116,6 +119,7 @@ class PeerSession final : private StreamHandler,
   // --- the end ---
   void close_if_done();
   void forget_requests();
+  void cancel(std::uint64_t request);
 
   PeerConnection peer_;
   Stream& stream_;
@@ -125,6 +129,7 @@ class PeerSession final : private StreamHandler,
   Dispatcher& dispatcher_;
   Backpressure& backpressure_;
   RequestHolders holders_;
+  std::map<std::uint64_t, TenantId> held_of_tenants_;  // by request
   CommandFeeds& feeds_;
   PeerControl& control_;
   ProcessState& process_;

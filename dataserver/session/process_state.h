@@ -14,13 +14,15 @@
 namespace ringhold {
 
 struct ProcessState {
-  ProcessState(World& world, const Authenticator& local_users) : turns(world), users(local_users, acl_log) {}
+  ProcessState(World& world, const Authenticator& local_users)
+      : turns(world), users(local_users, acl_log, meters) {}
 
   ServerStats stats;
   Slowlog slowlog;
   TurnShare turns;
   AuditLog audit;
   AclLog acl_log;
+  TenantMeters meters;
   UserDirectory users;
   Pause pause;
   KeySample key_sample;

@@ -195,6 +195,8 @@ ClusterStatus ServerInfo::cluster_status() const {
       shard.job = JobStatus{own.job_title, own.job_phase, own.job_error};
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
+  status.tenants = tenant_statuses(process_.users, shard_.placement().topology().current().get(),
+                                   status.shards, clock_.turn_time());
   return status;
 }
 

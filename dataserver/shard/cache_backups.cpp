@@ -87,6 +87,8 @@ Result<void> CacheBackups::read_file() {
                              advice_on_backup(world_.disk, path, {}))};
   }
   remembered_ = *topology;
+  // Tenants may have been dropped since.
+  if (remembered_ != nullptr) shard_.store().set_tenants(TenantTable::of_users(remembered_->users));
   keys_loaded_ = summary->keys - summary->expired;
   keys_expired_ = summary->expired;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);

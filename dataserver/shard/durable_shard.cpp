@@ -224,7 +224,8 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
   if (is_overdrawn() && row.has(kDenyOom)) return true;
   if (replica_ == nullptr) return false;
   if (row.is_write() && ((formation_.holds_writes() && leads()) || replica_->must_wait())) return true;
-  if (!row.is_for_shards()) return false;
+  // A new tenant must not hear the last writes of its database's previous owner.
+  if (!row.is_for_shards() && !(row.has(kPubSub) && database.is_for_tenants())) return false;
   if (awaits_slots()) return true;
   // The rest wait for a level that the log will have in a moment.
   const ReleaseLevel level = log_level();

@@ -8,7 +8,7 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
       store_(StoreOptions{.seed = world.rng.next(), .value_bytes_max = options.value_bytes_max}),
       state_(store_, options.is_durable() ? kFirstLevel : kOwnLevel),
       clock_(world.clock, work_, options.is_durable()),
-      scripts_({.is_full = [this] { return !memory_.make_room({}); },
+      scripts_({.is_full = [this] { return !memory_.make_room({}, store_.database()); },
                 .on_slice_end = [this] { work_.pause(); },
                 .now = [this] { return clock_.fresh(); },
                 .is_slice_over = [this] { return work_.is_slice_over(); },
@@ -21,6 +21,7 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
 
 void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const bool has_new_role = placement_.on_topology_changed(identity());
+  if (!work_.is_busy()) scripts_.keep_only(placement_.ownership().tenants());
   observers_.notify(&ShardObserver::on_topology_changed);
   // Deferred, because the session that brought the topology may be among those that resume then.
   if (has_new_role)

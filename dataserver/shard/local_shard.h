@@ -91,6 +91,13 @@ class LocalShard {
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 
   // --- commands: sessions use these through the Dispatcher ---
+  // The error for a command of `tenant` in a database for tenants; empty if that is its own. A sender that
+  // was
+  // cut off may not know that its tenant was dropped.
+  std::string_view why_not_of(TenantId tenant, Database database) const {
+    const bool is_own = tenant != kNoTenant && placement_.ownership().tenants().id_of(database) == tenant;
+    return is_own ? "" : "NOPERM this server does not know the tenant of this connection";
+  }
   // Executes a command that does not need the log. Writes one reply, or returns what will write it.
   virtual std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply,
                                                const Caller& caller) = 0;
@@ -153,6 +160,8 @@ class LocalShard {
     context.scripts = &scripts_;
     context.messages = &messages;
     context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling();
+    if (call.database.is_for_tenants())
+      context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();
     context.owner = caller.owner;
     context.may_reply_slowly = caller.takes_slow_replies;
     noloop_client_ = call.noloop_client;

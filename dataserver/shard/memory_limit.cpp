@@ -8,6 +8,15 @@
 
 namespace ringhold {
 
+namespace {
+
+std::size_t bytes_of_words(std::span<const std::string_view> args) {
+  return std::accumulate(args.begin(), args.end(), std::size_t{0},
+                         [](std::size_t sum, std::string_view arg) { return sum + arg.size(); });
+}
+
+}  // namespace
+
 MemoryLimit::MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
                          const ShardObservers& observers)
     : options_(options),
@@ -53,13 +62,25 @@ bool MemoryLimit::can_evict() const {
          (evicts_any_key(eviction_) && store_.size() == 0 && !store_.is_loading());
 }
 
-bool MemoryLimit::make_room(std::span<const std::string_view> args) {
+// Only a tenant's own writes evict for its quota, so others never wait for that. A log does the same in
+// ReplicatedStore::evict_ahead.
+bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Database database) {
+  MemoryBound quota = quota_of(store_, database);
+  if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling()) return false;
+  if (quota.bytes_max == 0 || quota.used(store_) <= quota.bytes_max) return true;
+  if (!quota.evictable || evicts_by_log_) return quota.evictable.has_value();
+  store_.evict_slice(clock_.turn_time(), quota.bytes_max,
+                     std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice, *quota.evictable);
+  quota = quota_of(store_, database);
+  return quota.used(store_) <= quota.refuses_above();
+}
+
+bool MemoryLimit::make_room(std::span<const std::string_view> args, Database database) {
+  if (database.is_for_tenants() && !make_room_in_quota(args, database)) return false;
   if (bytes_max_ == 0) return true;
   if (!can_evict()) return store_.live_bytes() <= bytes_max_;
   if (evicts_by_log_) return true;
-  const std::size_t bytes =
-      std::accumulate(args.begin(), args.end(), std::size_t{0},
-                      [](std::size_t sum, std::string_view arg) { return sum + arg.size(); });
+  const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
   store_.evict_slice(clock_.turn_time(), bytes_max_ - bytes, limits::kEvictKeysPerSlice, evictable());
   // Further slices evict what is still above the limit: see is_overdrawn.

@@ -1,4 +1,4 @@
-// MemoryLimit: --max-memory and --eviction, which CONFIG SET may change.
+// MemoryLimit: --max-memory and --eviction, which CONFIG SET may change; and the quotas of tenants.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,9 @@ class MemoryLimit {
   MemoryBound bound() const { return {bytes_max_, can_evict() ? std::optional(evictable()) : std::nullopt}; }
 
   // Call it before a command that may add to the store. False if there is no room for it.
-  bool make_room(std::span<const std::string_view> args);
+  bool make_room(std::span<const std::string_view> args, Database database);
+  // Whether commands in that database may find no room.
+  bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
   // Whether a client that adds a small key is refused.
   bool is_full() const;
   bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }
@@ -42,6 +44,7 @@ class MemoryLimit {
 
  private:
   bool is_far_above() const;
+  bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 
   const DataServerOptions& options_;
   Store& store_;

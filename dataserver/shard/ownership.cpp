@@ -1,11 +1,12 @@
 #include "dataserver/shard/ownership.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace ringhold {
 
 Ownership::Ownership(bool named) {
-  if (!named) owned_.set();
+  if (!named) owned_ = shared_units();
   count_ = named ? 0 : kSlotCount;
 }
 
@@ -15,7 +16,7 @@ void Ownership::wait_for_topology() {
 }
 
 void Ownership::serve_alone() {
-  owned_.set();
+  owned_ = shared_units();
   count_ = kSlotCount;
 }
 
@@ -27,6 +28,11 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   known_ = topology.version;
   const SlotSet ours = topology.units_of(shard);
   if (ours != (owned_ | awaited_)) changed_ = known_;
+  // A new tenant's writes must not get into the log before the topology that empties its database.
+  const TenantTable before = std::exchange(tenants_, TenantTable::of_users(topology.users));
+  tenants_.cleared_since(before).for_each([&](Database database) {
+    if (ours[unit_of(database)]) changed_ = known_;
+  });
   // Without a topology, this server owned everything, so no command can have been sent elsewhere.
   for_each_unit(ours & ready & ~owned_,
                 [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cluster/topology/topology.h"
+#include "common/base/tenants.h"
 
 namespace ringhold {
 
@@ -26,7 +27,7 @@ class Ownership {
   // Whether the slot belongs to this server by the topology but is not ready yet. Clients must wait rather
   // than go to another server.
   bool is_awaited(Slot slot) const { return awaited_[unit_of(slot)]; }
-  // The last topology version that changed this server's slots.
+  // The last topology version that changed this server's slots, or the tenant that one is for.
   TopologyVersion changed_at() const { return changed_; }
   // Whether the slot has belonged to this server without interruption since topology `version`, so that a
   // command sent by that version can be executed. If the slot left and came back, it cannot: earlier commands
@@ -39,6 +40,8 @@ class Ownership {
   // Whether a command on all keys that was sent by `version` covers exactly the slots that this server has
   // now. Otherwise some slot could be missed, or counted twice.
   bool covers(TopologyVersion version) const { return changed_ <= version && version <= known_; }
+  // By the newest topology. The store has those of the last one that it has applied.
+  const TenantTable& tenants() const { return tenants_; }
   std::uint32_t count() const { return count_; }  // of slots
   // The shard's name in the topology; empty when it lists no such address.
   const std::string& shard() const { return shard_; }
@@ -46,6 +49,7 @@ class Ownership {
  private:
   SlotSet owned_;
   SlotSet awaited_;
+  TenantTable tenants_;
   std::array<TopologyVersion, kUnitCount> since_{};
   TopologyVersion latest_;   // the latest version in since_
   TopologyVersion known_;    // the newest

@@ -26,9 +26,9 @@ Store::~Store() {
   INVARIANT(!free_queue_.has_readers());
 }
 
-void Store::make_whole_databases() {
-  slots_.resize(kAllSlots);
-  deadlines_.resize(kAllSlots);
+void Store::make_slots_for(Database database) {
+  slots_.resize(std::max(end_slot(database), kSharedSlots));
+  deadlines_.resize(slots_.size());
 }
 
 const Entry* Store::peek(const HashedKey& key) const {
@@ -265,7 +265,6 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
 
 std::vector<DatabaseFigures> Store::whole_figures() const {
   std::vector<DatabaseFigures> all;
-  if (!has_whole_databases()) return all;
   for (std::uint8_t number = 1; number <= kWholeDatabases; ++number) {
     if (const DatabaseFigures one = figures({number}); one.keys > 0) all.push_back(one);
   }

@@ -34,6 +34,7 @@
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/base/slot.h"
+#include "common/base/tenants.h"
 #include "dataserver/store/collection.h"
 #include "dataserver/store/counted_heap.h"
 #include "dataserver/store/dropped_tables.h"
@@ -128,10 +129,15 @@ class Store {
   Store& operator=(const Store&) = delete;
 
   void select(Database database) {
-    if (database.is_whole() && slots_.size() == kSlotCount) make_whole_databases();
+    if (database.is_whole() && slots_.size() < end_slot(database)) make_slots_for(database);
     database_ = database;
   }
   Database database() const { return database_; }
+  // By the last topology that was applied. Their eviction policies take effect.
+  void set_tenants(TenantTable tenants);
+  const TenantTable& tenants() const { return tenants_; }
+  // Of the selected database.
+  TenantId tenant() const { return tenants_.id_of(database_); }
 
   HashedKey hash(std::string_view key) const { return hash(key, database_); }
   HashedKey hash(std::string_view key, Database database) const {
@@ -159,10 +165,13 @@ class Store {
   // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
   void keep_due_in(const std::bitset<kUnitCount>& units);
 
-  // While these databases are being loaded, FLUSHALL fails and no key of any database is evicted. If they are
-  // `held`, their keys do not expire either: only the source of an import may remove them.
+  // While these databases are being loaded, FLUSHALL fails and no key is evicted: see is_loading(). If they
+  // are `held`, their keys do not expire either: only the source of an import may remove them.
   void set_loading(DatabaseSet databases, bool held);
-  bool is_loading() const { return loading_.any(); }
+  // Whether `database` is being loaded; the shared ones count as one.
+  bool is_loading(Database database = {}) const {
+    return database.is_for_tenants() ? loading_.has(database) : loading_.meets(DatabaseSet::shared());
+  }
   DatabaseSet held() const { return held_; }
   // Whether a key of that database with this deadline is absent at `now`. Use it instead of comparing times.
   bool is_over(UnixMs deadline, Database database, UnixMs now) const {
@@ -233,8 +242,8 @@ class Store {
   DatabaseFigures figures(Database database) const;
   // Of all whole databases that have keys.
   std::vector<DatabaseFigures> whole_figures() const;
-  // Some whole database has been used.
-  bool has_whole_databases() const { return slots_.size() > kSlotCount; }
+  // No slot from this one on has ever had a key.
+  std::uint32_t slots_in_use() const { return static_cast<std::uint32_t>(slots_.size()); }
   // Some stream has been made.
   bool has_streams() const { return has_streams_; }
   // Up to `count_max` keys, views valid until the store changes.
@@ -266,8 +275,8 @@ class Store {
 
   // How many keys may go.
   std::uint64_t evictable(Evictable which) const {
-    if (is_loading() || which.policy == EvictionPolicy::kNone) return 0;
-    if (which.database || spared_.any()) return evictable_by_database(which);
+    if (is_loading(which.database.value_or(Database())) || which.policy == EvictionPolicy::kNone) return 0;
+    if (which.database || spared().any()) return evictable_by_database(which);
     return evicts_any_key(which.policy) ? size_ : deadlines();
   }
   // Removes keys until live_bytes(which) is at most `bytes_max` or `keys_max` are gone, and returns how many.
@@ -449,7 +458,7 @@ class Store {
   [[gnu::noinline]] void report_event(KeyEvent event, const HashedKey& key);
   // Whole databases have tables from when they are first used.
   bool has(Slot slot) const { return slot.value < slots_.size(); }
-  void make_whole_databases();
+  void make_slots_for(Database database);
   // Null for a slot of database 0.
   DatabaseFigures* whole_of(Slot slot) {
     return slot.value < kSlotCount ? nullptr : &whole_[database_of(slot).number - 1U];
@@ -502,6 +511,7 @@ class Store {
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
+  DatabaseSet spared() const { return DatabaseSet(spared_.bits() | loading_.bits()); }
   std::uint64_t evictable_by_database(Evictable which) const;
   bool may_evict_from(std::uint32_t slot, Evictable which) const;
   void sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool);
@@ -530,6 +540,7 @@ class Store {
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
   std::map<std::optional<Database>, EvictionPool> eviction_pools_;  // by Evictable::database
+  TenantTable tenants_;
   DatabaseSet spared_;
   DatabaseSet counted_;
   bool counts_all_uses_ = false;

@@ -36,6 +36,19 @@ std::uint64_t eviction_rank(const Entry& entry, EvictionPolicy policy, UnixMs no
 
 }  // namespace
 
+// The shard may evict a tenant's keys only if the tenant would give up any of them, too.
+void Store::set_tenants(TenantTable tenants) {
+  tenants_ = std::move(tenants);
+  DatabaseSet kept;
+  DatabaseSet counted;
+  for (const Tenant& tenant : tenants_.all()) {
+    if (!evicts_any_key(tenant.settings.eviction)) kept.add(tenant.all_databases());
+    if (is_lfu(tenant.settings.eviction)) counted.add(tenant.all_databases());
+  }
+  spare_from_eviction(kept);
+  count_uses_in(counted);
+}
+
 void Store::count_all_uses(bool counts) {
   counts_all_uses_ = counts;
   count_uses_in(counted_);
@@ -68,13 +81,13 @@ std::uint64_t Store::evictable_by_database(Evictable which) const {
   };
   if (which.database) return count_in(*which.database);
   std::uint64_t count = is_any ? size_ : deadlines();
-  spared_.for_each([&](Database database) { count -= count_in(database); });
+  spared().for_each([&](Database database) { count -= count_in(database); });
   return count;
 }
 
 bool Store::may_evict_from(std::uint32_t slot, Evictable which) const {
   if (evicts_any_key(which.policy) ? slots_[slot].table.empty() : deadlines_[slot].count == 0) return false;
-  return which.database || !spared_.has(database_of(Slot{static_cast<std::uint16_t>(slot)}));
+  return which.database || !spared().has(database_of(Slot{static_cast<std::uint16_t>(slot)}));
 }
 
 // Offers the next keys of the sweep to the pool.

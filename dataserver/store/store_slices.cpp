@@ -153,7 +153,7 @@ void Store::take_slot(Slot slot, Store& from) {
   drop_slot(slot);
   set_seed(slot, from.seed(slot));
   if (!from.has(slot)) return;
-  if (!has(slot)) make_whole_databases();
+  if (!has(slot)) make_slots_for(database_of(slot));
   SlotKeys& source = from.slots_[slot.value];
   SlotKeys& keys = slots_[slot.value];
   if (source.table.empty()) return;

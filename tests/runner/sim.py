@@ -26,7 +26,7 @@ SCENARIOS = {
     **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding"), HASTY),
     "applications": Seeds(per_case=25, quick=25, all=300, sanitize=3),  # 0.4 s a seed
     "transfer": Seeds(per_case=20, quick=40, all=1000, sanitize=8),  # 0.4 s a seed
-    **dict.fromkeys(("tracking", "users"), Seeds(per_case=20, quick=20, all=400, sanitize=5)),
+    **dict.fromkeys(("tenants", "tracking", "users"), Seeds(per_case=20, quick=20, all=400, sanitize=5)),
     "everything": Seeds(per_case=30, quick=60, all=3000, sanitize=15),  # 0.3 s a seed
     "raft": Seeds(per_case=500, quick=1500, all=25000, sanitize=20),
     "store": PLAIN,

@@ -36,7 +36,7 @@ ringhold_library(rh_sim_transfer
   LINKS rh_sim_scenario rh_transfer nlohmann_json::nlohmann_json)
 
 ringhold_library(rh_sim_clients
-  SOURCES clients/tracking.cpp clients/users.cpp
+  SOURCES clients/tenancy.cpp clients/tracking.cpp clients/users.cpp
   LINKS rh_sim_transfer
   OPTIONS ${RINGHOLD_COLD_CODE})
 

@@ -34,7 +34,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 15> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 16> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -46,6 +46,7 @@ constexpr std::array<Scenario, 15> kScenarios = {{{"store", run_store_seed},
                                                   {"applications", run_applications_seed},
                                                   {"everything", run_everything_seed},
                                                   {"transfer", run_transfer_seed},
+                                                  {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
                                                   {"users", run_users_seed},
                                                   {"raft", run_raft_seed}}};
@@ -152,7 +153,8 @@ void declare(CommandLine& line, Options& options) {
       "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
       "at a time), applications (the same, with clients of several databases, which edits move), everything "
       "(all commands, faults and edits at once, with shrunk limits), transfer (backups, restores and "
-      "imports), tracking (clients that cache), users (rights that are withdrawn), store "
+      "imports), tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
+      "store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "
       "all, or large (what edits cost a cluster of many shards)");
   line.number("shards", options.shards, {2, limits::kShardsMax - 11}, "Of --scenario large: how many");

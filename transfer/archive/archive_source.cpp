@@ -10,11 +10,29 @@
 #include "common/base/text.h"
 #include "transfer/archive/flushes.h"
 #include "transfer/archive/pick_reading.h"
+#include "transfer/archive/span_reading.h"
 #include "transfer/base/times.h"
 
 namespace ringhold::transfer {
 
 namespace {
+
+// Sets `topology` to the last one of the span up to that time, or up to an error.
+Result<void> find_topology(Tasks& tasks, ObjectStore& store, const Span& span, UnixMs time,
+                           TopologyPtr& topology) {
+  SpanReading reading(tasks, store, span, [](std::uint64_t /*bytes*/) {});
+  const Result<std::unique_ptr<ShardReplay>> header = reading.load_header();
+  if (!header) return header.error();
+  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, (*header)->scanner_state());
+  topology = scanner.topology();
+  if (span.snapshot->is_cache) return {};
+  return reading.visit_entries([&](const raft::Entry& entry) {
+    LogRecord record;
+    scanner.scan(entry, record);
+    if (record.last_time <= time) topology = scanner.topology();
+    return record.last_time <= time;
+  });
+}
 
 std::string snapshot_id(const Span& span) {
   return fmt::format("{} {} {}", span.volume->name, span.snapshot->history, span.snapshot->objects.number);
@@ -90,9 +108,38 @@ Result<void> ArchiveSource::choose_time(const Id128& cluster) {
   return missing.none() || (request_.is_partial && missing != wanted) ? Result<void>() : not_covered(*time);
 }
 
+bool ArchiveSource::has_tenants() const {
+  const auto shows_them = [](const UnitChange& change) {
+    return change.units != with_unplaced(change.units);
+  };
+  return std::any_of(spans_.begin(), spans_.end(), [&](const Span& span) {
+    return std::any_of(span.snapshot->units.begin(), span.snapshot->units.end(), shows_them) ||
+           std::any_of(span.changes.begin(), span.changes.end(),
+                       [&](const UnitChange* one) { return shows_them(*one); });
+  });
+}
+
+SourceUsers ArchiveSource::read_users() {
+  SourceUsers users;
+  for (const Pick& pick : cut_.picks) {
+    TopologyPtr topology;
+    const Result<void> read = find_topology(tasks_, store_, *pick.span, cut_.time, topology);
+    if (!read && !request_.is_partial) users_read_ = read;
+    SlotSet units = pick.at_end;
+    for (const auto& [index, dropped] : pick.before) units |= dropped;
+    if (topology != nullptr) users.add(topology, units);
+  }
+  return users;
+}
+
+DatabaseSet ArchiveSource::flushable() const {
+  const DatabaseSet shared = request_.databases & DatabaseSet::shared();
+  return shared.any() ? shared : request_.databases;
+}
+
 std::vector<Flush> ArchiveSource::wanted_flushes() const {
   std::vector<Flush> flushes = join_flushes(catalog_.flushes(cluster_));
-  std::erase_if(flushes, [this](const Flush& flush) { return !flush.databases.meets(request_.databases); });
+  std::erase_if(flushes, [this](const Flush& flush) { return !flush.databases.meets(flushable()); });
   return flushes;
 }
 
@@ -121,7 +168,7 @@ DatabaseSet ArchiveSource::flushed() const {
   for (const Flush& flush : catalog_.flushes(cluster_)) {
     if (flush.time == cut_.time + 1) databases.add(flush.databases);
   }
-  return DatabaseSet(databases.bits() & request_.databases.bits());
+  return databases & flushable();
 }
 
 Error ArchiveSource::not_covered(UnixMs time) const {
@@ -151,7 +198,7 @@ void ArchiveSource::warn_of_shortcomings(Progress& progress) const {
       progress.warn(fmt::format("the log of shard '{}' ends early, at {}", snapshot.shard_name,
                                 format_time(catalog_.clock_at_time(cluster_, pick.span->end_time))));
   }
-  if (const std::size_t missing = (cut_.missing & units_of(request_.databases)).count(); missing > 0)
+  if (const std::size_t missing = (cut_.missing & units_of(flushable())).count(); missing > 0)
     progress.warn(fmt::format("the archive has nothing of {} slots or whole databases", missing));
   if (computes_otherwise)
     progress.warn(
@@ -202,7 +249,9 @@ Result<void> ArchiveSource::read(RecordSink& sink) {
   const auto on_damage = [&](const Span& span, const Error& damage) {
     return on_damaged_snapshot(span, damage, sink);
   };
-  return read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial, on_damage}, sink);
+  const Result<void> read =
+      read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial, on_damage}, sink);
+  return read ? users_read_ : read;
 }
 
 }  // namespace ringhold::transfer

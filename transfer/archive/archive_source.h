@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "transfer/archive/coverage.h"
+#include "transfer/archive/source_users.h"
 #include "transfer/base/progress.h"
 #include "transfer/base/records.h"
 
@@ -39,6 +40,11 @@ class ArchiveSource final : public Source {
   const std::vector<Span>& spans() const { return spans_; }
   const Cut& cut() const { return cut_; }
   UnixMs time_by_clock() const;
+  bool has_tenants() const;
+  // At the cut; this reads the logs once. If some cannot be read, read() fails.
+  SourceUsers read_users();
+  // Those whose flushes count for kBeforeFlush: a tenant's only if nothing else is wanted.
+  DatabaseSet flushable() const;
   // The wanted databases that a flush has cleared right after the cut.
   DatabaseSet flushed() const;
   // The flushes of wanted databases shortly before the cut, with their times by the clock.
@@ -65,6 +71,7 @@ class ArchiveSource final : public Source {
   Id128 cluster_;
   std::vector<Span> spans_;
   Cut cut_;
+  Result<void> users_read_;
 };
 
 }  // namespace ringhold::transfer

@@ -100,7 +100,8 @@ Result<void> supersede(const std::vector<Holding>& holdings) {
 
 }  // namespace
 
-Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted) {
+Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
+                                SourceUsers& users) {
   std::map<Id128, std::vector<Holding>> by_cluster;
   for (ServerFile& file : files) {
     if (const std::optional<Holding> holding = holding_of(tasks, file))
@@ -109,6 +110,11 @@ Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, co
   std::string missing;
   for (const auto& [cluster, holdings] : by_cluster) {
     if (const Result<void> apart = supersede(holdings); !apart) return apart.error();
+    for (const Holding& holding : holdings) {
+      if (by_cluster.size() > 1 && holding.topology->units() > kSharedUnits)
+        return Error{"the files are of several clusters, and have tenants: restore one cluster at a time"};
+      users.add(holding.topology, holding.units);
+    }
     if (missing.empty()) missing = missing_shards(holdings, wanted);
   }
   return missing;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "transfer/archive/source_users.h"
 #include "transfer/base/tasks.h"
 
 namespace ringhold::transfer {
@@ -17,8 +18,9 @@ struct ServerFile {
   SlotSet superseded;    // units that another one has with a newer topology
 };
 
-// Within a task. Sets `superseded`, and returns what none of them has of `wanted`, for people; empty if
-// nothing is missing. An error if two are of one shard. Damage is left to the reading of the keys.
-Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted);
+// Within a task. Sets `superseded` and `users`, and returns what none of them has of `wanted`, for people;
+// empty if nothing is missing. An error if two are of one shard. Damage is left to the reading of the keys.
+Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
+                                SourceUsers& users);
 
 }  // namespace ringhold::transfer

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
+#include "common/base/tenants.h"
 #include "common/base/text.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
@@ -17,24 +18,26 @@ namespace {
 
 using Args = std::span<const std::string_view>;
 
-DatabaseSet flushed_by(Args args, Database database) {
+DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
   const CommandRow* row = find_command_row(args);
   DatabaseSet databases;
   if (row == nullptr) return databases;
   if (is_flush(*row) && is_flush_option(args.subspan(1))) {
-    const Database hidden = database == kOneRedis ? Database() : kOneRedis;
-    DatabaseSet::all().for_each([&](Database one) {
-      if (row->id == CommandId::kFlushall ? one != hidden : one == database) databases.add(one);
-    });
+    if (row->id == CommandId::kFlushall)
+      return TenantTable::of_users(topology != nullptr ? topology->users : std::string_view())
+          .flushed_with(database);
+    databases.add(database);
   } else if (is_transaction(*row)) {
     TransactArguments commands(args);
     for (Args one; commands.next(one);) {
-      if (equals_ignore_case(one.front().substr(0, 5), "flush")) databases.add(flushed_by(one, database));
+      if (equals_ignore_case(one.front().substr(0, 5), "flush"))
+        databases.add(flushed_by(one, database, topology));
     }
   } else if (row->id == CommandId::kScriptWrites) {
     WrittenCommands commands(args[3]);
     for (Args one; commands.next(one);) {
-      if (equals_ignore_case(one.front().substr(0, 5), "flush")) databases.add(flushed_by(one, database));
+      if (equals_ignore_case(one.front().substr(0, 5), "flush"))
+        databases.add(flushed_by(one, database, topology));
     }
   }
   return databases;
@@ -55,23 +58,42 @@ SlotSet LogScanner::owned() const {
   const Shard* own = topology == nullptr ? nullptr : topology->find_shard(shard_);
   if (own == nullptr) return {};
   const SlotSet unplaced = ~SlotSet() << topology->units();
-  return topology->units_of(own) | (own->name == topology->authority ? unplaced : SlotSet());
+  return with_unplaced(topology->units_of(own) | (own->name == topology->authority ? unplaced : SlotSet()),
+                       topology->units());
 }
 
-// Units that go get one change for each heir.
+SlotSet LogScanner::fenced() const {
+  return state_.fence && state_.topology != nullptr
+             ? with_unplaced(state_.fence->slots, state_.topology->units())
+             : SlotSet();
+}
+
+SlotSet LogScanner::placed_for_tenants() const {
+  return state_.topology == nullptr ? SlotSet() : ~(shared_units() | ~SlotSet() << state_.topology->units());
+}
+
+// Units that go get one change for each heir. Those of tenants get their own, which show that there are
+// tenants.
 void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
   if (change.units.none()) return;
+  if (const SlotSet of_tenants = change.units & placed_for_tenants();
+      of_tenants.any() && of_tenants != change.units) {
+    change.units ^= of_tenants;
+    add_change(change, changes);
+    change.units = of_tenants;
+  }
   const Topology* topology = state_.topology.get();
   change.time = state_.time;
   change.version = topology == nullptr ? TopologyVersion() : topology->version;
   if (change.state == UnitChange::State::kServed || topology == nullptr) return changes.push_back(change);
   std::map<Id128, SlotSet> by_heir;
   for_each_unit(change.units, [&](std::uint32_t unit) {
-    if (unit >= topology->units()) {
+    const std::uint32_t like = unit < topology->units() ? unit : unit_of(kOneRedis);
+    if (like >= topology->units()) {
       by_heir[topology->find_shard(topology->authority)->id].set(unit);
     } else {
       const bool is_gone = change.state == UnitChange::State::kGone;
-      by_heir[topology->shards[is_gone ? topology->owner_of_unit(unit) : topology->wanted_of_unit(unit)].id]
+      by_heir[topology->shards[is_gone ? topology->owner_of_unit(like) : topology->wanted_of_unit(like)].id]
           .set(unit);
     }
   });
@@ -83,10 +105,9 @@ void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes)
 }
 
 std::vector<UnitChange> LogScanner::units() const {
-  const SlotSet fenced = state_.fence ? state_.fence->slots : SlotSet();
   std::vector<UnitChange> changes;
-  add_change({.state = UnitChange::State::kServed, .units = owned() & ~fenced}, changes);
-  add_change({.state = UnitChange::State::kFenced, .units = fenced}, changes);
+  add_change({.state = UnitChange::State::kServed, .units = owned() & ~fenced()}, changes);
+  add_change({.state = UnitChange::State::kFenced, .units = fenced()}, changes);
   return changes;
 }
 
@@ -106,16 +127,19 @@ void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
 
 // These two decide as SlotMoves does. A replay checks that the shard has the units that the index says.
 void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
-  const auto served = [this] { return state_.fence ? owned() & ~state_.fence->slots : owned(); };
+  const auto served = [this] { return owned() & ~fenced(); };
   const SlotSet owned_before = owned();
   const SlotSet served_before = served();
+  const SlotSet placed_before = placed_for_tenants();
   state_.topology = std::move(topology);
   const Shard* own = state_.topology->find_shard(shard_);
   if (state_.fence && (own == nullptr || own->settled != state_.fence->number)) state_.fence.reset();
   const std::uint64_t index = record.last.index.value;
   add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned()},
              record.changes);
-  add_change({.index = index, .state = UnitChange::State::kServed, .units = served() & ~served_before},
+  add_change({.index = index,
+              .state = UnitChange::State::kServed,
+              .units = served() & (~served_before | (placed_for_tenants() & ~placed_before))},
              record.changes);
 }
 
@@ -124,7 +148,7 @@ void LogScanner::on_fence(const Fence& fence, LogRecord& record) {
   if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned()).any())
     return;
   state_.fence = fence;
-  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = fence.slots},
+  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = fenced()},
              record.changes);
 }
 
@@ -135,7 +159,7 @@ void LogScanner::on_batch(std::string_view payload, LogRecord& record) const {
   for (BatchCommand command; batch.next(command);) {
     if (!may_flush(first_arguments(command.arguments).front()) || !decode_arguments(command.arguments, args))
       continue;
-    const DatabaseSet databases = flushed_by(args, command.database);
+    const DatabaseSet databases = flushed_by(args, command.database, state_.topology.get());
     const bool is_repeated = !record.flushes.empty() && record.flushes.back().databases == databases &&
                              state_.time - record.flushes.back().time < kRepeatedWithinMs;
     if (databases.any() && !is_repeated) record.flushes.push_back({state_.time, databases});

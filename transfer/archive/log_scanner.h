@@ -44,6 +44,9 @@ class LogScanner {
 
  private:
   SlotSet owned() const;
+  SlotSet fenced() const;
+  // The databases for tenants that the topology has placed.
+  SlotSet placed_for_tenants() const;
   void add_change(UnitChange change, std::vector<UnitChange>& changes) const;
   void on_topology(TopologyPtr topology, LogRecord& record);
   void on_fence(const Fence& fence, LogRecord& record);

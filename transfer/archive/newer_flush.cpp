@@ -27,8 +27,9 @@ const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard
 }
 
 // Up to the entry that was the last when it began. Nullopt if the log does not go on behind the span.
-std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span) {
-  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.time = span.end_time});
+std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span,
+                                                 const TopologyPtr& topology) {
+  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.topology = topology, .time = span.end_time});
   LogRecord scanned{.last = span.last};
   for (std::optional<raft::LogIndex> end; !end || scanned.last.index < *end;) {
     const Result<std::string> bytes =
@@ -52,7 +53,7 @@ Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const 
     const Span* span = furthest_span(source.spans(), layout.shards[at]);
     if (span == nullptr) return Result<void>();
     ShardLink link(cluster, layout.shards[at]);
-    const std::optional<std::vector<Flush>> flushes = flushes_behind(link, *span);
+    const std::optional<std::vector<Flush>> flushes = flushes_behind(link, *span, layout.topology);
     if (!flushes)
       progress.warn("the archive ends before the shards' logs begin, so it may lack a later flush");
     for (const Flush& flush : flushes.value_or(std::vector<Flush>())) {

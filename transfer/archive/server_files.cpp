@@ -198,10 +198,11 @@ Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::strin
     time = std::max(time, header->log_time);
     parts.push_back({{}, path, {}, {}});
   }
-  Result<std::string> missing = share_units(tasks, parts, units_of(databases));
+  SourceUsers users;
+  Result<std::string> missing = share_units(tasks, parts, units_of(databases), users);
   if (!missing) return missing.error();
   return ServerFiles{std::make_unique<ServerFilesSource>(tasks, std::move(parts), is_partial, databases),
-                     shards.empty() ? time : 0, std::move(*missing)};
+                     shards.empty() ? time : 0, std::move(*missing), std::move(users)};
 }
 
 }  // namespace ringhold::transfer

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "transfer/archive/source_users.h"
 #include "transfer/base/records.h"
 #include "transfer/base/tasks.h"
 
@@ -18,6 +19,7 @@ struct ServerFiles {
   std::unique_ptr<Source> source;
   UnixMs time = 0;      // of the newest file; 0 if there is a directory among them
   std::string missing;  // the shards that none of them has, for people
+  SourceUsers users;
 };
 
 // Within a task. `is_partial`: a damaged file is taken as far as it can be read. `databases`: those that are

@@ -58,13 +58,13 @@ LogScanner::State ShardReplay::scanner_state() const {
 
 SlotSet ShardReplay::units() const {
   const SlotMoves& moves = state_.moves();
-  const SlotSet unplaced = moves.topology() == nullptr ? SlotSet() : ~SlotSet() << moves.topology()->units();
+  const SlotSet unplaced =
+      moves.topology() == nullptr ? ~shared_units() : ~SlotSet() << moves.topology()->units();
   return moves.served() | (moves.fence() ? moves.fence()->slots : SlotSet()) | unplaced;
 }
 
 Result<void> ShardKeys::take(const Record& record) {
-  const Database database =
-      record.database == kOneRedisSource ? kOneRedis : Database{static_cast<std::uint8_t>(record.database)};
+  const Database database = own_database(record.database);
   if (!units_[unit_of(slot_of(record.key, database))]) return {};
   if (job_ && !job_->open_values.empty() && job_->open_values.contains({database, std::string(record.key)}))
     return {};

@@ -22,8 +22,14 @@ void write_time(WireWriter& out, UnixMs time) {
   out.varint(static_cast<std::uint64_t>(time));
 }
 
-// As lengths of runs that are out and in by turns; or as bits, where the ring has scattered them.
-void write_units(WireWriter& out, const SlotSet& units) {
+constexpr std::uint8_t kAsRuns = 1;
+constexpr std::uint8_t kHasTenants = 2;
+
+// As lengths of runs that are out and in by turns; or as bits, where the ring has scattered them. Those
+// for tenants are left out where with_unplaced() gives them, so that earlier releases can read the index.
+void write_units(WireWriter& out, SlotSet units) {
+  const bool has_tenants = units != with_unplaced(units);
+  if (!has_tenants) units &= shared_units();
   ByteBuffer runs;
   WireWriter lengths(runs);
   std::uint32_t begin = 0;
@@ -32,7 +38,7 @@ void write_units(WireWriter& out, const SlotSet& units) {
     if (is_in != (unit > 0 && units[unit - 1])) lengths.varint(unit - std::exchange(begin, unit));
   }
   const bool as_runs = runs.size() < sizeof(SlotSet);
-  out.u8(as_runs ? 1 : 0);
+  out.u8(static_cast<std::uint8_t>((as_runs ? kAsRuns : 0) | (has_tenants ? kHasTenants : 0)));
   as_runs ? out.bytes(runs.view()) : write_slots(out, units);
 }
 
@@ -85,7 +91,12 @@ class IndexReader {
   }
 
   SlotSet units() {
-    if (in_.u8() == 0) return read_slots(in_);
+    const std::uint8_t form = in_.u8();
+    const SlotSet units = (form & kAsRuns) != 0 ? runs() : read_slots(in_);
+    return (form & kHasTenants) != 0 ? units : with_unplaced(units);
+  }
+
+  SlotSet runs() {
     SlotSet units;
     std::uint32_t unit = 0;
     bool is_in = false;
@@ -218,6 +229,12 @@ std::string encode_index(const Volume& volume) {
 
 std::optional<Volume> decode_index(std::string_view bytes) {
   return IndexReader(bytes).read();
+}
+
+SlotSet with_unplaced(SlotSet units, std::uint32_t placed) {
+  for (std::uint32_t unit = std::max(placed, kSharedUnits); unit < kUnitCount; ++unit)
+    units[unit] = units[unit_of(kOneRedis)];
+  return units;
 }
 
 }  // namespace ringhold::transfer

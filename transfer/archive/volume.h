@@ -25,6 +25,10 @@ struct UnitChange {
   SlotSet units;
 };
 
+// A database for tenants that no topology has placed yet is empty, and counts as being where the one behind
+// --one-redis is. Returns `units` with those from number `placed` on set by that rule.
+SlotSet with_unplaced(SlotSet units, std::uint32_t placed = kSharedUnits);
+
 struct Flush {
   UnixMs time = 0;
   DatabaseSet databases;

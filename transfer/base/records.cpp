@@ -15,6 +15,7 @@ constexpr std::array<std::string_view, 5> kMisfitNames = {"field-deadlines", "mo
 }  // namespace
 
 std::string source_database_name(SourceDatabase database) {
+  if (is_of_tenant(database)) return std::to_string(own_database(database).number);
   return database == kOneRedisSource ? "one-redis" : std::to_string(database);
 }
 

@@ -18,8 +18,18 @@ namespace ringhold::transfer {
 // A database as its source numbers it. A Redis may have more than 16.
 using SourceDatabase = std::uint32_t;
 inline constexpr SourceDatabase kOneRedisSource = std::numeric_limits<SourceDatabase>::max();
+// The databases that no client selects by their numbers count down from there, far from those of any Redis.
 inline SourceDatabase source_database(Database database) {
-  return database == kOneRedis ? kOneRedisSource : database.number;
+  return database < kOneRedis ? database.number
+                              : kOneRedisSource - SourceDatabase{database.number} + kOneRedis.number;
+}
+inline bool is_of_tenant(SourceDatabase database) {
+  return database < kOneRedisSource && database >= kOneRedisSource - kTenantDatabases;
+}
+// The inverse of source_database().
+inline Database own_database(SourceDatabase database) {
+  return {static_cast<std::uint8_t>(
+      database < kSelectableDatabases ? database : kOneRedisSource - database + kOneRedis.number)};
 }
 std::string source_database_name(SourceDatabase database);
 

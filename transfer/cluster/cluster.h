@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "common/base/tenants.h"
 #include "dataserver/archive/archive_replies.h"
 #include "transfer/base/limits.h"
 #include "transfer/cluster/resp_connection.h"
@@ -26,6 +27,9 @@ struct Layout {
     return topology == nullptr ? 0 : topology->owner_index(slot_of(key, database));
   }
   SlotSet units_of(std::size_t shard) const;
+  TenantTable tenants() const {
+    return topology == nullptr ? TenantTable() : TenantTable::of_users(topology->users);
+  }
   TopologyVersion version() const { return topology == nullptr ? TopologyVersion() : topology->version; }
 
   TopologyPtr topology;  // null: there is none

@@ -19,6 +19,9 @@ struct Context {
   CutRequest cut() const {
     CutRequest cut{.to = request.to, .is_partial = request.partial, .cluster = request.cluster_id};
     cut.databases = request.load.selection.sources();
+    // Only the source knows which tenant has which.
+    if (request.load.selection.takes_all()) cut.databases.add(DatabaseSet::for_tenants());
+    if (!request.load.selection.source_tenant().empty()) cut.databases = DatabaseSet::for_tenants();
     return cut;
   }
 

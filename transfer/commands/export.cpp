@@ -9,6 +9,7 @@
 #include "transfer/archive/archiver.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
+#include "transfer/commands/tenants.h"
 #include "transfer/files/rdb_export.h"
 
 namespace ringhold::transfer {
@@ -18,7 +19,8 @@ namespace {
 // Passes on what is selected, in the databases that it has in the file.
 class ExportFilter final : public RecordSink {
  public:
-  ExportFilter(const Context& context, RecordSink& out) : context_(context), out_(out) {}
+  ExportFilter(const Context& context, Selection selection, RecordSink& out)
+      : context_(context), selection_(std::move(selection)), out_(out) {}
 
   Result<void> take(const Record& record) override {
     if (!selection().takes(record.database, record.key)) return {};
@@ -48,7 +50,7 @@ class ExportFilter final : public RecordSink {
   std::uint64_t libraries() const { return libraries_; }
 
  private:
-  const Selection& selection() const { return context_.request.load.selection; }
+  const Selection& selection() const { return selection_; }
 
   Result<Database> place_of(SourceDatabase source) {
     const std::optional<Database> target = selection().target_of(source);
@@ -66,6 +68,7 @@ class ExportFilter final : public RecordSink {
   }
 
   const Context& context_;
+  Selection selection_;
   RecordSink& out_;
   DatabaseSet filled_;
   std::uint64_t keys_ = 0;
@@ -128,12 +131,20 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
                  }});
     if (!archived) return archived.error();
   }
-  const auto source = ArchiveSource::open(context.tasks, **store, context.progress, context.cut());
+  const auto source = open_archive(context, **store, context.cut());
   if (!source) return source.error();
+  Selection selection = request.load.selection;
+  if (!selection.source_tenant().empty()) {
+    if (const Result<void> found = select_source_tenant((*source)->read_users(), selection); !found)
+      return found.error();
+  } else if ((*source)->has_tenants()) {
+    context.progress.warn("the keys of tenants are left out: export each with --tenant");
+  }
+  (*source)->want_only(selection.sources());
   const UnixMs time = (*source)->time_by_clock();
   const std::unique_ptr<RdbExport> rdb =
       RdbExport::make([&file](std::string bytes) { return file.append(std::move(bytes)); }, time);
-  ExportFilter filter(context, *rdb);
+  ExportFilter filter(context, std::move(selection), *rdb);
   context.progress.begin("writing");
   Result<void> written = (*source)->read(filter);
   if (written) written = rdb->finish();

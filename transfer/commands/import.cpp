@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "transfer/commands/commands.h"
+#include "transfer/commands/tenants.h"
 #include "transfer/files/redis_files.h"
 #include "transfer/redis/redis_commands.h"
 
@@ -31,7 +32,7 @@ Result<RedisSourceOptions> redis_source(const Context& context) {
                             .is_stopping = context.is_stopping};
 }
 
-Result<Report> import_files(const Context& context) {
+Result<Report> import_files(const Context& context, LoadRequest load) {
   const Request& request = context.request;
   const std::string& path = request.places.front();
   // It is not quoted, since it may be a mistyped URL with a password.
@@ -40,7 +41,6 @@ Result<Report> import_files(const Context& context) {
     return Error{
         "the source is no file, and no URL that begins with redis://, rediss://, redis+sentinel:// or "
         "rediss+sentinel://"};
-  LoadRequest load = request.load;
   load.title = "import " + path;
   load.options = request.allows_cut_end ? " --allow-cut-end" : "";
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
@@ -58,10 +58,13 @@ Result<Report> run_import(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return abort_load(context.cluster);
   if (request.finish) return finish_import(context.cluster, context.progress, request.force);
-  if (!is_redis_url(request.places.front())) return import_files(context);
+  LoadRequest load = request.load;
+  if (const Result<void> found = select_target_tenant(context, load.selection); !found) return found.error();
+  if (!load.selection.target_tenant().empty())
+    context.progress.say("tenants have no functions, so any of the source are left out");
+  if (!is_redis_url(request.places.front())) return import_files(context, std::move(load));
   const Result<RedisSourceOptions> source = redis_source(context);
   if (!source) return source.error();
-  LoadRequest load = request.load;
   load.title = "import " + source->url.text;
   load.options = request.follow ? " --follow" : request.scan ? " --scan" : "";
   return import_redis(context.cluster, context.progress, load, *source);
@@ -70,7 +73,9 @@ Result<Report> run_import(const Context& context) {
 Result<Report> run_verify(const Context& context) {
   const Result<RedisSourceOptions> source = redis_source(context);
   if (!source) return source.error();
-  return verify_redis(context.cluster, context.progress, context.request.load.selection, *source);
+  Selection selection = context.request.load.selection;
+  if (const Result<void> found = select_target_tenant(context, selection); !found) return found.error();
+  return verify_redis(context.cluster, context.progress, selection, *source);
 }
 
 }  // namespace ringhold::transfer

@@ -31,8 +31,9 @@ struct Request {
   // restore, import, verify, export. Its title and words are not set.
   LoadRequest load;
 
-  // restore, export, backup check
-  std::string to;  // a time, or before-flush; empty: the newest cut
+  bool users = false;  // restore
+                       // restore, export, backup check
+  std::string to;      // a time, or before-flush; empty: the newest cut
   bool partial = false;
   std::string cluster_id;  // or its beginning: of an archive that has several clusters
   std::string from;        // export: an archive, in place of the running cluster

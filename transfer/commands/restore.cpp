@@ -9,6 +9,7 @@
 #include "transfer/archive/server_files.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
+#include "transfer/commands/tenants.h"
 #include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
@@ -39,34 +40,51 @@ void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
 }
 
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
-                              std::set<std::string>& damaged) {
+                              std::set<std::string>& damaged, SourceUsers& users) {
   CutRequest cut = context.cut();
   cut.time = moment;
   cut.damaged = &damaged;
-  auto source = ArchiveSource::open(context.tasks, store, context.progress, cut);
+  auto source = open_archive(context, store, cut);
   if (!source) return source.error();
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
                       .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment};
   Selection selection = context.request.load.selection;
+  const bool has_one_tenant = !selection.source_tenant().empty();
+  if (context.request.users || (cut.databases.meets(DatabaseSet::for_tenants()) && (*source)->has_tenants()))
+    users = (*source)->read_users();
+  if (const Result<void> found = has_one_tenant ? select_source_tenant(users, selection) : Result<void>();
+      !found)
+    return found.error();
   if (equals_ignore_case(cut.to, kBeforeFlush)) warn_of_earlier_flushes(**source, context.progress);
   // To undo a FLUSHDB must not take back what clients have written to the other databases since.
-  if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster())) {
+  if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
+      selection.source_tenant() == selection.target_tenant()) {
     const Result<void> newest = moment != 0 ? Result<void>()
                                             : check_no_newer_flush(context.cluster, target.layout, **source,
-                                                                   cut.databases, context.progress);
+                                                                   (*source)->flushable(), context.progress);
     if (!newest) return newest.error();
     const DatabaseSet flushed = (*source)->flushed();
     if (flushed.any() && flushed != cut.databases) {
       context.progress.say(fmt::format("restoring only what was flushed: {}", describe(flushed)));
       selection.take_only(flushed);
-      (*source)->want_only(flushed);
     }
   }
+  if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
+    return found.error();
+  (*source)->want_only(selection.sources());
   opened.complete = selection.targets(/*with_one_redis=*/true);
   opened.selection = std::move(selection);
   opened.source = std::move(*source);
   return opened;
+}
+
+// Users come last: the one who restores may lose rights by them.
+Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
+  if (!context.request.users || !report || !report->failure.empty()) return report;
+  if (const Result<void> done = restore_users(context, users, *report); !done)
+    report->failure = done.error().message;
+  return report;
 }
 
 Result<Report> restore_archive(const Context& context) {
@@ -81,11 +99,12 @@ Result<Report> restore_archive(const Context& context) {
   // Each further attempt has one snapshot less to choose from.
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
+    SourceUsers users;
     Result<Report> report =
         load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-          return open_cut(context, **store, target, moment, damaged);
+          return open_cut(context, **store, target, moment, damaged, users);
         });
-    if (damaged.size() == known) return report;
+    if (damaged.size() == known) return with_users(context, users, std::move(report));
   }
 }
 
@@ -97,9 +116,10 @@ Result<Report> restore_server_files(const Context& context) {
   load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
   load.options = request.partial ? " --partial" : "";
   for (const std::string& place : request.places) load.words += "\n" + place;
+  SourceUsers users;
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
-        open_server_files(context.tasks, request.places, request.partial, load.selection.sources());
+        open_server_files(context.tasks, request.places, request.partial, context.cut().databases);
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
@@ -108,10 +128,16 @@ Result<Report> restore_server_files(const Context& context) {
     if (!files->missing.empty() && !merges && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
     if (!files->missing.empty()) context.progress.warn(files->missing);
-    return OpenedSource{
-        .source = std::move(files->source), .moment = files->time, .moment_by_clock = files->time};
+    users = files->users;
+    Selection selection = load.selection;
+    if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
+      return found.error();
+    return OpenedSource{.source = std::move(files->source),
+                        .moment = files->time,
+                        .moment_by_clock = files->time,
+                        .selection = std::move(selection)};
   };
-  return load_source(context.cluster, context.progress, load, open);
+  return with_users(context, users, load_source(context.cluster, context.progress, load, open));
 }
 
 }  // namespace

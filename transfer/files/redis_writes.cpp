@@ -191,10 +191,10 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
     }
     if (equals_ignore_case(words[i], "keepttl")) expiry = {"KEEPTTL"};
     if (is_any_of(words[i], {"keepttl", "fnx", "fxx", "nx", "xx"})) continue;
-    const auto count = i + 1 < words.size() ? parse_uint64(words[i + 1]) : std::nullopt;
-    if (!equals_ignore_case(words[i], "fields") || !count || *count > (words.size() - i - 2) / 2)
+    const std::uint64_t count = i + 1 < words.size() ? parse_uint64(words[i + 1]).value_or(0) : 0;
+    if (!equals_ignore_case(words[i], "fields") || count == 0 || count > (words.size() - i - 2) / 2)
       return WriteKind::kUnknown;
-    pairs = words.subspan(i + 2, 2 * *count);
+    pairs = words.subspan(i + 2, 2 * count);
     i += 1 + pairs.size();
   }
   if (pairs.empty()) return WriteKind::kUnknown;

@@ -56,6 +56,23 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
   return verdict;
 }
 
+// A tenant's own backup may be somewhat above its quota. No quota keeps a whole cluster from being restored.
+Result<void> judge_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
+  for (const Tenant& tenant : selection.written_tenants()) {
+    std::uint64_t needed = 0;
+    tenant.all_databases().for_each(
+        [&](Database one) { needed = std::max(needed, contents.least_by_database[one.number]); });
+    const std::uint64_t quota = tenant.settings.memory;
+    if (quota == 0 || needed <= quota) continue;
+    const std::string text = fmt::format(
+        "tenant '{}' needs at least {} and has a quota of {}: raise it with `ringhold tenant set`",
+        tenant.name, format_bytes(needed), format_bytes(quota));
+    if (needed / 2 > quota && !selection.takes_all()) return Error{text};
+    progress.warn(text);
+  }
+  return {};
+}
+
 }  // namespace
 
 FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection, const Target& target,
@@ -146,8 +163,9 @@ Result<void> FitCheck::take(const Record& record) {
   if (!is_expired) {
     // A stream's entries share the names of their fields, and a hash's fields may have expired.
     const bool is_kept_as_is = record.type != ValueType::kStream && !record.has_field_deadlines;
-    contents_.least_bytes[shard] +=
-        (record.is_first ? record.key.size() : 0) + (is_kept_as_is ? text_bytes : 0);
+    const std::size_t least = (record.is_first ? record.key.size() : 0) + (is_kept_as_is ? text_bytes : 0);
+    contents_.least_bytes[shard] += least;
+    contents_.least_by_database[database->number] += least;
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
         record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes
@@ -194,6 +212,7 @@ Result<void> FitCheck::take_library(std::string_view code) {
 Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report) {
   Result<void> verdict = judge_memory(contents, target, replaced, progress, report);
+  if (verdict) verdict = judge_quotas(contents, selection, progress);
   std::vector<JsonObject> named;
   for (const NamedMisfit& misfit : contents.named) {
     report.lines.push_back(name_misfit(misfit));

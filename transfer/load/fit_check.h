@@ -1,6 +1,7 @@
 // FitCheck: reads a source before anything is loaded, and finds what it has and what of that does not fit.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -37,6 +38,7 @@ struct Contents {
   std::uint64_t expired = 0;               // among them
   std::vector<std::uint64_t> bytes;        // by shard: an estimate of the memory that they take
   std::vector<std::uint64_t> least_bytes;  // likewise: what they take at least
+  std::array<std::uint64_t, kWholeDatabases + 1> least_by_database{};
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
   std::vector<NamedMisfit> named;  // the first limits::kMisfitsNamedMax

@@ -158,6 +158,11 @@ Result<void> LoadRun::check_no_other_job(const Target& target, std::uint64_t nam
 }
 
 Result<void> LoadRun::check_existing(const Target& target, const Options& options) {
+  const TenantTable tenants = target.layout.tenants();
+  for (const Tenant& tenant : options.tenants) {
+    if (tenants.find(tenant.id) == nullptr)
+      return Error{fmt::format("tenant '{}' has just been dropped; nothing was changed", tenant.name)};
+  }
   DatabaseSet unowned;
   DatabaseSet filled;
   options.spec.databases.for_each([&](Database database) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/tenants.h"
 #include "transfer/base/progress.h"
 #include "transfer/load/shard_feed.h"
 #include "transfer/load/target.h"
@@ -24,6 +25,7 @@ class LoadRun {
     LoadSpec spec;  // without its run and mode
     Existing existing = Existing::kRefuse;
     std::chrono::microseconds patience = limits::kShardPatience;  // with a shard that takes no steps
+    std::vector<Tenant> tenants = {};                             // Selection::written_tenants
   };
 
   // The error if the target has an open job of another command.

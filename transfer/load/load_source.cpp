@@ -68,6 +68,12 @@ class SourceLoad {
     Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
     if (!opened) return opened.error();
     opened_ = std::move(*opened);
+    // Tenants may have been added for it.
+    if (!selection().written_tenants().empty()) {
+      Result<Target> target = survey(cluster_);
+      if (!target) return target.error();
+      target_ = std::move(*target);
+    }
     if (const Result<void> read = check(); !read) return read.error();
     if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
     if (const Result<void> fits = judge(); !fits) {
@@ -105,6 +111,7 @@ class SourceLoad {
     contents_ = std::move(fit.contents());
     note_ = {opened_.source->fingerprint(), opened_.moment, later};
     options_.existing = request_.existing;
+    options_.tenants = selection().written_tenants();
     options_.spec = {.name = request_.name(), .databases = contents_.databases, .title = request_.command()};
     if (opened_.complete && request_.existing == Existing::kReplace)
       options_.spec.databases.add(*opened_.complete);

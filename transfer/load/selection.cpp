@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 #include <vector>
 
@@ -84,16 +85,52 @@ Result<void> Selection::add_skipped(std::string_view text) {
 
 void Selection::take_only(DatabaseSet databases) {
   only_.clear();
-  databases.for_each([this](Database database) { only_.insert(source_database(database)); });
+  databases.for_each([this](Database database) {
+    if (const auto number = number_of(source_database(database))) only_.insert(*number);
+  });
   std::erase_if(renamed_, [this](const auto& renaming) { return !only_.contains(renaming.first); });
 }
 
+Result<void> Selection::set_tenant(std::string_view text) {
+  if (!source_tenant_.empty()) return Error{"there can be only one tenant"};
+  source_tenant_ = text.substr(0, text.find('='));
+  target_tenant_ = text.substr(text.find('=') + 1);
+  const Result<void> good = check_tenant_name(source_tenant_);
+  return good ? check_tenant_name(target_tenant_) : good;
+}
+
+void Selection::add_tenant(const Tenant& source, const Tenant& target) {
+  for (std::size_t number = 0; number < kSelectableDatabases; ++number) {
+    if (source.databases[number].is_whole())
+      of_tenants_[source_database(source.databases[number])] = target.databases[number];
+  }
+  written_.push_back(target);
+}
+
+std::optional<SourceDatabase> Selection::number_of(SourceDatabase database) const {
+  if (is_of_tenant(database) != from_.has_value()) return std::nullopt;
+  if (!from_) return database;
+  const std::optional<int> number = from_->number_of(own_database(database));
+  return number ? std::optional(static_cast<SourceDatabase>(*number)) : std::nullopt;
+}
+
 std::optional<Database> Selection::target_of(SourceDatabase database) const {
-  if (const auto found = renamed_.find(database); found != renamed_.end()) return found->second;
-  const std::optional<Database> same = same_database(database);
-  const bool is_taken =
-      std::any_of(renamed_.begin(), renamed_.end(), [&](const auto& other) { return other.second == same; });
-  return is_taken ? std::nullopt : same;
+  if (const std::optional<SourceDatabase> number = number_of(database)) return target_of_number(*number);
+  const auto found = of_tenants_.find(database);
+  return found != of_tenants_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+std::optional<Database> Selection::target_of_number(SourceDatabase number) const {
+  std::optional<Database> target = same_database(number);
+  if (const auto found = renamed_.find(number); found != renamed_.end()) {
+    target = found->second;
+  } else if (std::any_of(renamed_.begin(), renamed_.end(),
+                         [&](const auto& other) { return other.second == target; })) {
+    return std::nullopt;
+  }
+  if (!into_ || !target) return target;
+  if (*target == kOneRedis || !into_->databases[target->number].is_whole()) return std::nullopt;
+  return into_->databases[target->number];
 }
 
 DatabaseSet Selection::sources() const {
@@ -106,12 +143,14 @@ DatabaseSet Selection::sources() const {
 
 DatabaseSet Selection::targets(bool with_one_redis) const {
   DatabaseSet targets;
-  for (const auto& [from, to] : renamed_) targets.add(to);
-  DatabaseSet::all().for_each([&](Database database) {
-    const SourceDatabase source = source_database(database);
-    if (takes(source) && target_of(source) == database && (with_one_redis || database != kOneRedis))
-      targets.add(database);
-  });
+  const auto add = [&](SourceDatabase number) {
+    if (const std::optional<Database> target = target_of_number(number); target && takes_number(number))
+      targets.add(*target);
+  };
+  for (const auto& [from, to] : renamed_) add(from);
+  for (SourceDatabase number = 0; number < kSelectableDatabases; ++number) add(number);
+  if (with_one_redis) add(kOneRedisSource);
+  for (const auto& [from, to] : of_tenants_) targets.add(to);
   return targets;
 }
 
@@ -120,11 +159,18 @@ std::string Selection::text() const {
   const auto add = [&text](const std::string& word) { text += (text.empty() ? " --database " : ",") + word; };
   for (const SourceDatabase database : only_) add(source_database_name(database));
   for (const auto& [from, to] : renamed_) add(source_database_name(from) + "=" + name_of(to));
+  if (!source_tenant_.empty()) text += " --tenant " + source_tenant_;
+  if (target_tenant_ != source_tenant_) text += "=" + target_tenant_;
   return match_ ? fmt::format("{} --match '{}'", text, pattern_) : text;
 }
 
 std::string describe(DatabaseSet databases) {
-  if (databases == DatabaseSet::all()) return "all databases";
+  if (const int count = std::popcount((databases & DatabaseSet::for_tenants()).bits()); count > 0) {
+    const DatabaseSet shared = databases & DatabaseSet::shared();
+    return (shared.any() ? describe(shared) + ", and " : "") +
+           (count == 1 ? "a tenant's database" : fmt::format("{} databases of tenants", count));
+  }
+  if (databases == DatabaseSet::shared()) return "all databases";
   std::vector<std::string> names;
   databases.for_each([&names](Database database) { names.push_back(name_of(database)); });
   if (names.size() == kSelectableDatabases && !databases.has(kOneRedis)) return "databases 0 to 15";

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "common/base/glob.h"
+#include "common/base/tenants.h"
 #include "transfer/base/records.h"
 
 namespace ringhold::transfer {
@@ -21,8 +22,26 @@ class Selection {
   Result<void> add_skipped(std::string_view text);
   void take_only(DatabaseSet databases);
 
+  // --tenant: "shop", or "shop=copy" if it has another name in the target. --database then means its numbers.
+  Result<void> set_tenant(std::string_view text);
+  // Both are empty without that option.
+  const std::string& source_tenant() const { return source_tenant_; }
+  const std::string& target_tenant() const { return target_tenant_; }
+  // Takes only the databases of this tenant of the source, under its numbers.
+  void read_from(const Tenant& tenant) { from_ = tenant; }
+  // Puts what it takes into the databases of this tenant.
+  void write_into(const Tenant& tenant) {
+    into_ = tenant;
+    written_.push_back(tenant);
+  }
+  // Also takes a whole tenant of the source, into one that has all of its numbers.
+  void add_tenant(const Tenant& source, const Tenant& target);
+  // The tenants of the target that it writes to, as they were then.
+  const std::vector<Tenant>& written_tenants() const { return written_; }
+
   bool takes(SourceDatabase database) const {
-    return only_.empty() || only_.contains(database) || renamed_.contains(database);
+    const std::optional<SourceDatabase> number = number_of(database);
+    return number ? takes_number(*number) : of_tenants_.contains(database);
   }
   bool takes(SourceDatabase database, std::string_view key) const {
     return takes(database) && (!match_ || match_->matches(key));
@@ -32,10 +51,12 @@ class Selection {
   // Those that it takes of a Ringhold.
   DatabaseSet sources() const;
   // The targets of those that it takes, among the source's databases 0 to 15, the renamed ones and, if asked
-  // for, one-redis.
+  // for, one-redis; and the databases of whole tenants.
   DatabaseSet targets(bool with_one_redis) const;
   bool has_match() const { return match_.has_value(); }
-  bool has_only() const { return !only_.empty(); }
+  bool has_only() const { return !only_.empty() || !source_tenant_.empty(); }
+  // Only then does a restore take all tenants.
+  bool takes_all() const { return !is_partial() && renamed_.empty(); }
   // If so, functions are left alone.
   bool is_partial() const { return has_match() || has_only(); }
   bool skips(Misfit reason) const { return skipped_.contains(reason); }
@@ -43,6 +64,19 @@ class Selection {
   std::string text() const;
 
  private:
+  // What --database calls it; nullopt if that option is not about it.
+  std::optional<SourceDatabase> number_of(SourceDatabase database) const;
+  bool takes_number(SourceDatabase number) const {
+    return only_.empty() || only_.contains(number) || renamed_.contains(number);
+  }
+  std::optional<Database> target_of_number(SourceDatabase number) const;
+
+  std::string source_tenant_;
+  std::string target_tenant_;
+  std::optional<Tenant> from_;
+  std::optional<Tenant> into_;
+  std::map<SourceDatabase, Database> of_tenants_;  // see add_tenant
+  std::vector<Tenant> written_;
   std::set<SourceDatabase> only_;
   std::map<SourceDatabase, Database> renamed_;
   std::string pattern_;

@@ -133,6 +133,8 @@ class Parser {
     Selection& selection = request_.load.selection;
     line_.each("database", "Only these databases, and renamings: 3,20=4,0=one-redis",
                [&selection](const std::string& text) { return selection.add_databases(text); });
+    line_.each("tenant", "Only this tenant; restore also takes another name for it: shop=copy",
+               [&selection](const std::string& text) { return selection.set_tenant(text); });
     line_.each("match", "Only keys that match this pattern", [&selection](const std::string& text) {
       return selection.has_match() ? Error{"there can be only one pattern"} : selection.set_match(text);
     });
@@ -179,6 +181,7 @@ class Parser {
 
   void declare_restore() {
     declare_load();
+    line_.flag("users", request_.users, "Also bring back the users and revocations; none is removed");
     line_.choice("ttl", request_.load.ttl_remaining, {{"absolute", false}, {"remaining", true}},
                  "Whether keys keep their deadlines, or the time to live that they had left");
     declare_archive();
@@ -255,6 +258,11 @@ class Parser {
         {r.abort && (r.follow || r.finish), "--abort goes neither with --follow nor with --finish"},
         {ends_a_load() && r.load.is_dry_run, "--dry-run goes neither with --abort nor with --finish"},
         {r.finish && r.follow, "say --follow or --finish, not both"},
+        {r.load.selection.source_tenant() != r.load.selection.target_tenant() &&
+             (r.verb != Verb::kRestore || r.users),
+         "only restore without --users can give a tenant another name"},
+        {r.users && !r.load.selection.takes_all() && r.load.selection.source_tenant().empty(),
+         "--users goes with the whole cluster, or with --tenant"},
         {r.force && !r.finish, "--force belongs to --finish"},
         {r.follow && r.scan, "--scan cannot follow: say one of them"},
         {is_import && !ends_a_load() && !has_url() && (r.follow || r.scan),

@@ -150,7 +150,8 @@ class FollowAttempt {
                      .title = request_.command(),
                      .note = encode_source_note(source_.shape())},
             .existing = request_.existing,
-            .patience = kFollowPatience};
+            .patience = kFollowPatience,
+            .tenants = request_.selection.written_tenants()};
   }
 
   Result<void> resume(const Target& target) {

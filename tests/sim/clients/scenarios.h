@@ -1,10 +1,12 @@
-// The scenarios `tracking` and `users`, under the faults of `resize` and `clocks`.
+// The scenarios `tenants`, `tracking` and `users`, under the faults of `resize` and `clocks`.
 #pragma once
 
+#include <optional>
 #include "tests/sim/transfer/site.h"
 
 namespace ringhold::sim {
 
+RunResult run_tenants_seed(const RunOptions& options);
 RunResult run_tracking_seed(const RunOptions& options);
 RunResult run_users_seed(const RunOptions& options);
 
@@ -57,5 +59,41 @@ class Crowd {
   SimProcess& process_;
   SimLoop& loop_;
 };
+
+// One command with an administrator's certificate.
+struct Question {
+  Talker::Command command;
+  std::optional<ReplyValue> reply = {};
+};
+class Asker final : public Talker {
+ public:
+  Asker(SimLoop& loop, const Door& door, std::uint64_t seed, Question& question)
+      : Talker(loop, door.address, seed), question_(question) {}
+
+ private:
+  void go_on() override {
+    ask({question_.command}, [this](const Replies& replies) { question_.reply = replies.front(); });
+  }
+  Question& question_;
+};
+
+inline ReplyValue ask_at(Site& site, const Address& address, Talker::Command command) {
+  Question question{std::move(command)};
+  Crowd<Asker> asker(site, Role::kAdmin);
+  asker.add({address}, question);
+  if (!site.world().run_until([&question] { return question.reply.has_value(); }, std::chrono::seconds(10)))
+    site.fail(address.text() + " does not answer");
+  return question.reply.value_or(ReplyValue());
+}
+
+inline void await_users_file(Site& site) {
+  // The second proxy has no file, and may have founded the cluster.
+  const auto has_users = [&site] {
+    return !site.cluster().proxies().front().program->topologies().front()->users.empty();
+  };
+  if (site.going() && !site.world().run_until(has_users, std::chrono::seconds(5)))
+    site.fail("the file is not applied");
+  site.settle();
+}
 
 }  // namespace ringhold::sim

@@ -129,32 +129,6 @@ class Warden final : public Talker {
   Registry& registry_;
 };
 
-// One command with an administrator's certificate.
-struct Question {
-  Talker::Command command;
-  std::optional<ReplyValue> reply = {};
-};
-class Asker final : public Talker {
- public:
-  Asker(SimLoop& loop, const Door& door, std::uint64_t seed, Question& question)
-      : Talker(loop, door.address, seed), question_(question) {}
-
- private:
-  void go_on() override {
-    ask({question_.command}, [this](const Replies& replies) { question_.reply = replies.front(); });
-  }
-  Question& question_;
-};
-
-ReplyValue ask_at(Site& site, const Address& address, Talker::Command command) {
-  Question question{std::move(command)};
-  Crowd<Asker> asker(site, Role::kAdmin);
-  asker.add({address}, question);
-  if (!site.world().run_until([&question] { return question.reply.has_value(); }, std::chrono::seconds(10)))
-    site.fail(address.text() + " does not answer");
-  return question.reply.value_or(ReplyValue());
-}
-
 std::set<std::string> users_at(Site& site, const Address& address) {
   std::set<std::string> names;
   for (const ReplyValue& name : ask_at(site, address, {"ACL", "USERS"}).elements) names.insert(name.text);
@@ -230,13 +204,7 @@ RunResult run_users_seed(const RunOptions& options) {
   Plan plan = make_clients_plan(options.seed);
   plan.users_file = first_users_file();
   Site site(options, std::move(plan), /*skew_ms=*/0);
-  // The second proxy has no file, and may have founded the cluster.
-  const auto has_users = [&site] {
-    return !site.cluster().proxies().front().program->topologies().front()->users.empty();
-  };
-  if (site.going() && !site.world().run_until(has_users, std::chrono::seconds(5)))
-    site.fail("the file is not applied");
-  site.settle();
+  await_users_file(site);
   drill_users(site);
   if (site.going()) expect_users_after_restart(site);
   return site.result();

@@ -55,7 +55,7 @@ std::uint64_t hash_of_state(const Store& store, UnixMs log_time) {
 }
 
 void visit_keys(const Store& store, UnixMs now, const std::function<void(Database, const Entry&)>& visit) {
-  const std::uint32_t slots = store.has_whole_databases() ? kAllSlots : kSlotCount;
+  const std::uint32_t slots = store.slots_in_use();
   for (std::uint32_t number = 0; number < slots; ++number) {
     const Slot slot{static_cast<std::uint16_t>(number)};
     if (store.slot_size(slot) == 0) continue;

@@ -154,7 +154,19 @@ void FileEditor::place_databases() {
     note(fmt::format("{} is to have the databases [{}]", spec.name, fmt::join(spec.databases, ", ")));
 }
 
+void FileEditor::place_tenants() {
+  for (ShardSpec& spec : wanted_.servers) spec.tenants.clear();
+  for (const std::string& name : plan_.moving_tenants)
+    wanted_.servers[rng_.below(wanted_.servers.size())].tenants.push_back(name);
+  for (const ShardSpec& spec : wanted_.servers)
+    note(fmt::format("{} is to have the tenants [{}]", spec.name, fmt::join(spec.tenants, ", ")));
+}
+
 bool FileEditor::change_wanted() {
+  if (!plan_.moving_tenants.empty() && rng_.one_in(2)) {
+    place_tenants();
+    return true;
+  }
   const std::uint64_t kind = plan_.mixed_clients > 0 ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
   if (kind == 2 || (plan_.has_applications && !plan_.has_stamped_spread)) {

@@ -45,6 +45,7 @@ class FileEditor {
   bool is_known_without(const std::string& but) const;
   bool change_replicas();
   void place_databases();
+  void place_tenants();
   bool has_keys_without(const ShardSpec& spec, const Address& leaves) const;
   // Hasty ones.
   void edit_hastily();

@@ -85,9 +85,10 @@ struct Plan {
   EvictionPolicy eviction = EvictionPolicy::kNone;
   // Transactions ask how values are laid out (OBJECT ENCODING, SSCAN), so replicas keep different replies.
   bool keeps_layout_replies = false;
-  ReleaseLevel first_level = kOwnLevel;  // of each data server, until it starts again
-  bool has_distinct_ids = false;         // clients of different processes, as outside the simulator
-  std::string users_file;                // of the first proxy; empty: none
+  ReleaseLevel first_level = kOwnLevel;     // of each data server, until it starts again
+  bool has_distinct_ids = false;            // clients of different processes, as outside the simulator
+  std::string users_file;                   // of the first proxy; empty: none
+  std::vector<std::string> moving_tenants;  // edits ask for them at one shard or another
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common

@@ -67,7 +67,7 @@ class RestoreDrill {
     if (!loader_.demand(request)) return;
     restored_.push_back(
         {cut.to, site_.contents(), loader_.turns() - loader_.loading_turns(), loader_.loading_turns()});
-    judge(cut, restored_.back().keys, DatabaseSet::all());
+    judge(cut, restored_.back().keys, DatabaseSet::shared());
     if (restored_.size() == 1) call_functions();
   }
 

@@ -238,7 +238,7 @@ std::string Site::holder_of(Slot slot) const {
   std::string holder;
   for (const SimServer& server : cluster_.servers()) {
     const Store* store = server.program ? server.program->replica().store : nullptr;
-    if (store == nullptr || (database_of(slot).is_whole() && !store->has_whole_databases())) continue;
+    if (store == nullptr || slot.value >= store->slots_in_use()) continue;
     if (store->slot_size(slot) == 0) continue;
     if (!holder.empty() && holder != server.shard) return {};
     holder = server.shard;

@@ -177,7 +177,8 @@ TEST_CASE(
                      "archive|log",    "archive|read",     "archive|snapshot", "archive|topology",
                      "load|begin",     "load|clear",       "load|digest",      "load|end",
                      "load|finish",    "load|scan",        "load|status",      "load|step",
-                     "cluster|drain",  "cluster|undrain",  "acl|deluser",      "acl|dryrun",
+                     "cluster|drain",  "cluster|undrain",  "acl|deluser",      "acl|deltenant",
+                     "acl|droptenant", "acl|tenant",       "acl|tenants",      "acl|dryrun",
                      "acl|getuser",    "acl|load",         "acl|log",          "acl|revoke",
                      "acl|revoked",    "acl|save",         "acl|setuser",      "acl|unrevoke",
                      "acl|users",      "client|pause",     "client|unpause",   "monitor"});

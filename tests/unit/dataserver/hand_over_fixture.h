@@ -25,7 +25,7 @@ using Contents = std::map<std::string, std::pair<UnixMs, std::vector<std::string
 // Keys of whole databases have its number in front.
 inline Contents contents_of(const Store& store, const SlotSet& slots) {
   Contents contents;
-  for (std::uint32_t i = 0; i < kAllSlots; ++i) {
+  for (std::uint32_t i = 0; i < kSharedSlots; ++i) {
     const Slot slot{static_cast<std::uint16_t>(i)};
     if (!slots[unit_of(slot)] || store.slot_size(slot) == 0) continue;
     const std::string prefix = i < kSlotCount ? "" : fmt::format("{}:", database_of(slot).number);
@@ -85,7 +85,7 @@ struct Hand {
   Hand() {
     Topology first = found_topology(parse_servers_file(R"([{"addr": "h:1"}, {"addr": "h:2"}])").value(), rng);
     for (Shard& shard : first.shards) shard.founder.bytes[0] = 1;
-    first.databases.assign(kWholeDatabases, 0);
+    first.databases.assign(kSharedDatabases, 0);
     topology = std::make_shared<const Topology>(
         edit_topology(first, parse_servers_file(R"([{"addr": "h:2"}])").value(), rng, false,
                       {{}, true, {}, {}, true})

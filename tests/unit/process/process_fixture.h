@@ -104,7 +104,8 @@ struct ProcessFixture {
   ConfigTable config;
   Authenticator authenticator = Authenticator::parse("alice:client:secret").value();
   AclLog acl_log;
-  UserDirectory users{authenticator, acl_log};
+  TenantMeters meters;
+  UserDirectory users{authenticator, acl_log, meters};
   ClientState me;
   ServerEffects effects;
 };

@@ -64,7 +64,8 @@ class Connection {
  private:
   Authenticator authenticator_;
   AclLog log_;
-  UserDirectory users_{authenticator_, log_};
+  TenantMeters meters_;
+  UserDirectory users_{authenticator_, log_, meters_};
   FakeWorld fake_;
   World world_ = fake_.world();
 };

@@ -144,7 +144,8 @@ struct SessionFixture : SessionOwner {
   World world = fake.world();
   Authenticator authenticator;
   AclLog acl_log;
-  UserDirectory users{authenticator, acl_log};
+  TenantMeters meters;
+  UserDirectory users{authenticator, acl_log, meters};
   ServerIdentity identity;
   ServerStats stats;
   Slowlog slowlog;

@@ -48,7 +48,7 @@ TEST_CASE("databases: a key is absent from one that was never selected") {
   const HashedKey key = store.hash("queue", {15});
   CHECK(store.peek(key) == nullptr);
   CHECK(!store.find(key, 0, Use::kLook));
-  CHECK(!store.has_whole_databases());
+  CHECK(store.slots_in_use() == kSlotCount);
 }
 
 TEST_CASE("databases: a flush of one leaves the others") {

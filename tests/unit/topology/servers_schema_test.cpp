@@ -42,7 +42,8 @@ TEST_CASE("servers.schema.json: its bounds are the parser's") {
     CHECK(kinds["longForm"]["properties"].contains(member));
   CHECK(kinds["longForm"]["properties"].size() == 4);
   CHECK(shard["databases"]["items"]["maximum"] == kSelectableDatabases - 1);
-  CHECK(shard.size() == 4);
+  CHECK(shard["tenants"]["maxItems"] == kTenantDatabases);
+  CHECK(shard.size() == 5);
 }
 
 }  // namespace

@@ -145,15 +145,19 @@ TEST_CASE("topology codec: format 5 is format 4 and the revision, and is written
   CHECK(decode_topology(fifth).value() == topology);
 }
 
-TEST_CASE("topology codec: format 6 is format 5 and the users, and is written only with some") {
+TEST_CASE("topology codec: format 6 is format 5 with users and tenants, and is written only with some") {
   FakeRng rng;
-  Topology topology = found_topology({sample().specs()}, rng, /*has_databases=*/true);
+  Topology topology = found_topology({{sample().specs().front()}}, rng, /*has_databases=*/true);
   topology.revision = 1;
   const std::string fifth = encode_topology(topology);
   REQUIRE(fifth.starts_with("RHTP\5"));
-  topology.users = "change 1\n";
-  const std::string sixth =
-      seal_topology_payload(fifth.substr(kHeaderBytes) + std::string("\11\0\0\0", 4) + topology.users, 6);
+  topology.shards.front().tenants = {"t"};
+  set_users(topology, "tenant t 7 0 0 17\nchange 1\n");
+  std::string payload = fifth.substr(kHeaderBytes);
+  const std::size_t databases_at = payload.size() - 8 - std::size_t{2} * kSharedDatabases;
+  payload.insert(databases_at, std::string("\1\0\0", 3));  // one more, and all are on shard 0
+  payload.insert(databases_at - 17 - std::size_t{2} * kSlotCount, std::string("\1\1\0t", 4));
+  const std::string sixth = seal_topology_payload(payload + std::string("\33\0\0\0", 4) + topology.users, 6);
   CHECK(encode_topology(topology) == sixth);
   CHECK(decode_topology(sixth).value() == topology);
 }

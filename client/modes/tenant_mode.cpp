@@ -1,0 +1,166 @@
+#include "client/modes/tenant_mode.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "common/base/tenants.h"
+
+namespace ringhold::client {
+
+namespace {
+
+constexpr const char* kTenantUsage =
+    "ringhold [OPTIONS] tenant add NAME [SETTINGS]  adds a tenant and its user, and prints how to connect\n"
+    "ringhold [OPTIONS] tenant set NAME SETTINGS    changes its settings\n"
+    "ringhold [OPTIONS] tenant list\n"
+    "ringhold [OPTIONS] tenant remove NAME          deletes its users; its keys stay\n"
+    "ringhold [OPTIONS] tenant drop NAME            deletes the keys of a removed tenant\n\n"
+    "SETTINGS: --memory 2gb --eviction allkeys-lru --rate 20000 --clients 500 --databases 0,1\n";
+
+// "--memory 2gb" and "--memory=2gb" become "memory=2gb".
+Result<std::vector<std::string>> tenant_settings_of(std::span<const std::string> options) {
+  std::vector<std::string> settings;
+  for (std::size_t at = 0; at < options.size(); ++at) {
+    std::string& setting = settings.emplace_back(options[at].substr(options[at].starts_with("--") ? 2 : 0));
+    if (setting.find('=') == std::string::npos) setting += "=" + (++at < options.size() ? options[at] : "");
+  }
+  const Result<void> good =
+      TenantSettings().apply(std::vector<std::string_view>(settings.begin(), settings.end()));
+  if (!good) return good.error();
+  return settings;
+}
+
+// Whether a line of ACL LIST has the rule.
+bool has_rule(const std::string& line, const std::string& rule) {
+  return line.find(" " + rule + " ") != std::string::npos;
+}
+
+// Each method returns what to print.
+class TenantCommands {
+ public:
+  TenantCommands(Connection& connection, std::string name, std::vector<std::string> settings)
+      : connection_(connection), name_(std::move(name)), settings_(std::move(settings)) {}
+
+  Result<std::string> list() { return lines_of("TENANTS", ""); }
+
+  Result<std::string> set() {
+    const Result<std::string> line = own_line();
+    if (line && line->empty()) return missing();
+    return line ? define() : line;
+  }
+
+  Result<std::string> add(const Address& address) {
+    const Result<std::string> user = lines_of("LIST", "user " + name_ + " ");
+    const Result<std::string> fallback = user ? lines_of("LIST", "user default ") : user;
+    if (!fallback) return fallback.error();
+    if (has_rule(*user, "tenant=" + name_))
+      return Error{fmt::format("tenant '{0}' exists; to change it, say `ringhold tenant set {0}`", name_)};
+    if (!user->empty()) return Error{fmt::format("there is a user '{}' already: choose another name", name_)};
+    const bool is_open = fallback->empty() || (has_rule(*fallback, "on") && has_rule(*fallback, "nopass"));
+
+    const Result<std::string> line = define();
+    const Result<ReplyValue> password = line ? acl({"GENPASS", "128"}) : line.error();
+    const Result<ReplyValue> made =
+        password ? acl({"SETUSER", name_, "on", ">" + password->text, "tenant=" + name_,
+                        is_open ? "nocert" : "cert", "~*", "&*", "+@all"})
+                 : password;
+    if (!made) return made.error();
+    return fmt::format(
+        "{0}\nuser      {1}\npassword  {2}  (shown only now)\nurl       rediss://{1}:{2}@{3}\n\n"
+        "redis-cli -u rediss://{1}:{2}@{3} --cacert ca.crt --cert {1}.crt --key {1}.key\n\n"
+        "`make-certs --user {1}` makes that certificate. {4}\n",
+        *line, name_, password->text, address.text(),
+        is_open ? "Without the password it is the user 'default', and may use all\nkeys outside of tenants; "
+                  "`ACL SETUSER default off` ends that."
+                : "It also logs in without the password.");
+  }
+
+  Result<std::string> remove() {
+    return end_with(
+        "DELTENANT",
+        fmt::format("removed tenant '{0}' and its users; its keys stay until `ringhold tenant drop {0}`\n",
+                    name_));
+  }
+  Result<std::string> drop() {
+    return end_with("DROPTENANT", fmt::format("deleted the keys of tenant '{}'\n", name_));
+  }
+
+ private:
+  Result<ReplyValue> acl(std::vector<std::string> words) {
+    words.insert(words.begin(), "ACL");
+    Result<ReplyValue> reply = connection_.call(words);
+    if (reply && reply->is_error()) return Error{reply->text};
+    return reply;
+  }
+
+  Result<std::string> lines_of(const char* subcommand, const std::string& beginning) {
+    const Result<ReplyValue> reply = acl({subcommand});
+    if (!reply) return reply.error();
+    std::string text;
+    for (const ReplyValue& line : reply->elements) {
+      if (line.text.starts_with(beginning)) text += line.text + "\n";
+    }
+    return text;
+  }
+
+  Result<std::string> own_line() { return lines_of("TENANTS", "tenant " + name_ + " "); }
+  Error missing() const { return {fmt::format("there is no tenant '{}'", name_)}; }
+
+  Result<std::string> define() {
+    std::vector<std::string> words = {"TENANT", name_};
+    words.insert(words.end(), settings_.begin(), settings_.end());
+    const Result<ReplyValue> made = acl(words);
+    return made ? own_line() : made.error();
+  }
+
+  Result<std::string> end_with(const char* subcommand, const std::string& text) {
+    const Result<ReplyValue> count = acl({subcommand, name_});
+    if (!count) return count.error();
+    if (count->integer == 0) return missing();
+    return text;
+  }
+
+  Connection& connection_;
+  std::string name_;
+  std::vector<std::string> settings_;
+};
+
+}  // namespace
+
+bool is_about_tenants(const std::vector<std::string>& words) {
+  return !words.empty() && words.front() == "tenant";
+}
+
+int run_tenant(const Session& session, const std::vector<std::string>& words) {
+  const std::string verb = words.size() > 1 ? words[1] : "";
+  const std::string name = words.size() > 2 ? words[2] : "";
+  const bool wants_help = std::count(words.begin(), words.end(), "--help") > 0;
+  const bool fits = verb == "list" ? words.size() == 2
+                    : verb == "add" || verb == "set"
+                        ? words.size() >= 3
+                        : (verb == "remove" || verb == "drop") && words.size() == 3;
+  if (wants_help || !fits || name.starts_with('-')) {
+    fmt::print(wants_help ? stdout : stderr, "{}", kTenantUsage);
+    return wants_help ? kExitOk : kExitUsage;
+  }
+  auto settings = tenant_settings_of(std::span(words).subspan(std::min<std::size_t>(3, words.size())));
+  if (!settings) {
+    report(settings.error());
+    return kExitUsage;
+  }
+  const auto connection = Connection::open(session.tls, session.connection);
+  if (!connection) return report(connection.error());
+  TenantCommands tenant(**connection, name, std::move(*settings));
+  const Result<std::string> text = verb == "add"      ? tenant.add(session.connection.address)
+                                   : verb == "set"    ? tenant.set()
+                                   : verb == "remove" ? tenant.remove()
+                                   : verb == "drop"   ? tenant.drop()
+                                                      : tenant.list();
+  if (!text) return report(text.error());
+  fmt::print("{}", *text);
+  return kExitOk;
+}
+
+}  // namespace ringhold::client

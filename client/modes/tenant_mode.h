@@ -1,0 +1,15 @@
+// `ringhold tenant add`, `set`, `list`, `remove` and `drop`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/modes/session.h"
+
+namespace ringhold::client {
+
+bool is_about_tenants(const std::vector<std::string>& words);
+// Returns the exit code.
+int run_tenant(const Session& session, const std::vector<std::string>& words);
+
+}  // namespace ringhold::client

@@ -1,0 +1,80 @@
+#include "cluster/admin/tenant_status.h"
+
+#include "cluster/admin/cluster_status.h"
+
+namespace ringhold {
+
+namespace {
+
+std::optional<DatabaseFigures> figures_at(const std::vector<ShardStatus>& shards, const std::string& name,
+                                          Database database) {
+  for (const ShardStatus& shard : shards) {
+    if (shard.name != name || !shard.keys) continue;
+    for (const DatabaseFigures& one : shard.databases) {
+      if (one.database == database) return one;
+    }
+    return DatabaseFigures{database};
+  }
+  return std::nullopt;
+}
+
+template <typename Figure>
+void sample_tenants(MetricsWriter& out, std::span<const TenantStatus> tenants, Figure figure) {
+  for (const TenantStatus& one : tenants)
+    out.sample({{"tenant", one.tenant.name}}, static_cast<double>(figure(one)));
+}
+
+void sample_databases(MetricsWriter& out, std::span<const TenantStatus> tenants,
+                      std::uint64_t DatabaseFigures::*figure) {
+  for (const TenantStatus& one : tenants) {
+    for (const auto& [database, shard, figures] : one.databases) {
+      if (figures)
+        out.sample({{"tenant", one.tenant.name}, {"database", std::to_string(database)}},
+                   static_cast<double>((*figures).*figure));
+    }
+  }
+}
+
+}  // namespace
+
+std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
+                                          const std::vector<ShardStatus>& shards, MonoTime now) {
+  std::vector<TenantStatus> all;
+  for (const Tenant& tenant : users.users().tenants.all()) {
+    all.push_back({tenant, users.meters().of(tenant.id)->stats(now), {}});
+    for (const Database database : tenant.databases) {
+      if (!database.is_whole() || topology == nullptr || unit_of(database) >= topology->units()) continue;
+      const std::string& shard = topology->shards[topology->owner_of_unit(unit_of(database))].name;
+      all.back().databases.push_back(
+          {*tenant.number_of(database), shard, figures_at(shards, shard, database)});
+    }
+  }
+  return all;
+}
+
+void write_tenant_use_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants) {
+  if (tenants.empty()) return;
+  out.family("ringhold_tenant_clients", MetricsWriter::Kind::kGauge,
+             "Connections of a tenant to this process.");
+  sample_tenants(out, tenants, [](const TenantStatus& one) { return one.use.clients; });
+  out.family("ringhold_tenant_commands_total", MetricsWriter::Kind::kCounter,
+             "Commands of a tenant at this process.");
+  sample_tenants(out, tenants, [](const TenantStatus& one) { return one.use.commands; });
+  out.family("ringhold_tenant_delayed_commands_total", MetricsWriter::Kind::kCounter,
+             "Commands that waited because their tenant was above its rate.");
+  sample_tenants(out, tenants, [](const TenantStatus& one) { return one.use.delayed; });
+}
+
+void write_tenant_key_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants) {
+  if (tenants.empty()) return;
+  out.family("ringhold_tenant_keys", MetricsWriter::Kind::kGauge, "Keys in a database of a tenant.");
+  sample_databases(out, tenants, &DatabaseFigures::keys);
+  out.family("ringhold_tenant_memory_bytes", MetricsWriter::Kind::kGauge,
+             "Memory of a database of a tenant.");
+  sample_databases(out, tenants, &DatabaseFigures::bytes);
+  out.family("ringhold_tenant_memory_max_bytes", MetricsWriter::Kind::kGauge,
+             "The quota for each database of a tenant; 0 is none.");
+  sample_tenants(out, tenants, [](const TenantStatus& one) { return one.tenant.settings.memory; });
+}
+
+}  // namespace ringhold
