@@ -1,5 +1,6 @@
 """The Helm chart as it is rendered. tests/kubernetes runs it."""
 
+import base64
 import json
 import re
 import shutil
@@ -8,7 +9,9 @@ import yaml
 from harness import workspace
 from harness.aside import from_conda
 from harness.case import case
+from harness.cluster import Cluster
 from harness.processes import run
+from harness.users import AsUser, file_with
 
 CHART = workspace.ROOT / "packaging" / "helm" / "ringhold"
 EVERYTHING = (
@@ -87,3 +90,15 @@ def mistakes_in_the_values():
     for values, says in mistakes.items():
         done = helm("template", "rh", CHART, "--set", values)
         assert done.returncode != 0 and re.search(says, done.stderr), (values, done.stderr)
+
+
+@case(timeout=180)
+def users_and_tenants_from_values_are_a_file_that_the_proxy_takes():
+    values = "tenants.shop=memory=2gb,users.shop.rules=on >secret tenant=shop ~* +@all"
+    objects = rendered(values)
+    assert "rh-ringhold-users" in json.dumps(objects["Deployment", "rh-ringhold-proxy"])
+    text = base64.b64decode(objects["Secret", "rh-ringhold-users"]["data"]["users.acl"]).decode()
+    with Cluster(1, "--acl-file", file_with(text)) as cluster:
+        assert AsUser(cluster.proxy, "shop").redis().config_get("maxmemory") == {"maxmemory": str(2 << 30)}
+    for more, cause in (("usersSecret=acl", "not both"), ("users.shop.passwordSecret=none", "no Secret none")):
+        assert cause in helm("template", "rh", CHART, "--set", f"{values},{more}").stderr

@@ -235,3 +235,9 @@ def caches_with_passwords_and_secrets_of_ones_own():
         refused = kube.attempt("helm", "upgrade", release.name, CHART, "--reuse-values", "--set=cache=false")
         assert "cannot be changed" in refused.stderr, refused
         assert json.loads(release.ringhold("status", "--json"))["total"]["keys"] >= len(release.kept)
+
+        kube.apply(a_secret("shop", {"password": b"three\n"}))
+        for rate in (100, 200):
+            release.helm("upgrade", "--wait", tenants={"shop": f"rate={rate}"}, users={"shop": {"rules": "on tenant=shop", "passwordSecret": "shop"}})
+            eventually(lambda rate=rate: release.status()["tenants"][0]["max_ops"] == rate, "the cluster has the tenant of the values", 120, 2)
+        assert logs_in("three") and not logs_in("two")

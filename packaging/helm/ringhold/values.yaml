@@ -86,6 +86,13 @@ tls:
 passwordSecret: ""
 # A Secret whose key `users.acl` defines the users of the cluster. Raise its line `# revision N` with each change.
 usersSecret: ""
+# Instead, the lines of that file as values. Helm reads the key `password` of a passwordSecret at each upgrade.
+#   tenants: {shop: memory=2gb rate=20000}
+#   users: {default: {rules: "off"}, shop: {rules: "on tenant=shop ~* &* +@all", passwordSecret: shop}}
+#   revoked: ["sha256:HASH"]
+tenants: {}
+users: {}
+revoked: []
 
 networkPolicy:
   # Only pods of this release may connect to data servers.

@@ -63,3 +63,8 @@ labels:
   app.kubernetes.io/managed-by: {{ $top.Release.Service }}
   helm.sh/chart: {{ printf "%s-%s" $top.Chart.Name $top.Chart.Version | replace "+" "_" }}
 {{- end -}}
+
+{{/* The Secret that has users.acl; empty if there is none. */}}
+{{- define "ringhold.usersSecret" -}}
+{{- if or .Values.users .Values.tenants }}{{ include "ringhold.name" . }}-users{{ else }}{{ .Values.usersSecret }}{{ end -}}
+{{- end }}

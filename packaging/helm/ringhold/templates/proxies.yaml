@@ -42,7 +42,7 @@ spec:
         {{- with .Values.passwordSecret }}
         - {name: passwords, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
-        {{- with .Values.usersSecret }}
+        {{- with include "ringhold.usersSecret" . }}
         - {name: users, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
       containers:
@@ -60,7 +60,7 @@ spec:
             - --client-auth=optional
             - --password-file=/ringhold/passwords/passwords
             {{- end }}
-            {{- if .Values.usersSecret }}
+            {{- if include "ringhold.usersSecret" . }}
             - --acl-file=/ringhold/users/users.acl
             {{- end }}
             {{- include "ringhold.args" $values.extraArgs | indent 12 }}
@@ -79,7 +79,7 @@ spec:
             {{- if .Values.passwordSecret }}
             - {name: passwords, mountPath: /ringhold/passwords, readOnly: true}
             {{- end }}
-            {{- if .Values.usersSecret }}
+            {{- if include "ringhold.usersSecret" . }}
             - {name: users, mountPath: /ringhold/users, readOnly: true}
             {{- end }}
 ---

@@ -7,7 +7,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   restartPolicy: Never
-  {{- include "ringhold.tool" (list . (empty .Values.usersSecret | ternary "client" "admin")) | nindent 2 }}
+  {{- include "ringhold.tool" (list . (include "ringhold.usersSecret" . | empty | ternary "client" "admin")) | nindent 2 }}
       {{- include "ringhold.smallResources" . | nindent 6 }}
       command:
         - bash
