@@ -1,5 +1,6 @@
 """Random commands and options that Redis 7.0 lacks, among a few older ones that prepare and show their keys."""
 
+from random_fields import FieldCommands
 from random_streams import CONSUMERS, GROUPS
 from random_strings import case, maybe
 
@@ -78,7 +79,8 @@ class ReferenceCommands:
 
 # For each type of sequence: makes the function that draws its commands, for these keys.
 NEWER_COMMANDS = {
-    "conditions": lambda keys: lambda rng: conditional_command(rng, keys),
-    "bit_operations": lambda keys: lambda rng: bit_operation(rng, keys),
-    "references": lambda keys: ReferenceCommands(keys).command,
+    "conditions": lambda keys, _rng: lambda rng: conditional_command(rng, keys),
+    "bit_operations": lambda keys, _rng: lambda rng: bit_operation(rng, keys),
+    "references": lambda keys, _rng: ReferenceCommands(keys).command,
+    "fields": lambda keys, rng: FieldCommands(keys, rng).command,
 }

@@ -28,6 +28,8 @@ def same_reply(exchange, before, after):
         return False
     if name.startswith(b"Z") and without_minus_zero(ours) == without_minus_zero(theirs):
         return True
+    if name == b"OBJECT":  # Redis keeps the name when no field has a deadline
+        return (parse(ours), parse(theirs)) == (b"listpack", b"listpackex")
     if name == b"KEYS":
         return same_elements(ours, theirs)
     if name == b"RANDOMKEY":

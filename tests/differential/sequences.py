@@ -109,7 +109,7 @@ def commands_of(rng, of_type, keys, tag, calm):
     `calm`: most keys have one type, so that values grow old; otherwise they change it all the time.
     """
     if of_type in NEWER_COMMANDS:
-        return functools.partial(NEWER_COMMANDS[of_type](keys), rng)
+        return functools.partial(NEWER_COMMANDS[of_type](keys, rng), rng)
     own = {kind: [tag + kind.encode() + b"%d" % i for i in range(3)] * calm for kind in TYPES}
     keys_of = lambda kind: own[kind] * 6 + keys
     everything = [key for of_kind in own.values() for key in of_kind] + keys

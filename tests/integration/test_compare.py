@@ -118,7 +118,7 @@ def usage():
         assert result.returncode == 2 and words in result.stderr, (arguments, result)
         assert result.stderr.startswith("tests/compare/run: ") and result.stderr.count("\n") == 1, result.stderr
     listed = compare("--list", "--rows", "memory.*,direct.*.d16.v64")
-    assert listed.returncode == 0 and listed.stdout.count("\n") == 7, listed.stdout
+    assert listed.returncode == 0 and listed.stdout.count("\n") == 8, listed.stdout
 
 
 @case(alone=True)

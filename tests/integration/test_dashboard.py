@@ -13,6 +13,7 @@ from harness.cluster import Cluster, proxy
 from harness.load import Load
 from harness.mock_proxy import PAGE, MockProxy
 from harness.replicas import ReplicatedCluster
+from harness.users import AsUser, add_tenant, define
 from harness.wait import eventually
 
 PHONE, TABLET, DESKTOP = (390, 844), (820, 1100), (1440, 900)
@@ -696,3 +697,20 @@ def needs_a_certificate():
         assert answer.get("errorText", "").startswith("net::ERR_") and not page.evaluate("document.querySelector('#ring')"), answer
         refused = [line for line in cluster.proxy.log().splitlines() if "refused" in line]
         assert refused and all("the peer showed no certificate" in line for line in refused), refused
+
+
+@case(timeout=90)
+def tenants_are_shown_and_a_refused_view_is_not():
+    with Cluster(2) as cluster, Browser(cluster.certs, width=DESKTOP[0], height=DESKTOP[1]) as page:
+        define(cluster.proxy, "default -slowlog")
+        page.open(page_of(cluster))
+        wait_live(page)
+        page.wait(lambda: "Slow commands" not in page.text("#views"), "the refused view is hidden")
+        assert "Tenants" not in page.text()
+        add_tenant(cluster.proxy, "shop", "databases=0,1 memory=2gb rate=20000")
+        add_tenant(cluster.proxy, "n" * 64)
+        assert AsUser(cluster.proxy, "shop").redis().mset(dict.fromkeys(range(1234), 1))
+        page.wait(lambda: "1,234" in page.text("#tenants") and "of 20,000" in page.text("#tenants"), "its keys and limits")
+        for width, height in (DESKTOP, TABLET, PHONE):
+            page.look(width, height)
+            page.wait(lambda: overflow(page) == 0, f"the page fits into {width} pixels")

@@ -1,6 +1,5 @@
 """Users: their rules hold at every door and every server, and no edit or restart undoes a change."""
 
-import base64
 import json
 import random
 
@@ -10,40 +9,8 @@ from harness.case import case
 from harness.cluster import Cluster, dataserver, entry, proxy, standalone
 from harness.redis_releases import RealRedis
 from harness.replicas import Counting, ReplicatedCluster
-from harness.resp import ReplyError
+from harness.users import ask, command_table, define, file_with, logged_in, over_http, says
 from harness.wait import eventually
-
-
-def ask(node, line, who="admin"):
-    with node.connect(who) as connection:
-        return connection.command(*line.split())
-
-
-def define(node, *users):
-    for user in users:
-        assert (reply := ask(node, f"ACL SETUSER {user}")) == "OK", reply
-
-
-def logged_in(node, name, password="secret"):
-    connection = node.connect()
-    assert (reply := connection.command("AUTH", name, password)) == "OK", reply
-    return connection
-
-
-def says(reply, text):
-    return isinstance(reply, ReplyError) and text in str(reply)
-
-
-def over_http(name, password="secret"):
-    return [("Authorization", "Basic " + base64.b64encode(f"{name}:{password}".encode()).decode())]
-
-
-def command_table(node):
-    """For each command and subcommand: its name, its flags, and words that have its arity."""
-    for command in ask(node, "COMMAND"):
-        for name, arity, flags, *_ in command[9] or [command]:
-            words = name.decode().split("|")
-            yield name.decode(), flags, words + ["1"] * (abs(arity) - len(words))
 
 
 @case(timeout=120, variants=http.BOTH)
@@ -200,12 +167,6 @@ def a_lone_server_keeps_a_revocation_and_brings_it_into_its_cluster():
     eventually(lambda: says(ask(front, "GET k", "client"), "revoked"), "the proxy refuses it, too")
     front.stop()
     server.stop()
-
-
-def file_with(text):
-    path = workspace.new_folder("users") / "users.acl"
-    path.write_text(text)
-    return path
 
 
 @case(timeout=60)

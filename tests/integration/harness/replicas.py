@@ -9,7 +9,7 @@ from harness import certs as certificates
 from harness import workspace
 from harness.case import FULL, LIMIT_ERRORS, SANITIZED
 from harness.cluster import Cluster, dataserver, proxy
-from harness.resp import Connection, ReplyError
+from harness.resp import ReplyError
 from harness.wait import eventually
 
 # How often a case does again what has to go well every time.
@@ -223,7 +223,7 @@ class Client(threading.Thread):
         while not self.load.stopping.wait(0.002) and len(self.load.problems) < 100:
             started = time.monotonic()
             try:
-                connection = connection or Connection(self.load.node.port, self.load.node.certs.context(), timeout=60)
+                connection = connection or self.load.node.connect(timeout=60)
                 if self.step(connection):
                     self.answered = started
             except (OSError, EOFError) as error:
