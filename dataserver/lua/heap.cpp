@@ -36,4 +36,9 @@ bool Heap::is_collection_due() const {
   return has_refused_ || bytes_ >= live_bytes_ + std::max(room / 2, limit / kLeastPart);
 }
 
+bool Heap::has_much_garbage() const {
+  constexpr std::size_t kIdlePart = 64;
+  return bytes_ >= 2 * live_bytes_ + bytes_max() / kIdlePart;
+}
+
 }  // namespace ringhold::lua

@@ -33,6 +33,8 @@ class Heap {
 
   // True after a refused allocation, and once half of the room that the last collection left is used.
   bool is_collection_due() const;
+  // Whether there is more garbage than a state may keep between scripts. Each tenant has a state.
+  bool has_much_garbage() const;
   void on_collected() {
     live_bytes_ = bytes_;
     has_refused_ = false;

@@ -94,7 +94,11 @@ void Interpreter::protect_unlimited(Body body) {
 }
 
 void Interpreter::collect_if_due() {
-  if (!heap_.is_collection_due() || broken(Bug::kLuaUnprotected)) return;
+  if (heap_.is_collection_due()) collect();
+}
+
+void Interpreter::collect() {
+  if (broken(Bug::kLuaUnprotected)) return;
   // A collection allocates too, when it shrinks the table of strings.
   protect_unlimited([this] { lua_gc(lua_.get(), LUA_GCCOLLECT, 0); });
   heap_.on_collected();
@@ -329,7 +333,7 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
     }
   });
   heap_.expect_garbage_above(memory_before);
-  collect_if_due();
+  if (heap_.is_collection_due() || heap_.has_much_garbage()) collect();
 }
 
 void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWriter& reply) {

@@ -73,6 +73,7 @@ class Interpreter final : private StepBudget {
   template <typename Body>
   void protect_unlimited(Body body);
   void collect_if_due();
+  void collect();
 
   // Within protect().
   std::string add_script(const Script& script);

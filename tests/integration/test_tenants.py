@@ -259,3 +259,13 @@ def a_lone_server_says_that_tenants_need_a_cluster():
         assert says(ask(server, "ACL TENANT other"), "need a cluster")
         with logged_in(server, "shop") as shop:
             assert isinstance(shop.command("SET", "k", 1), ReplyError) and ask(server, "DBSIZE") == 0
+
+
+@case(timeout=120)
+def the_garbage_of_their_scripts_does_not_add_up():
+    with Cluster(1) as cluster:
+        for number in range(8):
+            add_tenant(cluster.proxy, f"t{number}")
+            with logged_in(cluster.proxy, f"t{number}", timeout=60) as connection:
+                assert connection.command("EVAL", "local t, s = {}, ('x'):rep(1e6) for i = 1, 100 do t[i] = i .. s end return #t", 0) == 100
+        expect_limit(cluster["a"].peak_rss() < 400 << 20)
