@@ -67,4 +67,10 @@ void Writer::timed_field(std::string_view name, std::string_view value, std::int
   text(value);
 }
 
+void Writer::valkey_timed_field(std::string_view name, std::string_view value, std::int64_t deadline) {
+  text(name);
+  text(value);
+  little(static_cast<std::uint64_t>(deadline), sizeof(deadline));
+}
+
 }  // namespace ringhold::rdb

@@ -17,7 +17,9 @@ class Writer {
  public:
   void opcode(Opcode opcode) { out_ += static_cast<char>(opcode); }
   void type(Type type) { out_ += static_cast<char>(type); }
-  void form(Form form) { out_ += static_cast<char>(form); }
+  void form(Form form) {
+    out_ += static_cast<char>(form == Form::kValkeyTimedHash ? Form::kEarlyTimedHash : form);
+  }
   void length(std::uint64_t length);
   void text(std::string_view text);
   void score(double score);
@@ -29,6 +31,8 @@ class Writer {
   // none.
   void timed_hash(std::uint64_t fields, std::int64_t earliest);
   void timed_field(std::string_view name, std::string_view value, std::int64_t deadline);
+  // A field of Form::kValkeyTimedHash, whose head is its length.
+  void valkey_timed_field(std::string_view name, std::string_view value, std::int64_t deadline);
 
   std::string_view bytes() const { return out_; }
   // Leaves the writer empty.

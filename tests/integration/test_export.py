@@ -136,3 +136,17 @@ def redis_8_takes_deadlines_of_fields():
             assert timed_hashes(reader) == timed_hashes(source)
             send(reader, ("RESTORE", "small", 0, *send(source, ("DUMP", "small")), "REPLACE"))
             assert timed_hashes(reader) == timed_hashes(source)
+
+
+@case(timeout=120, full_only=True)
+def valkey_takes_deadlines_of_fields_in_its_own_format():
+    file = new_file()
+    with standalone() as source, standalone() as back:
+        fill(source)
+        fill_timed_hashes(source)
+        done(source, "export", file, "--format", "valkey")
+        with loaded(file, "valkey9") as reader:
+            assert timed_hashes(reader) == timed_hashes(source)
+            compare(reader, source)
+        done(back, "import", file)
+        compare(back, source)

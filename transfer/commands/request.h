@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/formats/rdb_forms.h"
 #include "transfer/cluster/resp_connection.h"
 #include "transfer/load/load_source.h"
 
@@ -32,12 +33,14 @@ struct Request {
   LoadRequest load;
 
   bool users = false;  // restore
-                       // restore, export, backup check
-  std::string to;      // a time, or before-flush; empty: the newest cut
+
+  // restore, export, backup check
+  std::string to;  // a time, or before-flush; empty: the newest cut
   bool partial = false;
   std::string cluster_id;  // or its beginning: of an archive that has several clusters
   std::string from;        // export: an archive, in place of the running cluster
   std::optional<std::uint32_t> one_redis_as;
+  rdb::Dialect format = rdb::Dialect::kRedis;  // export
 
   // import, verify
   bool allows_cut_end = false;

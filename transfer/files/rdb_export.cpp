@@ -152,8 +152,10 @@ Error cannot_export(std::string_view key, std::string_view why) {
 
 class RdbFileExport final : public RdbExport {
  public:
-  RdbFileExport(Write write, UnixMs created_at) : write_(std::move(write)) {
-    out_.raw(fmt::format("REDIS{:04}", rdb::kVersion));
+  RdbFileExport(Write write, UnixMs created_at, rdb::Dialect dialect)
+      : write_(std::move(write)), is_for_valkey_(dialect == rdb::Dialect::kValkey) {
+    out_.raw(is_for_valkey_ ? fmt::format("VALKEY{:03}", rdb::kFirstValkeyVersion)
+                            : fmt::format("REDIS{:04}", rdb::kVersion));
     out_.opcode(rdb::Opcode::kField);
     out_.text("ctime");
     out_.text(std::to_string(created_at / 1000));
@@ -191,8 +193,8 @@ class RdbFileExport final : public RdbExport {
   std::string warning() const override {
     if (!first_timed_hash_) return stream_warning();
     return fmt::format(
-        "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; Valkey cannot read "
-        "it{}{}",
+        "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; for Valkey, say "
+        "--format valkey{}{}",
         *first_timed_hash_, unportable_streams_ > 0 ? ". Also, " : "", stream_warning());
   }
 
@@ -229,11 +231,13 @@ class RdbFileExport final : public RdbExport {
   Result<void> write_fields(const ExportedValue& hash) {
     for (std::size_t i = 0; i < hash.timed_items.size(); i += 2) {
       const FieldItem field = decode_field_item(hash.timed_items[i]).value();
-      if (hash.earliest != kNoDeadline) {
-        out_.timed_field(field.name, hash.timed_items[i + 1], field.deadline);
-      } else {
+      if (hash.earliest == kNoDeadline) {
         out_.text(field.name);
         out_.text(hash.timed_items[i + 1]);
+      } else if (is_for_valkey_) {
+        out_.valkey_timed_field(field.name, hash.timed_items[i + 1], field.deadline);
+      } else {
+        out_.timed_field(field.name, hash.timed_items[i + 1], field.deadline);
       }
       if (Result<void> flushed = flush_if_full(); !flushed) return flushed;
     }
@@ -255,16 +259,20 @@ class RdbFileExport final : public RdbExport {
       out_.opcode(rdb::Opcode::kIdle);
       out_.length(record.idle_s);
     }
-    if (earliest_field != kNoDeadline) {
+    if (earliest_field == kNoDeadline) {
+      out_.type(exported_type(record.type));
+      out_.text(record.key);
+      if (record.type != ValueType::kStream) out_.length(count);
+    } else if (is_for_valkey_) {
+      out_.form(rdb::Form::kValkeyTimedHash);
+      out_.text(record.key);
+      out_.length(count);
+    } else {
       if (!first_timed_hash_) first_timed_hash_ = printable(record.key);
       out_.form(rdb::Form::kTimedHash);
       out_.text(record.key);
       out_.timed_hash(count, earliest_field);
-      return true;
     }
-    out_.type(exported_type(record.type));
-    out_.text(record.key);
-    if (record.type != ValueType::kStream) out_.length(count);
     return true;
   }
 
@@ -275,6 +283,7 @@ class RdbFileExport final : public RdbExport {
   }
 
   Write write_;
+  bool is_for_valkey_;
   rdb::Writer out_;
   std::uint64_t checksum_ = 0;                 // of what was flushed
   SourceDatabase database_ = kOneRedisSource;  // none is selected at first
@@ -286,8 +295,8 @@ class RdbFileExport final : public RdbExport {
 
 }  // namespace
 
-std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at) {
-  return std::make_unique<RdbFileExport>(std::move(write), created_at);
+std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at, rdb::Dialect dialect) {
+  return std::make_unique<RdbFileExport>(std::move(write), created_at, dialect);
 }
 
 }  // namespace ringhold::transfer

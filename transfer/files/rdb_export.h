@@ -1,11 +1,12 @@
 // RdbExport: writes records as an RDB file that Redis 7.0 and later, and every Valkey, load. If fields
-// have deadlines, it needs Redis 7.4.
+// have deadlines, it needs Redis 7.4. A file in Valkey's dialect needs Valkey 9.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <string>
 
+#include "common/formats/rdb_forms.h"
 #include "transfer/base/records.h"
 
 namespace ringhold::transfer {
@@ -16,7 +17,8 @@ class RdbExport : public RecordSink {
   using Write = std::function<Result<void>(std::string bytes)>;
   // A value in parts is kept in memory until its last part, since the format has its size in front.
   // Precondition of take(): the database is not kOneRedisSource.
-  static std::unique_ptr<RdbExport> make(Write write, UnixMs created_at);
+  static std::unique_ptr<RdbExport> make(Write write, UnixMs created_at,
+                                         rdb::Dialect dialect = rdb::Dialect::kRedis);
   // Writes the end.
   virtual Result<void> finish() = 0;
   // What the user should know of the file; empty if there is nothing.

@@ -207,6 +207,9 @@ class Parser {
   void declare_export() {
     line_.text("from", request_.from, "An archive, in place of the running cluster");
     line_.flag("replace", replace_, "Overwrite the file if it exists");
+    line_.choice("format", request_.format,
+                 {{"redis", rdb::Dialect::kRedis}, {"valkey", rdb::Dialect::kValkey}},
+                 "Valkey 9 needs its own if fields of hashes have deadlines");
     declare_selection();
     line_.each("one-redis-as", "The database in the file for the keys behind --one-redis (0)",
                [this](const std::string& text) -> Result<void> {
