@@ -48,9 +48,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
                        own->replicas.size(), own->name);
   }
   if (arrival.step != Arrival::Step::kKeys) return {};
-  const std::uint64_t bytes = shard_.store().live_bytes() + shard_.state().moves().hidden_bytes();
-  const MemoryLimit& memory = shard_.memory();
-  const bool is_full = memory.bytes_max() != 0 && !memory.can_evict() && bytes > memory.bytes_max();
+  const bool is_full = !shard_.memory().has_room_for(shard_.state().moves().hidden_keys());
   return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
 }
 

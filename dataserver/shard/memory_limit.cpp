@@ -10,6 +10,9 @@ namespace ringhold {
 
 namespace {
 
+// Below this limit, even an empty store has no room.
+constexpr std::uint64_t kSmallKeyBytes = 64;
+
 std::size_t bytes_of_words(std::span<const std::string_view> args) {
   return std::accumulate(args.begin(), args.end(), std::size_t{0},
                          [](std::size_t sum, std::string_view arg) { return sum + arg.size(); });
@@ -78,8 +81,8 @@ bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Dat
 bool MemoryLimit::make_room(std::span<const std::string_view> args, Database database) {
   if (database.is_for_tenants() && !make_room_in_quota(args, database)) return false;
   if (bytes_max_ == 0) return true;
-  if (!can_evict()) return store_.live_bytes() <= bytes_max_;
-  if (evicts_by_log_) return true;
+  if (is_full()) return false;
+  if (evicts_by_log_ || !can_evict()) return true;
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
   store_.evict_slice(clock_.turn_time(), bytes_max_ - bytes, limits::kEvictKeysPerSlice, evictable());
@@ -87,11 +90,28 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
 
+bool MemoryLimit::has_room_for(const Store* arriving) const {
+  if (bytes_max_ == 0) return true;
+  std::uint64_t staying = 0;
+  for (const Store* keys : {static_cast<const Store*>(&store_), arriving}) {
+    if (keys == nullptr) continue;
+    DatabaseSet::all().for_each(
+        [&](Database database) { staying += unevictable_bytes(keys->figures(database)); });
+  }
+  return staying <= bytes_max_;
+}
+
+// An estimate: it takes the keys of a database to be of one size.
+std::uint64_t MemoryLimit::unevictable_bytes(const DatabaseFigures& keys) const {
+  if (eviction_ == EvictionPolicy::kNone || store_.is_loading() || store_.spared().has(keys.database))
+    return keys.bytes;
+  if (evicts_any_key(eviction_) || keys.keys == 0) return 0;
+  return keys.bytes - keys.bytes / keys.keys * keys.expires;
+}
+
 bool MemoryLimit::is_full() const {
-  constexpr std::uint64_t kSmallKeyBytes = 64;
   if (bytes_max_ == 0) return false;
-  if (!can_evict()) return store_.live_bytes() > bytes_max_;
-  return !evicts_by_log_ && bytes_max_ < kSmallKeyBytes;
+  return bytes_max_ < kSmallKeyBytes || (!can_evict() && store_.live_bytes() > bytes_max_);
 }
 
 // Evicted and deleted values count until they are freed.

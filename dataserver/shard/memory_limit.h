@@ -34,6 +34,8 @@ class MemoryLimit {
 
   // Call it before a command that may add to the store. False if there is no room for it.
   bool make_room(std::span<const std::string_view> args, Database database);
+  // Whether keys that arrive from another shard fit beside its own, if need be by eviction. Null: none.
+  bool has_room_for(const Store* arriving) const;
   // Whether commands in that database may find no room.
   bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
   // Whether a client that adds a small key is refused.
@@ -43,6 +45,7 @@ class MemoryLimit {
   bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above(); }
 
  private:
+  std::uint64_t unevictable_bytes(const DatabaseFigures& keys) const;
   bool is_far_above() const;
   bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 

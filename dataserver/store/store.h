@@ -286,6 +286,8 @@ class Store {
                                      Evictable which = {});
   // Keys of these databases are evicted only if Evictable names their database.
   void spare_from_eviction(DatabaseSet databases) { spared_ = databases; }
+  // These, and those that are being loaded.
+  DatabaseSet spared() const { return DatabaseSet(spared_.bits() | loading_.bits()); }
 
   // LFU policies need Entry::frequency, which is kept up where either of these two settings asks for it.
   void count_all_uses(bool counts);
@@ -511,7 +513,6 @@ class Store {
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
-  DatabaseSet spared() const { return DatabaseSet(spared_.bits() | loading_.bits()); }
   std::uint64_t evictable_by_database(Evictable which) const;
   bool may_evict_from(std::uint32_t slot, Evictable which) const;
   void sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool);

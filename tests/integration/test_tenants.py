@@ -269,3 +269,25 @@ def the_garbage_of_their_scripts_does_not_add_up():
             with logged_in(cluster.proxy, f"t{number}", timeout=60) as connection:
                 assert connection.command("EVAL", "local t, s = {}, ('x'):rep(1e6) for i = 1, 100 do t[i] = i .. s end return #t", 0) == 100
         expect_limit(cluster["a"].peak_rss() < 400 << 20)
+
+
+@case(timeout=120, variants={"tenant": ("allkeys-lru", "shop"), "no_deadlines": ("volatile-lru", "default")})
+def a_move_waits_for_room_for_keys_that_cannot_be_evicted(kind):
+    policy, user = kind
+    cluster = ReplicatedCluster(1, 2)
+    cluster["b1"].command += ["--max-memory", "8mb", "--eviction", policy]
+    with cluster:
+        first, second = cluster.entries("a1", "b1")
+        cluster.write([{**first, "tenants": ["shop"], "databases": [1]}, second])
+        add_tenant(cluster.proxy, "shop", "databases=0,1")
+        eventually(lambda: status_of(cluster, "shop")["databases"][1]["shard"] == "a", "the tenant has its place")
+        cluster.wait_shards("ab")
+        small, large = cluster.proxy.redis(), AsUser(cluster.proxy, user).redis(db=1)
+        for number in range(300):
+            assert small.set(number, 1, ex=9999) and large.set(number, "x" * 100_000)
+        cluster.write([second])
+        eventually(lambda: "is full" in str(cluster.status()["migration"]), "the move waits", 30)
+        assert small.exists(*range(300)) == 300 and small.mset(dict.fromkeys(range(300), 2))
+        assert ask(cluster["b1"], "CONFIG SET maxmemory 100mb") == "OK"
+        cluster.wait_shards("b")
+        assert large.dbsize() == 300
