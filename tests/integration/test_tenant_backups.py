@@ -108,3 +108,22 @@ def a_redis_moves_into_a_tenant_and_out_again():
         assert client(node, "blog").get("k") == b"old"
         assert writer.command("SET", "large", "v" * 100_000) == "OK" and ask(node, "ACL TENANT new memory=10kb") == "OK"
         assert "quota" in refused(node, "import", url, "--tenant", "new", "--replace")["error"]
+
+
+LARGE = "v" * 100_000
+
+
+@case(timeout=120, variants={"timed_hash": ("HSETEX", "EX", 9999, "FIELDS", 1, "f", LARGE), "stream": ("XADD", "*", "f", LARGE), "list": ("RPUSH", *["a rather short text"] * 5000)})
+def what_cannot_fit_is_refused_before_anything_is_replaced(write):
+    file = workspace.new_folder("export") / "dump.rdb"
+    with Cluster(1) as cluster:
+        node = cluster.proxy
+        for key in range(60):
+            client(node, "default").execute_command(write[0], key, *write[1:])
+        done(node, "export", file)
+        assert client(node, "default").flushall()
+        populate(node)
+        for change, cause in (("ACL TENANT blog memory=2mb", "quota"), ("CONFIG SET maxmemory 3mb", "--max-memory")):
+            assert ask(node, change) == "OK"
+            assert cause in refused(node, "import", file, "--tenant", "blog", "--replace")["error"]
+            expect_all(node)

@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restorer.h"
+#include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/load/load_step.h"
 #include "dataserver/scripts/script_engine.h"
@@ -24,6 +25,47 @@ constexpr std::size_t kPackedItemsMax = 256;
 // The estimate is never so much too high: integers take less than their digits.
 constexpr std::uint64_t kSureFactor = 4;
 constexpr std::size_t kNumberDigitsMax = 20;
+
+// An item that may be a number may be stored as one.
+std::size_t least_item_bytes(std::string_view item) {
+  const bool may_be_number =
+      !item.empty() && item.size() <= kNumberDigitsMax && item.back() >= '0' && item.back() <= '9';
+  return may_be_number ? 1 : item.size();
+}
+
+// Entries may share the names of their fields, so only the values count.
+std::size_t least_stream_item_bytes(std::string_view bytes) {
+  const std::optional<StreamItem> item = decode_stream_item(bytes);
+  if (!item || item->kind != StreamItem::Kind::kEntry || !StreamFields::check(item->rest)) return 0;
+  std::size_t least = 0;
+  std::size_t index = 0;
+  StreamFields::visit(
+      item->rest, [](std::uint64_t /*count*/) {},
+      [&](std::string_view text) { least += index++ % 2 == 1 ? least_item_bytes(text) : 0; });
+  return least;
+}
+
+std::size_t least_timed_field_bytes(std::string_view item, std::string_view value, UnixMs now) {
+  const std::optional<FieldItem> field = decode_field_item(item);
+  if (!field || (field->deadline != kNoDeadline && field->deadline <= now)) return 0;
+  return least_item_bytes(field->name) + least_item_bytes(value);
+}
+
+// A lower bound for the memory that the record takes in the store.
+std::size_t least_record_bytes(const Record& record, UnixMs now) {
+  std::size_t least = record.is_first ? record.key.size() : 0;
+  const auto& items = record.items;
+  if (record.type == ValueType::kStream) {
+    for (const std::string_view item : items) least += least_stream_item_bytes(item);
+  } else if (record.has_field_deadlines) {
+    for (std::size_t i = 0; i + 1 < items.size(); i += 2)
+      least += least_timed_field_bytes(items[i], items[i + 1], now);
+  } else {
+    const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // skips the scores
+    for (std::size_t i = 0; i < items.size(); i += step) least += least_item_bytes(items[i]);
+  }
+  return least;
+}
 
 std::string name_misfit(const NamedMisfit& misfit) {
   if (misfit.reason == Misfit::kFunction)
@@ -134,11 +176,7 @@ Result<void> FitCheck::take(const Record& record) {
   }
   if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
   std::size_t bytes = 0;
-  std::size_t text_bytes = 0;
-  for (const std::string_view item : record.items) {
-    bytes += item.size();
-    text_bytes += item.size() > kNumberDigitsMax ? item.size() : 0;
-  }
+  for (const std::string_view item : record.items) bytes += item.size();
   const std::size_t shard = target_.layout.owner(record.key, *database);
   const ShardInfo& info = target_.shards[shard].info;
   if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
@@ -161,9 +199,7 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
-    // A stream's entries share the names of their fields, and a hash's fields may have expired.
-    const bool is_kept_as_is = record.type != ValueType::kStream && !record.has_field_deadlines;
-    const std::size_t least = (record.is_first ? record.key.size() : 0) + (is_kept_as_is ? text_bytes : 0);
+    const std::size_t least = least_record_bytes(record, options_.now);
     contents_.least_bytes[shard] += least;
     contents_.least_by_database[database->number] += least;
     contents_.bytes[shard] +=
