@@ -40,9 +40,11 @@ void copy(CommandContext& context) {
     } else if (equals_ignore_case(context.args[i], "db") && i + 1 < context.args.size()) {
       const auto db = integer_argument(context, context.args[++i]);
       if (!db) return;
-      // There is one database, number 0.
+      // Other databases may be on other shards. In older logs, 0 has stood for the selected one.
+      const int own =
+          takes_newer_options(context) ? context.store.tenants().number_of(context.store.database()) : 0;
       const bool is_int = *db == static_cast<std::int32_t>(*db);
-      if (*db != 0) return context.reply.error(is_int ? errors::kDbIndex : errors::kNotInt32);
+      if (*db != own) return context.reply.error(is_int ? errors::kDbIndex : errors::kNotInt32);
     } else {
       return context.reply.error(errors::kSyntax);
     }

@@ -2,7 +2,8 @@
 
 from harness import workspace
 from harness.case import case
-from harness.cluster import standalone
+from harness.cluster import Cluster, standalone
+from harness.keyspace import ask, send
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
 from harness.upheaval import growing_cluster, through_failover_and_resize
@@ -95,3 +96,19 @@ def a_comparison_needs_the_right_to_read():
             assert "NOPERM" in str(client.command("SET", "k", "v", option, "0" * 16))
             assert "NOPERM" in str(client.command("DELEX", "k", option, "0" * 16))
         assert client.command("DELEX", "k") == 1
+
+
+@case(timeout=60)
+def copy_writes_only_to_the_database_that_it_names():
+    with ReplicatedCluster(1, 1) as cluster:
+        send(cluster.proxy, ("MSET", "a", "new", "b", "kept"), database=9)
+        assert "DB index" in str(ask(cluster.proxy, "COPY", "a", "b", "DB", 0, "REPLACE", database=9))
+        assert send(cluster.proxy, ("COPY", "a", "c", "DB", 9), ("MGET", "b", "c"), database=9) == [1, [b"kept", b"new"]]
+
+
+@case(timeout=60, variants={"cache": lambda: Cluster(1), "durable": lambda: ReplicatedCluster(1, 1)})
+def a_limit_of_one_byte_refuses_the_first_write(make):
+    with make() as cluster, cluster.proxy.connect("admin") as admin:
+        assert admin.command("CONFIG", "SET", "maxmemory", 1) == "OK"
+        for words in (("SET", "k", 1), ("EVAL", "return redis.call('set', KEYS[1], 1)", 1, "k")):
+            assert str(admin.command(*words)).startswith("OOM"), words
