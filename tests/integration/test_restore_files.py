@@ -118,12 +118,14 @@ def golden_archive(packed):
     """Old logs replay as they ran. If this fails, a command has changed what it writes: see the README beside the archive."""
     folder = workspace.new_folder("golden")
     subprocess.run(["tar", "--extract", "--no-same-owner", "--file", packed, "--directory", folder], check=True)
+    recorded = golden_archives.recorded(packed)
+    has_tenant = any(key.startswith(golden_archives.TENANT) for key in recorded)
     with Cluster(3) as target:
         for archive in (folder / "logs", folder / "snapshots"):
             send(target.proxy, ("FLUSHALL",), ("FUNCTION", "FLUSH"))
             done(target.proxy, "backup", "check", archive)
-            done(target.proxy, "restore", archive)
-            expect_same(golden_archives.as_text(contents(target.proxy)), golden_archives.recorded(packed))
+            done(target.proxy, "restore", archive, *(["--users", "--replace"] if has_tenant else []))
+            expect_same(golden_archives.contents_as_text(target.proxy, has_tenant), recorded)
 
 
 @case()

@@ -5,11 +5,13 @@ import json
 import shlex
 
 from harness import workspace
-from harness.keyspace import ask
+from harness.keyspace import ask, contents
+from harness.users import AsUser
 
 FOLDER = workspace.ROOT / "tests" / "golden" / "archives"
 SCRIPT = FOLDER / "commands.txt"
 TEXT_MAX = 600
+TENANT, TENANT_DATABASES = "shop", (0, 3)
 # `make` causes these by HTTP requests and an import.
 INDIRECT = ("rest|", "load|")
 
@@ -29,8 +31,11 @@ def writing_commands(server):
     return {name for name in (row[0].decode() for row in rows if "write" in row[2]) if not name.startswith(INDIRECT)}
 
 
-def as_text(found):
-    """Of keyspace.contents()."""
+def contents_as_text(server, has_tenant):
+    found = contents(server)
+    if has_tenant:
+        own = contents(AsUser(server, TENANT), TENANT_DATABASES, functions=False)
+        found.update({(f"{TENANT} {number}", key): value for (number, key), value in own.items()})
     texts = {f"{place} {key.decode()}": repr(value) for (place, key), value in found.items()}
     return {key: text if len(text) <= TEXT_MAX else f"{text[:60]}... {hashlib.sha256(text.encode()).hexdigest()}" for key, text in texts.items()}
 

@@ -122,7 +122,7 @@ def fill(server, databases=(0, 3), keys=300, large=3000, library=LIBRARY):
 
 
 def contents(server, databases=ALL_DATABASES, functions=True, stream_times=True):
-    """(database, key) → (type, deadline, value), and ("library", name) → code.
+    """(database, key) → (type, deadline, value), and ("library", name) → code. Deadlines of fields follow the value.
 
     Without `stream_times`, streams lack what depends on when and where their commands ran."""
     found = {}
@@ -137,10 +137,24 @@ def contents(server, databases=ALL_DATABASES, functions=True, stream_times=True)
             values = pipelined(connection, (READS[kind](key) for kind, key in zip(kinds, keys)))
             for key, kind, deadline, value in zip(keys, kinds, deadlines, values):
                 found[database, key] = (kind, deadline, comparable(kind, value, stream_times))
+            hashes = {key: value[::2] for key, kind, value in zip(keys, kinds, values) if kind == "hash"}
+            for key, deadlines in field_deadlines(connection, hashes):
+                found[database, key] += (deadlines,)
         if functions:
             for library in map(fields, *pipelined(connection, [("FUNCTION", "LIST", "WITHCODE")])):
                 found["library", library[b"library_name"]] = library[b"library_code"]
     return found
+
+
+def field_deadlines(connection, hashes):
+    """Yields those of `hashes`, key → names of fields, that have any. Older servers lack the command."""
+    if not hashes or isinstance(connection.command("HPEXPIRETIME", next(iter(hashes)), "FIELDS", 1, ""), ReplyError):
+        return
+    parts = [(key, names[start : start + PIPELINE]) for key, names in hashes.items() for start in range(0, len(names), PIPELINE)]
+    found = {}
+    for (key, names), times in zip(parts, pipelined(connection, (("HPEXPIRETIME", key, "FIELDS", len(names), *names) for key, names in parts))):
+        found.setdefault(key, []).extend((name, time) for name, time in zip(names, times) if time >= 0)
+    yield from ((key, sorted(deadlines)) for key, deadlines in found.items() if deadlines)
 
 
 def scan(connection):
