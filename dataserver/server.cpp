@@ -10,6 +10,7 @@
 #include "common/process/run_id.h"
 #include "common/reactor/beat.h"
 #include "common/reactor/drop_stream.h"
+#include "common/session/client_tracker.h"
 #include "common/session/health_port.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/blocking/blocked_clients.h"
@@ -52,6 +53,7 @@ class DataServer::Impl final : private AcceptHandler,
     facts.clients_max = options_.connections_max;
     if (!options_.name.empty()) identity_.mode = "cluster";
     add_parameters(process_, options_, shard_, notifications_);
+    process_.config.add(tracked_keys_parameter(forwarder_.router().tracked_keys()));
     process_.config.add(process_.acl_log.length_parameter());
     shard_.scripts().hooks.on_denial = [this](const acl::User& user, const acl::Denial& denial) {
       process_.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},

@@ -23,7 +23,8 @@ std::string_view ProxySession::why_not_queued(const CommandRow& row, Args /*args
   if (!client().database.is_whole()) return {};
   const Refusals refused = worker_.router().refusals(client().database);
   if (refused.keys && (row.is_for_shards() || row.id == CommandId::kPing)) return kBusy;
-  return refused.data && row.has(kDenyOom) ? kOutOfMemory : std::string_view();
+  return refused.data && row.has(kDenyOom) && !worker_.has_just_raised_memory() ? kOutOfMemory
+                                                                                : std::string_view();
 }
 
 void ProxySession::execute(const CommandRow& row, Args args) {

@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/reactor/beat.h"
+#include "common/session/client_tracker.h"
 #include "proxy/proxy_session.h"
 
 namespace ringhold {
@@ -69,6 +70,7 @@ void Worker::add_parameters() {
   add_common_parameters(config_, slowlog_);
   add_shard_parameters(config_);
   config_.add(users_.log().length_parameter());
+  config_.add(tracked_keys_parameter(router_.tracked_keys()));
   config_.add(config_fixed("maxclients", [this] { return std::to_string(options_.connections_max); }));
   add_memory_parameters();
   config_.add(config_memory(
@@ -92,6 +94,8 @@ void Worker::add_memory_parameters() {
         return is_recent(max_memory_.at) || is_reported ? max_memory_.value : reported;
       },
       [this](std::uint64_t bytes) {
+        const bool is_raised = bytes == 0 || (max_memory_.value != 0 && bytes > max_memory_.value);
+        memory_raised_until_ = is_raised ? world_.clock.turn_time() + limits::kPingInterval : MonoTime();
         max_memory_ = {bytes, world_.clock.turn_time()};
       });
   memory.is_of_shards = true;

@@ -104,6 +104,8 @@ class Worker final : private SessionOwner {
   World& world() { return world_; }
   WorkerHost& host() { return host_; }
   Router& router() { return router_; }
+  // Whether a shard's report that it is full may be from before a CONFIG SET that gave it more memory.
+  bool has_just_raised_memory() const { return world_.clock.turn_time() < memory_raised_until_; }
   AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
   ConfigTable& config() { return config_; }
   const UserDirectory& users() const { return users_; }
@@ -157,6 +159,7 @@ class Worker final : private SessionOwner {
     std::optional<MonoTime> at;  // none: it was not
   };
   Set<std::uint64_t> max_memory_;
+  MonoTime memory_raised_until_{};
   Set<std::string> eviction_;
   std::vector<std::unique_ptr<ClientPort>> client_ports_;
   HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {

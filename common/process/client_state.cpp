@@ -15,7 +15,7 @@ std::string flag_letters(const ClientState& client) {
   std::string letters = client.is_monitor ? "O" : "";
   if (client.channels + client.patterns + client.shard_channels > 0) letters += 'P';
   if (client.queued >= 0) letters += 'x';
-  if (client.is_waiting) letters += 'b';
+  if (client.is_waiting || client.is_paused) letters += 'b';
   if (client.tracking != 0) letters += 't';
   if (client.is_redirect_broken) letters += 'R';
   if (client.tracking_prefixes > 0) letters += 'B';

@@ -63,6 +63,7 @@ struct ClientState {
   std::optional<int> lacking_number;  // it was selected before AUTH, and the tenant has no such database
   bool close_after_reply = false;     // QUIT, or killed
   bool is_waiting = false;            // for an element (BLPOP)
+  bool is_paused = false;             // by CLIENT PAUSE, when its buffers were measured
   bool is_monitor = false;
   // CLIENT TRACKING
   std::uint8_t tracking = 0;  // TrackingFlags, for the present command; 0: it is off

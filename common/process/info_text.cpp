@@ -62,7 +62,7 @@ void clients_section(InfoWriter& out, const ProcessSnapshot& process) {
   for (const ClientState& client : process.workers.clients) {
     input_max = std::max(input_max, client.input_bytes);
     output_max = std::max(output_max, client.output_bytes);
-    waiting += client.is_waiting ? 1 : 0;
+    waiting += client.is_waiting || client.is_paused ? 1 : 0;
   }
   out.section("Clients");
   out.field("connected_clients", process.workers.clients.size());

@@ -8,6 +8,26 @@
 
 namespace ringhold {
 
+namespace {
+
+bool may_write(const CommandRow& row) {
+  return row.is_write() || is_message(row) || (is_script(row) && !row.is_read_only());
+}
+
+// A first line that has the word in another place than among its flags is refused by the shard.
+bool declares_no_writes(std::string_view script) {
+  return script.starts_with("#!") &&
+         script.substr(0, script.find('\n')).find("no-writes") != std::string_view::npos;
+}
+
+}  // namespace
+
+// Redis holds PFCOUNT, too.
+bool is_paused_as_write(const CommandRow& row, Args args) {
+  if (row.id == CommandId::kEval) return !declares_no_writes(args[1]);
+  return may_write(row) || row.id == CommandId::kPfcount;
+}
+
 std::chrono::microseconds Pause::left(bool is_write, MonoTime now) {
   const std::scoped_lock lock(mutex_);
   if (now >= writes_until_) is_possible_ = false;
@@ -35,11 +55,11 @@ ClientPause::ClientPause(const SessionEnvironment& environment, const ClientStat
       settle_timer_(environment.world.scheduler.make_timer([this] { answer_if_settled(); })) {}
 
 // An administrator can always log in and end it, and probes do not take the process for dead.
-bool ClientPause::holds(const CommandRow& row) {
+bool ClientPause::holds(const CommandRow& row, bool is_write) {
   if (row.has(kNoAuth) || row.id == CommandId::kClientUnpause || row.id == CommandId::kClientSetinfo ||
       is_monitoring(row.id))
     return false;
-  const auto left = environment_.pause.left(may_write(row), environment_.world.clock.turn_time());
+  const auto left = environment_.pause.left(is_write, environment_.world.clock.turn_time());
   if (left.count() <= 0) return false;
   end_timer_->start(left);
   held_after_ = client_.commands;

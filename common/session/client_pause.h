@@ -14,9 +14,7 @@ namespace ringhold {
 struct SessionEnvironment;
 
 // Whether CLIENT PAUSE WRITE holds the command.
-inline bool may_write(const CommandRow& row) {
-  return row.is_write() || is_message(row) || (is_script(row) && !row.is_read_only());
-}
+bool is_paused_as_write(const CommandRow& row, Args args);
 
 // The pause of a process. Shared by its loops; thread-safe.
 class Pause {
@@ -41,8 +39,8 @@ class ClientPause {
  public:
   ClientPause(const SessionEnvironment& environment, const ClientState& client, ReplyStream& replies);
 
-  // If so, the session is resumed when the pause has ended. For EXEC, `row` is what it becomes.
-  bool holds(const CommandRow& row);
+  // If so, the session is resumed when the pause has ended.
+  bool holds(const CommandRow& row, bool is_write);
   // Whether the client's next command is held.
   bool is_holding() const { return held_after_ == client_.commands; }
   // CLIENT PAUSE replies when no write of the process's clients is under way any more.

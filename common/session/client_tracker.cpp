@@ -11,6 +11,13 @@
 
 namespace ringhold {
 
+ConfigParameter tracked_keys_parameter(TrackedKeys& keys) {
+  return config_integer(
+      "tracking-table-max-keys", {.min = 0},
+      [&keys] { return static_cast<std::int64_t>(keys.table().keys_max()); },
+      [&keys](std::int64_t count) { keys.set_keys_max(static_cast<std::size_t>(count)); });
+}
+
 // --- commands ---
 
 void ClientTracker::execute(const CommandRow& row, Args args) {
@@ -121,6 +128,7 @@ void ClientTracker::describe() const {
 // --- reads and invalidations ---
 
 void ClientTracker::on_executed(const CommandRow& row, Args args) {
+  last_command_ = replies_.queue().mark();
   const bool records = (client_.tracking & kTracksReads) != 0;
   if (!records && !options_.broadcasts) return;
   for_each_read_key(row, args, [this, records](std::string_view key) {
@@ -130,9 +138,9 @@ void ClientTracker::on_executed(const CommandRow& row, Args args) {
   });
 }
 
-// A flush is reported by each shard, on each link.
+// A flush is reported by each shard, on each link. It may be this client's, whose reply comes first.
 void ClientTracker::invalidate_all() {
-  if (std::exchange(has_read_, false)) queue_.add({}, last_read_);
+  if (std::exchange(has_read_, false)) queue_.add({}, last_command_);
 }
 
 void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_view /*channel*/,

@@ -2,6 +2,7 @@
 // reads. Created for the client's first such command. The rules are in common/tracking/README.md.
 #pragma once
 
+#include "common/process/config_table.h"
 #include "common/session/invalidation_queue.h"
 #include "common/session/tracking_options.h"
 #include "common/tracking/tracked_keys.h"
@@ -12,6 +13,9 @@ inline bool is_about_tracking(const CommandRow& row) {
   return row.id == CommandId::kClientTracking || row.id == CommandId::kClientCaching ||
          row.id == CommandId::kClientGetredir || row.id == CommandId::kClientTrackinginfo;
 }
+
+// tracking-table-max-keys. The table must outlive it.
+ConfigParameter tracked_keys_parameter(TrackedKeys& keys);
 
 class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHandler {
  public:
@@ -54,10 +58,11 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackedKeys& keys_ = upstream_.tracked_keys();
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
-  bool is_exception_ = false;    // by CLIENT CACHING
-  bool has_read_ = false;        // since everything was last invalidated
-  std::uint64_t last_read_ = 0;  // its mark
-  Ticket ticket_ = 0;            // of CLIENT TRACKING, which is answered when the shards know its prefixes
+  bool is_exception_ = false;       // by CLIENT CACHING
+  bool has_read_ = false;           // since everything was last invalidated
+  std::uint64_t last_read_ = 0;     // its mark
+  std::uint64_t last_command_ = 0;  // the mark of the last command that does not block
+  Ticket ticket_ = 0;               // of CLIENT TRACKING, which is answered when the shards know its prefixes
   // The subscriptions of the prefixes have these ids; `missing_` of them are not confirmed.
   std::uint64_t first_id_ = 0;
   std::uint64_t end_id_ = 0;

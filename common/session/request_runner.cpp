@@ -189,7 +189,11 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
     return true;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;
-  if (environment_.pause.is_possible() && pause().holds(exec != nullptr ? *exec : row)) return true;
+  if (environment_.pause.is_possible()) {
+    const bool is_write =
+        exec != nullptr ? transactions_->has_queued(is_paused_as_write) : is_paused_as_write(row, args);
+    if (pause().holds(row, is_write)) return true;
+  }
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
   if (is_script(row)) return backend_.must_wait(script_call_row(row));
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));

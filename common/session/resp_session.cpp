@@ -49,6 +49,7 @@ RespSession::~RespSession() {
 
 ClientState RespSession::snapshot() {
   runner_.measure_buffers();
+  client_.is_paused = runner_.is_paused();
   return client_;
 }
 

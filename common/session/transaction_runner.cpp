@@ -48,6 +48,14 @@ std::string TransactionRunner::first_refusal(
   return {};
 }
 
+bool TransactionRunner::has_queued(bool (*test)(const CommandRow&, Args)) {
+  for (std::size_t i = 0; i < transaction_.commands(); ++i) {
+    const Args args = transaction_.command(i);
+    if (test(*find_command_row(args), args)) return true;
+  }
+  return false;
+}
+
 void TransactionRunner::end() {
   transaction_.end();
   client_.queued = -1;

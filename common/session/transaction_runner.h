@@ -43,6 +43,8 @@ class TransactionRunner final : private ReplyFilter {
   Database next_database() const { return transaction_.selected().value_or(client_.database); }
   // The first error that `check` has for a queued command; empty if it has none.
   std::string first_refusal(const std::function<std::string(const CommandRow&, Args, Database)>& check);
+  // Whether `test` holds for a queued command.
+  bool has_queued(bool (*test)(const CommandRow&, Args));
   // A command was refused: EXEC will execute nothing.
   void abort() { transaction_.abort(); }
   // Discards the transaction, and stops watching keys.

@@ -27,7 +27,16 @@ void TrackingTable::add(Database database, std::string_view key, Reader reader) 
   }
   readers.insert(place, reader);
   ++items_;
-  while (bytes() > limits::kTrackingTableBytesMax) {
+  evict();
+}
+
+void TrackingTable::set_keys_max(std::size_t keys) {
+  keys_max_ = keys;
+  evict();
+}
+
+void TrackingTable::evict() {
+  while (bytes() > limits::kTrackingTableBytesMax || (keys_max_ != 0 && keys() > keys_max_)) {
     on_evicted_(entries_.front());
     remove(entries_.front());
   }

@@ -41,6 +41,10 @@ class TrackingTable {
   void remove(const Entry& entry);
   void remove_if(const SlotTest& test, const Report& report);
 
+  // It holds beside limits::kTrackingTableBytesMax. 0 is no limit.
+  void set_keys_max(std::size_t keys);
+  std::size_t keys_max() const { return keys_max_; }
+
   std::size_t keys() const { return entries_.size(); }
   std::size_t items() const { return items_; }
 
@@ -53,10 +57,12 @@ class TrackingTable {
   };
 
   std::size_t bytes() const;
+  void evict();
 
   Report on_evicted_;
   std::list<Entry> entries_;  // the oldest first
   std::unordered_map<Name, std::list<Entry>::iterator, NameHash> index_;
+  std::size_t keys_max_ = 1'000'000;  // as in Redis
   std::size_t key_bytes_ = 0;
   std::size_t items_ = 0;  // readers of all entries
 };

@@ -40,11 +40,15 @@ Result<NewLibraries> read_loaded(std::span<const std::string_view> args, const F
   return added;
 }
 
+std::string too_many_for_function(std::string_view subcommand) {
+  return fmt::format("ERR unknown subcommand or wrong number of arguments for '{}'. Try FUNCTION HELP.",
+                     subcommand);
+}
+
 Result<NewLibraries> read_restored(std::span<const std::string_view> args, const FunctionLibraries& old,
                                    ReleaseLevel level) {
   constexpr std::size_t kArgumentsMax = 4;
-  if (args.size() > kArgumentsMax)
-    return Error{"ERR unknown subcommand or wrong number of arguments for 'RESTORE'. Try FUNCTION HELP."};
+  if (args.size() > kArgumentsMax) return Error{too_many_for_function(args[1])};
   const std::string_view policy = args.size() == kArgumentsMax ? args.back() : "append";
   NewLibraries added{.replaces_all = equals_ignore_case(policy, "flush")};
   const bool replaces = added.replaces_all || equals_ignore_case(policy, "replace");
@@ -195,6 +199,7 @@ void function_delete(CommandContext& context) {
 }
 
 void function_flush(CommandContext& context) {
+  if (context.args.size() > 3) return context.reply.error(too_many_for_function(context.args[1]));
   if (!is_flush_option(context.args.subspan(2)))
     return context.reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   if (context.functions != nullptr) context.functions->clear();

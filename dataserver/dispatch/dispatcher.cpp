@@ -63,7 +63,11 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
     const Result<NewLibraries> added = read_new_libraries(row, call.args, FunctionLibraries());
     verdict.error =
         added ? check_new_libraries(*added, state.functions(), shard_.scripts()) : added.error().message;
-    if (!verdict.error.empty()) verdict.action = Action::kRefuse;
+    if (verdict.error.empty()) return verdict;
+    verdict.action = Action::kRefuse;
+    // Like Redis, name a library that is in use before any other mistake.
+    if (const auto named = read_new_libraries(row, call.args, state.functions()); !named)
+      verdict.error = named.error().message;
   }
   return verdict;
 }
@@ -110,7 +114,11 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
   const auto job = std::make_shared<ScriptJob>();  // shared by the work and its end
   encode_arguments(job->bytes, call.args);
   INVARIANT(decode_arguments(job->bytes.view(), job->args));
-  const Call own{.row = call.row, .args = job->args, .database = call.database, .resp = call.resp};
+  const Call own{.row = call.row,
+                 .args = job->args,
+                 .database = call.database,
+                 .resp = call.resp,
+                 .noloop_client = call.noloop_client};
   const auto run = [this, job, own, now] {
     ReplyWriter reply(job->reply, own.resp);
     execute(own, reply, {.now = now});

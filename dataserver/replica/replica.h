@@ -100,11 +100,8 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   const raft_io::Identity& identity() const { return driver_.identity(); }
   void accept(std::unique_ptr<Stream> stream) { driver_.accept(std::move(stream)); }
 
-  // That of the command that is being applied, if this replica has proposed it and it has not run ahead.
-  std::uint64_t noloop_client() const {
-    return taking_ != nullptr && taken_ < taking_->waiting.size() ? taking_->waiting[taken_].noloop_client
-                                                                  : 0;
-  }
+  // That of the command that is changing keys now, if this replica has proposed it.
+  std::uint64_t noloop_client() const;
   // Call it when the LongWork has ended.
   void on_idle() { driver_.resume(); }
   // Whether it leads, and commands may have to wait for another replica that is busy.

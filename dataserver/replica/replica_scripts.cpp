@@ -61,6 +61,16 @@ void Replica::run_ahead() {
   if (options_.scripts.work->run(run, propose)) propose();
 }
 
+std::uint64_t Replica::noloop_client() const {
+  const auto client_at = [](const Batch& batch, std::size_t index) {
+    return index < batch.waiting.size() ? batch.waiting[index].noloop_client : 0;
+  };
+  if (taking_ != nullptr) return client_at(*taking_, taken_);
+  const bool runs_ahead =
+      !batches_.empty() && batches_.front().is_running && state_.batch_ahead() == batches_.front().origin;
+  return runs_ahead && !state_.is_evicting() ? client_at(batches_.front(), state_.commands_ahead()) : 0;
+}
+
 void Replica::propose_ahead(std::uint64_t origin, std::string in_log) {
   const auto batch = find_batch(origin);
   INVARIANT(batch != batches_.end());

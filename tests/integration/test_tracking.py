@@ -6,6 +6,7 @@ import functools
 from harness import http
 from harness.case import case
 from harness.cluster import Cluster, keys_of, standalone
+from harness.replicas import ReplicatedCluster
 from harness.resp import ReplyError, encode
 from harness.wait import eventually
 
@@ -124,6 +125,9 @@ def a_pause_holds_writes_and_loses_none(place):
         assert writers[0].outcome(0.3) == ("silent", b"")
         writers[0].settimeout(10)
         assert admin.command("GET", "n") is None
+        eventually(lambda: b"blocked_clients:4" in admin.command("INFO", "clients"), "they count as blocked")
+        reading = ("EVAL", "#!lua flags=no-writes\nreturn 7", 0)
+        assert [admin.command(*words) for words in (reading, ["MULTI"], reading, ["EXEC"])] == [7, "OK", "QUEUED", [7]]
         assert admin.command("CLIENT", "UNPAUSE") == "OK"
         assert sorted(writer.reply() for writer in writers for _ in range(50)) == list(range(1, 201))
 
@@ -159,3 +163,28 @@ def a_shard_that_is_down_does_not_silence_another():
         assert listener.reply()[-1] == b"news"
         eventually(lambda: writer.command("SET", key, 1) == "OK" and key.encode() in cache.outcome(0.1)[1], "the broadcast is renewed")
         cluster["b"].start()
+
+
+@case(timeout=60, variants=PLACES)
+def a_smaller_table_invalidates_the_oldest_keys(place):
+    with place() as node, node.connect("admin") as admin, tracking(node) as cache:
+        cache.command("MGET", "a", "b", "c")
+        assert admin.command("CONFIG", "SET", "tracking-table-max-keys", 1) == "OK"
+        assert invalidated(cache, "b") == ["a", "b"] and cache.command("PING") == "PONG"
+
+
+@case(timeout=60, variants={"cache": lambda: Cluster(1), "durable": lambda: ReplicatedCluster(1, 1)})
+def noloop_silences_only_the_own_scripts(make):
+    script = ("EVAL", "return redis.call('incr', KEYS[1])", 1)
+    with make() as cluster, tracking(cluster.proxy, "NOLOOP") as cache, tracking(cluster.proxy, "NOLOOP") as other:
+        cache.command("MGET", "a", "b")
+        assert cache.command(*script, "a") == other.command(*script, "b") == 1
+        assert invalidated(cache, "b") == ["b"]
+
+
+@case(timeout=60)
+def the_reply_to_a_flush_precedes_its_invalidation():
+    with ReplicatedCluster(1, 2) as cluster, tracking(cluster.proxy) as cache:
+        for _ in range(30):
+            assert cache.command("GET", "k") is None and cache.command("FLUSHDB") == "OK"
+            assert cache.reply() == [b"invalidate", None]

@@ -85,7 +85,13 @@ class CachingClient final : public Talker {
     for (std::int64_t left = rng().between(1, 4); left > 0; --left) {
       const std::string key = shelf_.key(rng());
       const bool writes = shelf_.takes_writes && rng().one_in(30);
-      if (writes) add({"SET", key, shelf_.value()}, {.erased = has("NOLOOP") ? key : ""});
+      const std::string erased = has("NOLOOP") ? key : "";
+      if (writes && left % 2 == 0) {
+        add({"EVAL", "return redis.call('SET', KEYS[1], ARGV[1])", "1", key, shelf_.value()},
+            {.erased = erased});
+      } else if (writes) {
+        add({"SET", key, shelf_.value()}, {.erased = erased});
+      }
       if (writes || !cache_.contains(key)) add_read(key);
     }
     commands_.empty() ? rest() : send();
