@@ -11,11 +11,6 @@
 
 namespace ringhold::sim {
 
-namespace {
-// Longer than a run's faults last.
-constexpr UnixMs kStampTimeMs = 60'000;
-}  // namespace
-
 MixedLoad::MixedLoad(const CallDraw::Options& options, Oracle& oracle_, Oracle::Complain complain_)
     : oracle(oracle_), complain(std::move(complain_)), calls(options), lender(options.seed) {
   SimRng rng(options.seed, "load");
@@ -138,7 +133,7 @@ void MixedClient::add_stamps(std::span<Call> calls) {
                   std::to_string(session_),
                   std::to_string(++sequence_),
                   acknowledged_below,
-                  std::to_string(loop_.wall_ms() + kStampTimeMs)};
+                  std::to_string(loop_.wall_ms() + MixedLoad::kStampTimeMs)};
   }
 }
 

@@ -15,6 +15,9 @@ namespace ringhold::sim {
 
 // What the clients of a run share.
 struct MixedLoad {
+  // Longer than a run's faults last.
+  static constexpr UnixMs kStampTimeMs = 60'000;
+
   MixedLoad(const CallDraw::Options& options, Oracle& oracle_, Oracle::Complain complain_);
 
   Oracle& oracle;

@@ -149,8 +149,14 @@ KeyContents Everything::keys_of_cluster() {
 
 void Everything::finish() {
   const auto is_idle = [](const auto& client) { return client->is_idle(); };
-  if (!std::all_of(clients_.begin(), clients_.end(), is_idle))
-    return world_.violation("a client still waits for its replies long after the last fault");
+  const auto are_idle = [&] { return std::all_of(clients_.begin(), clients_.end(), is_idle); };
+  // A shard that is full of unacknowledged replies holds writes until their stamps expire.
+  const auto keeps_too_much = [](const SimServer& server) {
+    return server.program->replica().reply_bytes >= limits::kReplyRecordsBytesMax;
+  };
+  if (!are_idle() && std::any_of(cluster_.servers().begin(), cluster_.servers().end(), keeps_too_much))
+    world_.run_until(are_idle, milliseconds(MixedLoad::kStampTimeMs));
+  if (!are_idle()) return world_.violation("a client still waits for its replies long after the last fault");
   for (std::size_t i = 0; i < clients_.size(); ++i)
     world_.run_on(*processes_[i]->loops().front(), [&] { clients_[i].reset(); });
   oracle_.compare_keys(keys_of_cluster());
