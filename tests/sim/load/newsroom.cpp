@@ -35,7 +35,9 @@ class Newsroom::Speaker final : public Talker {
           if (!replies[1].is_error() && number_of(replies[1]) > 0) room_.published_ = said;
           if (!replies[0].is_error()) room_.written_.insert(said);
           room_.check_paper(said);
-          replies[0].is_error() || replies[1].is_error() ? give_up() : rest();
+          if (!replies[0].is_error() && !replies[1].is_error()) return rest();
+          if (room_.published_ != said) room_.abandoned_.insert(said);
+          give_up();
         });
   }
 
@@ -96,6 +98,8 @@ class Newsroom::Listener final : public Talker {
   void on_push(const ReplyValue& message) override {
     if (message.elements.size() < 3) return;
     const std::uint64_t number = number_of(message.elements.back());
+    // A message that was never confirmed may follow those of a later connection, but only once.
+    if (all_heard_.insert(number).second && number < heard_ && room_.abandoned_.contains(number)) return;
     if (number <= heard_)
       room_.options_.complain(fmt::format("news {} were heard after news {}", number, heard_));
     if (is_complete_ && heard_ > 0 && number != heard_ + 1)
@@ -109,6 +113,7 @@ class Newsroom::Listener final : public Talker {
   Reader& reader_;
   bool by_pattern_;
   bool is_complete_ = false;  // it must hear everything
+  std::set<std::uint64_t> all_heard_;
   std::uint64_t heard_ = 0;
 };
 

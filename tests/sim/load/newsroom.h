@@ -48,10 +48,11 @@ class Newsroom {
   NewsroomOptions options_;
   SimRng rng_;
   bool is_calm_ = false;
-  std::uint64_t said_ = 0;           // the last news that were to be published
-  std::uint64_t published_ = 0;      // ... and were, as the speaker knows
-  std::set<std::uint64_t> written_;  // that are in the paper, as he knows
-  std::set<std::uint64_t> missed_;   // that somebody has heard of, and did not find there
+  std::uint64_t said_ = 0;             // the last news that were to be published
+  std::uint64_t published_ = 0;        // ... and were, as the speaker knows
+  std::set<std::uint64_t> written_;    // that are in the paper, as he knows
+  std::set<std::uint64_t> missed_;     // that somebody has heard of, and did not find there
+  std::set<std::uint64_t> abandoned_;  // unconfirmed when their speaker closed its connection
   std::unique_ptr<Speaker> speaker_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<std::unique_ptr<Reader>> readers_;
