@@ -68,11 +68,14 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   Client& client = clients_[id] = {
       &handler, request, std::string(held.encoded), held.resp, held.database, held.stamp, held.sender, {}};
   std::vector<QueueName> names;
-  std::set<std::string_view> named;
+  std::map<std::string_view, std::size_t> indexes;
   for (const std::uint32_t at : keys) {
-    if (!named.insert(args[at]).second) continue;
-    names.push_back(queue_for(row, args, {held.database, std::string(args[at])}));
-    if (row.group == CommandGroup::kStream) client.after.push_back(reads_after(args, at));
+    const std::size_t index = indexes.emplace(args[at], names.size()).first->second;
+    if (index == names.size()) names.push_back(queue_for(row, args, {held.database, std::string(args[at])}));
+    if (row.group != CommandGroup::kStream) continue;
+    // A stream may be named several times, with different IDs.
+    client.after.resize(names.size(), kLastStreamId);
+    client.after[index] = std::min(client.after[index], reads_after(args, at));
   }
   by_request_[{&handler, request}] = id;
   if (held.stamp.session != 0) by_session_[held.stamp.session] = id;

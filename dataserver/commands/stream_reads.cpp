@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "common/base/text.h"
@@ -206,9 +207,13 @@ void reply_group(CommandContext& context, const ReadArguments& arguments, std::v
   for (StreamPart& part : parts) note_delivered(context, arguments, part);
 }
 
+// The last new entry that the command has selected for each group. If it names a stream again, it reads on
+// from there.
+using LastSelected = std::map<const StreamGroup*, StreamId>;
+
 // What `id` asks for. False after replying with an error.
 bool add_group_part(CommandContext& context, const ReadArguments& arguments, std::string_view key,
-                    std::string_view id, std::vector<StreamPart>& parts) {
+                    std::string_view id, std::vector<StreamPart>& parts, LastSelected& selected) {
   StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kRead)};
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
@@ -226,8 +231,14 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
   }
   const auto after = parse_stream_id(id);
   if (id == ">" || after == kLastStreamId) {
-    part.select(part.stream.value().entries(), part.group->last, arguments.limit);
-    if (part.count > 0) parts.push_back(part);
+    const ItemsById& entries = part.stream.value().entries();
+    const auto earlier = selected.find(part.group);
+    part.select(entries, earlier == selected.end() ? part.group->last : earlier->second, arguments.limit);
+    if (part.count == 0) return true;
+    // A log of a lower level has delivered the same entries again.
+    if (arguments.keys > 1 && context.store.level() >= kLevelOfRedis74)
+      selected[part.group] = entries.at(part.from + part.count - 1).id;
+    parts.push_back(part);
     return true;
   }
   if (!after) return fail(context, errors::kStreamId);
@@ -275,8 +286,9 @@ void xreadgroup(CommandContext& context) {
   const auto arguments = ReadParser(context, /*is_of_group=*/true).parse();
   if (!arguments) return;
   std::vector<StreamPart> parts;
+  LastSelected selected;
   for (std::size_t i = arguments->keys_at; i < arguments->keys_at + arguments->keys; ++i) {
-    if (!add_group_part(context, *arguments, args[i], args[i + arguments->keys], parts)) return;
+    if (!add_group_part(context, *arguments, args[i], args[i + arguments->keys], parts, selected)) return;
   }
   parts.empty() ? context.reply.null_array() : reply_group(context, *arguments, parts);
 }

@@ -334,3 +334,20 @@ def waiting_for_a_stream_that_has_just_expired_is_an_error():
         reply = admin.command("XREADGROUP", "GROUP", GROUP, "ann", "BLOCK", "0", "STREAMS", "stream", ">")
         assert str(reply).startswith("NOGROUP"), reply
         assert admin.command("DBSIZE") == 0
+
+
+@case(timeout=60, variants={"history": ((">", "0"), [1], [2]), "new": ((">", ">"), [2, 3], [1, 1, 1])})
+def stream_that_is_named_twice_counts_each_delivery_once(variant):
+    ids, replied, deliveries = variant
+    with ReplicatedCluster(3, 1) as cluster, cluster.proxy.connect() as client:
+        client.command("XGROUP", "CREATE", "stream", GROUP, "$", "MKSTREAM")
+        for number in range(len(deliveries)):
+            client.command("XADD", "stream", number + 1, "f", "v")
+        read = ("XREADGROUP", "GROUP", GROUP, "ann", "COUNT", "1", "BLOCK", "5", "STREAMS", "stream")
+        client.command(*read, ">")
+        reply = client.command(*read, "stream", *ids)
+        assert [entry for _, [[entry, _]] in reply] == [b"%d-0" % number for number in replied], reply
+        for _ in range(2):
+            pending = client.command("XPENDING", "stream", GROUP, "-", "+", "9")
+            assert [count for *_, count in pending] == deliveries, pending
+            cluster.leader().kill()
