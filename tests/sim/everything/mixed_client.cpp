@@ -93,7 +93,9 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
       continue;
     }
     const ReplyValue& reply = (*replies)[i];
-    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply))
+    const bool needs_upgrade =
+        load_.has_older_servers && reply.text.find("does not support CLIENT TRACKING") != std::string::npos;
+    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade)
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
     // A client that has shown a data server that it knows Redis Cluster has to split its commands itself.

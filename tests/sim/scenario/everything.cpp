@@ -50,6 +50,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.first_level >= kLevelOfOneOrder},
             oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
+  load_.has_older_servers = plan.first_level < kLevelOfTracking;
   load_.must_be_available = plan.faults.total() == 0 && !plan.faults.at_edits && plan.large_bytes == 0 &&
                             !LongCommands::are_drawn(plan);
   cluster_.check_turn = [this](SimServer& server) { check_memory(server); };
