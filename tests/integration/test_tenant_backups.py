@@ -113,7 +113,8 @@ def a_redis_moves_into_a_tenant_and_out_again():
 LARGE = "v" * 100_000
 
 
-@case(timeout=120, variants={"timed_hash": ("HSETEX", "EX", 9999, "FIELDS", 1, "f", LARGE), "stream": ("XADD", "*", "f", LARGE), "list": ("RPUSH", *["a rather short text"] * 5000)})
+@case(timeout=120, variants={"timed_hash": ("HSETEX", "EX", 9999, "FIELDS", 1, "f", LARGE), "stream": ("XADD", "*", "f", LARGE),
+                             "list": ("RPUSH", *["a rather short text"] * 5000)})
 def what_cannot_fit_is_refused_before_anything_is_replaced(write):
     file = workspace.new_folder("export") / "dump.rdb"
     with Cluster(1) as cluster:
