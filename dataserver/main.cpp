@@ -241,18 +241,19 @@ int run(int argc, char** argv) {
             "What fails together with its machine, such as a rack or a data centre (default: the machine)");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
+  const std::string policies = fmt::format("lru, volatile, none, {}", fmt::join(kEvictionPolicyNames, ", "));
   line.each("eviction",
-            "What to evict at --max-memory: lru, volatile, none, or a maxmemory-policy of Redis; default: "
-            "none with --data-dir, else lru",
-            [&flags](const std::string& text) -> Result<void> {
+            "What to evict at --max-memory, as Redis's maxmemory-policy; default: none with --data-dir, else "
+            "lru (" +
+                policies + ")",
+            [&flags, policies](const std::string& text) -> Result<void> {
               const std::string word = to_lower(text);
               flags.eviction = parse_eviction_policy(word == "lru"        ? "allkeys-lru"
                                                      : word == "volatile" ? "volatile-lru"
                                                      : word == "none"     ? "noeviction"
                                                                           : word);
               if (flags.eviction) return {};
-              return Error{fmt::format("'{}' is not one of lru, volatile, none, {}", text,
-                                       fmt::join(kEvictionPolicyNames, ", "))};
+              return Error{fmt::format("'{}' is not one of {}", text, policies)};
             });
   line.text(
       "data-dir", flags.data_dir,
