@@ -49,7 +49,7 @@ std::vector<std::string> cgroup_folders(const std::string& root, const std::stri
     if (!(group + "/").starts_with(shown + "/")) continue;
     std::vector<std::string> folders;
     for (std::string below = group.substr(shown.size());; below.resize(below.rfind('/'))) {
-      folders.push_back(root + fields[4] + below);
+      folders.push_back((root + fields[4]).append(below));
       if (below.empty()) return folders;
     }
   }

@@ -187,7 +187,7 @@ TEST_CASE("rdb file: lengths that a file only claims take neither memory nor tim
   for (int type = 0; type <= 28; ++type) {
     CAPTURE(type);
     CHECK(error_of(rdb_file(rdb_key(type, "k", huge))) != "no error");
-    CHECK(error_of(rdb_file(rdb_key(type, "k", hex("c3") + huge + huge))) != "no error");
+    CHECK(error_of(rdb_file(rdb_key(type, "k", hex("c3").append(huge).append(huge)))) != "no error");
   }
   CHECK(fails_with(hex("00") + huge, "a string claims 9223372036854775807 bytes"));
   CHECK(fails_with(rdb_key(1, "k", hex("01 c3 02 8010000000 0061")),
