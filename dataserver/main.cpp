@@ -244,7 +244,7 @@ int run(int argc, char** argv) {
   const std::string policies = fmt::format("lru, volatile, none, {}", fmt::join(kEvictionPolicyNames, ", "));
   line.each("eviction",
             "What to evict at --max-memory, as Redis's maxmemory-policy; default: none with --data-dir, else "
-            "lru (" +
+            "lru\n(" +
                 policies + ")",
             [&flags, policies](const std::string& text) -> Result<void> {
               const std::string word = to_lower(text);

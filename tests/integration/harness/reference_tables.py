@@ -115,7 +115,8 @@ def command_row(connection, command, help_lines, differing):
 
 def flags_of(program):
     """Flag → (default, help text)."""
-    return {name: (default, text) for name, default, text in _FLAG.findall(run([program, "--help"]).stdout)}
+    unwrapped = re.sub(r"\n {4,}", " ", run([program, "--help"]).stdout)
+    return {name: (default, text) for name, default, text in _FLAG.findall(unwrapped)}
 
 
 def flag_tables():
