@@ -22,6 +22,7 @@
 //      client-side caching: flags of commands, and events without requests; MONITOR
 //      deadlines on hash fields; the commands and options of Redis 7.2 and later; eviction policies
 //      tenants: databases 17 to 48, and their channels and scripts
+//  11  kept reads: reads with a stamp, whose replies are kept; kept replies that move ahead of a fence
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -65,7 +66,9 @@ inline constexpr ReleaseLevel kLevelOfTracking = 10;
 inline constexpr ReleaseLevel kLevelOfFieldDeadlines = 10;
 inline constexpr ReleaseLevel kLevelOfRedis74 = 10;
 inline constexpr ReleaseLevel kLevelOfTenants = 10;
+inline constexpr ReleaseLevel kLevelOfKeptReads = 11;
+inline constexpr ReleaseLevel kLevelOfRepliesAhead = 11;
 
-inline constexpr ReleaseLevel kOwnLevel = 10;
+inline constexpr ReleaseLevel kOwnLevel = 11;
 
 }  // namespace ringhold
