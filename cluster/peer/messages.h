@@ -306,6 +306,8 @@ enum class ReplyStatus : std::uint8_t {
   // The command is waiting for an element; its answer follows in another message. `reply`, if any, is the
   // command as it must be sent to the next server, with `$` replaced by an ID (XREAD ... $).
   kWaits = 4,
+  // Never executed, now or before: the command in front of it in its chain has no kept reply.
+  kChainBroken = 5,
 };
 
 struct ReplyMessage {

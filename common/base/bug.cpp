@@ -246,6 +246,15 @@ constexpr std::array kBugs = {
     BugRow{Bug::kTenantInheritsKeys, "tenant-inherits-keys",
            "a new tenant gets the databases of a removed one"},
     BugRow{Bug::kNeighbourEvicted, "neighbour-evicted", "a tenant at its quota evicts the keys of others"},
+    {Bug::kKeptReadRepeated, "kept-read-repeated", "a kept read that is sent again is executed again"},
+    {Bug::kBrokenChainGoesOn, "broken-chain-goes-on",
+     "a write is executed although the read before it was too large to keep"},
+    {Bug::kMessagePassesHeldWrite, "message-passes-held-write",
+     "a message does not wait for a write that was held in front of it"},
+    {Bug::kLaneChangedInFlight, "lane-changed-in-flight",
+     "a client takes another lane while it has a command in flight"},
+    {Bug::kWakeupNotAcknowledged, "wakeup-not-acknowledged",
+     "a proxy does not acknowledge the replies of wake-ups"},
 };
 }  // namespace
 

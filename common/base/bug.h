@@ -165,6 +165,12 @@ enum class Bug {
   kChannelShared,       // tenants share their channels
   kTenantInheritsKeys,  // a new tenant gets the databases of a removed one
   kNeighbourEvicted,    // a tenant at its quota evicts the keys of others
+  // pipelines
+  kKeptReadRepeated,        // a kept read that is sent again is executed again
+  kBrokenChainGoesOn,       // a write is executed although the read before it was too large to keep
+  kMessagePassesHeldWrite,  // a message waits only for the writes that were in flight before its wave
+  kLaneChangedInFlight,     // a client takes another lane while it has a command in flight
+  kWakeupNotAcknowledged,   // a proxy does not acknowledge the replies of wake-ups
 };
 
 struct BugRow {

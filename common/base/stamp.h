@@ -14,7 +14,15 @@ enum class StampSharing : std::uint8_t {
   kNone = 0,
   kSame = 1,      // all parts bear this stamp, which the client has given
   kNumbered = 2,  // the parts have the sequence numbers from acknowledged_below on
+  // The commands of a chain (cluster/upstream/README.md#chains), from kLevelOfKeptReads on. The leader alone
+  // acts on these two values, so they never enter a log.
+  kChainHead = 3,  // a read whose reply is kept if it is small
+  kChained = 4,    // executed only if the shard has kept the reply of the sequence number before it
 };
+
+inline bool is_in_chain(StampSharing sharing) {
+  return sharing >= StampSharing::kChainHead;
+}
 
 struct Stamp {
   std::uint64_t session = 0;             // the sender that numbers its writes; 0: there is no stamp
