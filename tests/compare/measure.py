@@ -33,6 +33,11 @@ def _stat(pid):
     return Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
 
 
+def io_calls(pids):
+    """How often these processes have called read, write and their like, on sockets or files."""
+    return sum(int(count) for pid in pids for count in re.findall(r"^sysc[rw]: (\d+)", Path(f"/proc/{pid}/io").read_text(), re.MULTILINE))
+
+
 def rss_bytes(pids):
     total = 0
     for pid in pids:

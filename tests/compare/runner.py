@@ -1,7 +1,6 @@
 """Runs the rows: in rounds, the systems taking turns, each round beginning with another one."""
 
 import contextlib
-import fnmatch
 from dataclasses import replace
 
 import manual
@@ -13,11 +12,14 @@ import rows_durable
 import rows_handshakes
 import rows_memory
 import rows_messages
+import rows_mixed
+import rows_programs
 import rows_resize
 import rows_speed
 import rows_transfer
 import rows_types
 import table
+from command_line import matches
 from peers import Missing
 from processes import Failed
 from rows import BEFORE, OURS, Group
@@ -25,7 +27,7 @@ from rows import BEFORE, OURS, Group
 
 def all_groups():
     kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_handshakes)
-    kinds += (rows_backup, rows_transfer, rows_resize, rows_durable)
+    kinds += (rows_mixed, rows_programs, rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 
 
@@ -56,10 +58,6 @@ def as_quoted(row, group, entry):
     without = tuple(name for name in group.systems if name not in (OURS, BEFORE, *entry.peers))
     what = row.what + ("; half of the requests" if entry.short else "")
     return replace(row, what=what, without=without, once=entry.once, short=entry.short)
-
-
-def matches(name, patterns):
-    return not patterns or any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)
 
 
 def run_groups(bench, groups, results, say, save):

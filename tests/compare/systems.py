@@ -33,6 +33,7 @@ class System:
         self.port = workspace.free_port()
         self.processes = []
         self.front_pids = []
+        self._kept = {}  # connections, by port
 
     def __enter__(self):
         try:
@@ -52,6 +53,8 @@ class System:
         raise NotImplementedError
 
     def stop(self):
+        while self._kept:
+            self._kept.popitem()[1].close()
         for process in self.processes:
             process.end()
         self.processes = []
@@ -70,6 +73,16 @@ class System:
 
     def connect(self):
         return wire.connect(self.port, self.bench.context())
+
+    def kept_connection(self, port):
+        """For questions between measurements, which must not cost a handshake each."""
+        if port not in self._kept:
+            self._kept[port] = wire.connect(port, self.bench.context())
+        return self._kept[port]
+
+    def commits(self):
+        """For each durable shard of Ringhold, how often its log has been synced."""
+        return []
 
     def catch_up(self):
         """Waits for work that the system still owes after its last reply, so that its CPU time counts."""

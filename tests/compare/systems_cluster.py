@@ -1,6 +1,7 @@
 """Whole clusters behind a proxy, and the replicated Redis that durable ones are compared with."""
 
 import json
+import statistics
 import sys
 
 import wire
@@ -14,11 +15,15 @@ REPLICAS = 3
 LIMIT_SECONDS = 30
 
 
-class ThreeCaches(RingholdCluster):
-    shards = "abc"
+class Caches(RingholdCluster):
+    """A proxy and `shards` caches."""
+
+    @property
+    def shards(self):
+        return [f"s{index}" for index in range(self.options.get("shards", 3))]
 
 
-class ThreeCachesBefore(Before, ThreeCaches):
+class CachesBefore(Before, Caches):
     pass
 
 
@@ -42,8 +47,14 @@ class DurableCluster(RingholdCluster):
         servers = self.folder / "servers.json"
         servers.write_text(json.dumps({"servers": entries}))
         self.start_proxy(servers)
+        self.ports_of_shards = list(shards.values())
         for name, ports in shards.items():
             eventually(lambda: any(map(self.leads_all, ports)), f"shard {name} has a leader and two followers", LIMIT_SECONDS, 0.1)
+
+    def commits(self):
+        """The mean of a shard's replicas, so that it does not matter which of them leads."""
+        syncs = "ringhold_replica_log_syncs_total"
+        return [statistics.mean(wire.metric(self.kept_connection(port), syncs) for port in ports) for ports in self.ports_of_shards]
 
     def leads_all(self, port):
         with wire.connect(port, self.bench.context()) as connection:
@@ -80,14 +91,15 @@ class ReplicatedRedis(Redis):
         return (info["master_link_status"], info["aof_enabled"], info["aof_rewrite_in_progress"]) == ("up", "1", "0")
 
     def catch_up(self):
-        with self.filled([("SET", "mark", "")]) as connection:
-            if wire.ask(connection, wire.encode("WAIT", REPLICAS - 1, LIMIT_SECONDS * 1000)) != b":%d\r\n" % (REPLICAS - 1):
-                raise Failed(f"its replicas did not catch up within {LIMIT_SECONDS} s")
+        connection = self.kept_connection(self.port)
+        wire.fill(connection, [wire.encode("SET", "mark", "")])
+        if wire.ask(connection, wire.encode("WAIT", REPLICAS - 1, LIMIT_SECONDS * 1000)) != b":%d\r\n" % (REPLICAS - 1):
+            raise Failed(f"its replicas did not catch up within {LIMIT_SECONDS} s")
 
 
 class ReplicatedValkey(ReplicatedRedis, Valkey):
     pass
 
 
-CACHES = {kind.name: kind for kind in (ThreeCaches, ThreeCachesBefore, Redis, Valkey)}
+CACHES = {kind.name: kind for kind in (Caches, CachesBefore, Redis, Valkey)}
 REPLICATED = {kind.name: kind for kind in (DurableCluster, DurableClusterBefore, ReplicatedRedis, ReplicatedValkey)}

@@ -1,5 +1,6 @@
 """Our own connections to the systems: filling them, asking them, and holding connections open."""
 
+import re
 import socket
 import ssl
 
@@ -66,14 +67,30 @@ def ask(connection, request):
     return reply
 
 
+def text(connection, command):
+    """The reply of a command that answers with a long text."""
+    reply = ask(connection, encode(command))
+    head = reply.index(b"\r\n") + 2
+    size = head + int(reply[1:head]) + 2 if reply[:1] == b"$" else 0
+    while len(reply) < size:
+        piece = connection.recv(65536)
+        if not piece:
+            raise Failed(f"the connection was closed within the reply to {command}")
+        reply += piece
+    return reply.decode(errors="replace")
+
+
 def info(connection):
     """INFO, as a dict."""
-    reply = ask(connection, encode("INFO"))
-    size = int(reply[1 : reply.index(b"\r\n")]) if reply[:1] == b"$" else 0
-    while len(reply) < size:
-        reply += connection.recv(65536)
-    pairs = (line.split(":", 1) for line in reply.decode(errors="replace").split("\r\n") if ":" in line)
-    return dict(pairs)
+    return dict(line.split(":", 1) for line in text(connection, "INFO").split("\r\n") if ":" in line)
+
+
+def metric(connection, name):
+    """One of Ringhold's metrics that have no labels."""
+    found = re.search(rf"^{name} (\S+)$", text(connection, "METRICS"), re.MULTILINE)
+    if not found:
+        raise Failed(f"METRICS shows no {name}")
+    return float(found.group(1))
 
 
 def check_tls(port, context, certificate_path):

@@ -1,0 +1,36 @@
+"""Celery: a request gives a task to the worker, and is done when it has the result."""
+
+import ssl
+import sys
+
+import celery
+from serving import TLS, URL, serve
+
+app = celery.Celery("jobs", broker=URL, backend=URL)
+verified = {**TLS, "ssl_cert_reqs": ssl.CERT_REQUIRED}
+app.conf.update(broker_use_ssl=verified, redis_backend_use_ssl=verified, result_expires=120)
+
+
+@app.task(name="measure")
+def measure(number, payload):
+    app.backend.client.incr(f"done:celery:{number}")
+    return len(payload)
+
+
+def result_of(task):
+    """The message that it is ready may be lost when a leader changes; the result is not."""
+    while True:
+        try:
+            return task.get(timeout=0.5)
+        except celery.exceptions.TimeoutError:
+            continue
+
+
+def handle(number, payload):
+    assert result_of(measure.delay(number, payload)) == len(payload), "the payload has changed"
+
+
+if sys.argv[1] == "worker":
+    app.worker_main(["--quiet", "worker", "--concurrency=2", "--without-gossip", "--without-mingle", "--loglevel=WARNING"])
+else:
+    serve(handle)

@@ -1,0 +1,25 @@
+"""What the Python programs here share: their arguments, and the protocol of ../program_driver.py."""
+
+import os
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+ADDRESS, DATABASE, CA, CERT, KEY = sys.argv[-5:]
+URL = f"rediss://{ADDRESS}/{DATABASE}"
+TLS = {"ssl_ca_certs": CA, "ssl_certfile": CERT, "ssl_keyfile": KEY}
+
+
+def serve(handle, threads=8):
+    """Calls `handle(number, payload)` for each request."""
+
+    def answer(number, size):
+        try:
+            handle(int(number), "x" * int(size))
+            outcome = "ok"
+        except Exception as error:  # noqa: BLE001: the driver judges it
+            outcome = f"error {error!r}"[:300]
+        os.write(1, f"{number} {outcome}\n".encode())
+
+    with ThreadPoolExecutor(threads) as pool:
+        for line in sys.stdin:
+            pool.submit(answer, *line.split())

@@ -1,0 +1,195 @@
+// A load generator that sends prepared pipelines, so that any mix of commands can be timed. Its connections
+// stay open between runs: a run may be short, and no handshake is part of it.
+//
+// Each line of the standard input asks for a run: "CLIENTS SECONDS FILE". The file has pipelines, each as a
+// line "REPLIES BYTES" and these bytes. A client sends the next pipeline of the file when all replies to its
+// last one have come, at least once and until the time is over. The answer is one line of JSON.
+//
+// An error or a nil in any reply ends the program: a refusal or a miss must not pass for a fast success.
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/ssl.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <deque>
+#include <fstream>
+#include <iostream>
+#include <string>
+#include <vector>
+
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr size_t kReadBytes = 64 * 1024;
+constexpr int kSilenceMsMax = 30'000;
+// Sockets block, so a pipeline must fit into their buffers while its replies are not read.
+constexpr size_t kPipelineBytesMax = 256 * 1024;
+
+[[noreturn]] void fail(const std::string& what) {
+  std::fprintf(stderr, "replay: %s\n", what.c_str());
+  std::exit(1);
+}
+
+struct Pipeline {
+  long replies = 0;
+  std::string bytes;
+};
+
+std::vector<Pipeline> read_pipelines(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::vector<Pipeline> pipelines;
+  long replies = 0;
+  size_t bytes = 0;
+  while (file >> replies >> bytes && file.get() == '\n') {
+    if (replies < 1 || bytes > kPipelineBytesMax) fail("a pipeline of " + path + " is empty or too large");
+    pipelines.push_back({replies, std::string(bytes, '\0')});
+    file.read(pipelines.back().bytes.data(), static_cast<std::streamsize>(bytes));
+  }
+  if (pipelines.empty()) fail(path + " has no pipelines");
+  return pipelines;
+}
+
+struct Client {
+  SSL* ssl = nullptr;
+  std::string input;
+  long values_due = 0;  // replies, and elements of the arrays that have begun
+  Clock::time_point sent;
+
+  // Consumes the complete RESP2 values of `input`.
+  void parse() {
+    size_t at = 0;
+    for (size_t end = 0; (end = input.find("\r\n", at)) != std::string::npos;) {
+      const char type = input[at];
+      const long count = type == '$' || type == '*' ? std::atol(&input[at + 1]) : 0;
+      if (type == '-' || count < 0 || values_due == 0) {
+        fail("an unexpected reply: " + input.substr(at, std::min<size_t>(end - at, 200)));
+      }
+      const size_t next = end + 2 + (type == '$' ? static_cast<size_t>(count) + 2 : 0);
+      if (next > input.size()) break;
+      values_due += (type == '*' ? count : 0) - 1;
+      at = next;
+    }
+    input.erase(0, at);
+  }
+};
+
+class Replay {
+ public:
+  Replay(int port, SSL_CTX* context) : port_(port), context_(context), epoll_(epoll_create1(0)) {}
+
+  void run(size_t clients, double seconds, const std::string& path) {
+    while (clients_.size() < clients) connect();
+    pipelines_ = read_pipelines(path);
+    next_ = 0;
+    commands_ = 0;
+    latencies_ms_.clear();
+    const auto started = Clock::now();
+    end_ = started + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
+    for (size_t i = 0; i < clients; ++i) send(clients_[i]);
+    epoll_event events[256];
+    while (latencies_ms_.size() < next_) {
+      const int count = epoll_wait(epoll_, events, 256, kSilenceMsMax);
+      if (count == 0) fail("no reply within 30 s");
+      for (int i = 0; i < count; ++i) receive(*static_cast<Client*>(events[i].data.ptr));
+    }
+    report(std::chrono::duration<double>(Clock::now() - started).count());
+  }
+
+ private:
+  void connect() {
+    const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(static_cast<uint16_t>(port_));
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    const int on = 1;
+    setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
+      fail("cannot connect to port " + std::to_string(port_));
+    }
+    Client& client = clients_.emplace_back();
+    client.ssl = SSL_new(context_);
+    SSL_set_fd(client.ssl, descriptor);
+    if (SSL_connect(client.ssl) != 1) fail("the TLS handshake failed");
+    epoll_event event{};
+    event.events = EPOLLIN;
+    event.data.ptr = &client;
+    epoll_ctl(epoll_, EPOLL_CTL_ADD, descriptor, &event);
+  }
+
+  void send(Client& client) {
+    const Pipeline& pipeline = pipelines_[next_++ % pipelines_.size()];
+    commands_ += pipeline.replies;
+    client.values_due = pipeline.replies;
+    client.sent = Clock::now();
+    if (SSL_write(client.ssl, pipeline.bytes.data(), static_cast<int>(pipeline.bytes.size())) <= 0) {
+      fail("the server closed a connection");
+    }
+  }
+
+  void receive(Client& client) {
+    do {
+      const int bytes = SSL_read(client.ssl, buffer_, kReadBytes);
+      if (bytes <= 0 && SSL_get_error(client.ssl, bytes) == SSL_ERROR_WANT_READ) return;  // a session ticket
+      if (bytes <= 0) fail("the server closed a connection");
+      client.input.append(buffer_, static_cast<size_t>(bytes));
+    } while (SSL_pending(client.ssl) > 0);
+    client.parse();
+    if (client.values_due > 0) return;
+    const auto now = Clock::now();
+    latencies_ms_.push_back(std::chrono::duration<double, std::milli>(now - client.sent).count());
+    if (now < end_) send(client);
+  }
+
+  void report(double seconds) {
+    std::sort(latencies_ms_.begin(), latencies_ms_.end());
+    const size_t count = latencies_ms_.size();
+    std::printf(R"({"pipelines": %zu, "commands": %ld, "seconds": %.6f, "p50_ms": %.3f, "p99_ms": %.3f})"
+                "\n",
+                count, commands_, seconds, latencies_ms_[count / 2], latencies_ms_[count * 99 / 100]);
+    std::fflush(stdout);
+  }
+
+  int port_;
+  SSL_CTX* context_;
+  int epoll_;
+  std::deque<Client> clients_;  // epoll has their addresses
+  std::vector<Pipeline> pipelines_;
+  size_t next_ = 0;  // also how many were sent in this run
+  long commands_ = 0;
+  Clock::time_point end_;
+  std::vector<double> latencies_ms_;
+  char buffer_[kReadBytes];
+};
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  if (argc != 5) {
+    std::fprintf(stderr, "usage: replay PORT CERT KEY CA\n");
+    return 2;
+  }
+  SSL_CTX* context = SSL_CTX_new(TLS_client_method());
+  SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
+  if (SSL_CTX_use_certificate_chain_file(context, argv[2]) != 1 ||
+      SSL_CTX_use_PrivateKey_file(context, argv[3], SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_load_verify_locations(context, argv[4], nullptr) != 1) {
+    fail("cannot use this certificate, key or CA");
+  }
+  Replay replay(std::atoi(argv[1]), context);
+  size_t clients = 0;
+  double seconds = 0;
+  for (std::string path; std::cin >> clients >> seconds >> std::ws && std::getline(std::cin, path);) {
+    replay.run(std::max<size_t>(clients, 1), seconds, path);
+  }
+}

@@ -1,0 +1,47 @@
+"""programs.*: real programs at their peak, through a proxy and at Redis. They run on the load generator's core, and are often
+the slower side themselves."""
+
+import contextlib
+import functools
+import time
+
+import measure
+from processes import Failed
+from program_driver import KINDS, PEAK, Program
+from rows import Group, Row
+from rows_mixed import CACHED, DURABLE, SLOW_SYNCS, beside_redis
+from systems_cluster import CACHES, REPLICATED
+
+SECONDS = 2
+
+
+def groups():
+    storages = (("durable", DURABLE, REPLICATED, SLOW_SYNCS), ("cache", CACHED, CACHES, {}))
+    return [
+        Group(beside_redis(kinds), functools.partial(open_running, kinds=kinds, program=name, **options), [row], rounds_max=3)
+        for storage, where, kinds, options in storages
+        for name, kind in KINDS.items()
+        for row in [Row(f"programs.{storage}.{name}", f"{kind.what}, {kind.in_flight_max} at a time, {where}", at_peak)]
+    ]
+
+
+@contextlib.contextmanager
+def open_running(bench, name, kinds, program, **options):
+    with kinds[name](bench, **options) as system, Program(program, system.port, bench.certs, system.folder / f"{program}.log") as running:
+        running.warm_up()
+        yield system, running
+
+
+def at_peak(bench, target):
+    system, program = target
+    errors = program.take_tally().errors
+    cpu = measure.cpu_ns(system.pids, children=True)
+    program.rate = PEAK
+    time.sleep(0.2 if bench.quick else SECONDS)
+    program.stop_sending()
+    tally = program.take_tally()
+    system.catch_up()
+    if errors or tally.errors:
+        raise Failed(f"{program.name} got an error: {(errors or tally.errors)[0]}")
+    cpu_us = (measure.cpu_ns(system.pids, children=True) - cpu) / 1000 / len(tally.waits)
+    return {"requests_per_s": tally.rate(), "cpu_us": cpu_us, "p50_ms": tally.wait_ms(0.5), "p99_ms": tally.wait_ms(0.99)}
