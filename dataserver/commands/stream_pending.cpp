@@ -12,6 +12,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
+#include "dataserver/store/items_among.h"
 
 namespace ringhold::handlers {
 
@@ -84,6 +85,31 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
   parsed.range = *range;
   if (at + 3 < args.size()) parsed.consumer = args[at + 3];
   return parsed;
+}
+
+// `listed` is the group's pending entries, or a consumer's part of them, which has only their IDs. With IDLE,
+// any number of them may have to be passed over, so they are looked up many at a time.
+std::vector<PendingEntry> select_pending(const CommandContext& context, const StreamGroup& group,
+                                         const ItemsById& listed, const PendingArguments& arguments) {
+  constexpr std::size_t kRoundIdsMax = 4096;
+  std::vector<PendingEntry> found;
+  std::vector<StreamId> ids;
+  const std::size_t first = listed.count_before(arguments.range.first);
+  const std::size_t end = listed.count_through(arguments.range.last);
+  for (std::size_t at = first; at < end && found.size() < arguments.count; at += ids.size()) {
+    const std::size_t count = std::min({std::max(at - first, arguments.count), kRoundIdsMax, end - at});
+    ids.clear();
+    listed.walk(at, ListEnd::kBack, count, [&ids](const ItemById& item) {
+      ids.push_back(item.id);
+      return true;
+    });
+    visit_items_among(group.pending(), ids, [&](std::size_t /*index*/, const ItemById& item) {
+      const PendingEntry entry = StreamGroup::read_pending(item);
+      if (found.size() < arguments.count && idle_ms(context, entry) >= arguments.idle_min)
+        found.push_back(entry);
+    });
+  }
+  return found;
 }
 
 // --- XCLAIM, XAUTOCLAIM ---
@@ -306,15 +332,7 @@ void xpending(CommandContext& context) {
     if (consumer == group->consumers().end()) return context.reply.array(0);
     pending = &consumer->second.pending;
   }
-  std::vector<PendingEntry> found;
-  if (arguments->count > 0) {
-    pending->walk(pending->count_before(arguments->range.first), ListEnd::kBack, [&](const ItemById& item) {
-      if (!arguments->range.has(item.id)) return false;
-      const PendingEntry entry = *group->find_pending(item.id);
-      if (arguments->idle_min == 0 || idle_ms(context, entry) >= arguments->idle_min) found.push_back(entry);
-      return found.size() < arguments->count;
-    });
-  }
+  const std::vector<PendingEntry> found = select_pending(context, *group, *pending, *arguments);
   context.reply.array(found.size());
   for (const PendingEntry& entry : found) {
     context.reply.array(4);

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataserver/store/items_among.h"
+
 namespace ringhold::streams {
 
 namespace {
@@ -11,19 +13,13 @@ namespace {
 using PendingIds = std::vector<std::pair<StreamGroup*, StreamId>>;
 
 PendingIds pending_among(const StreamValue& stream, const IdSet& ids) {
+  const std::vector<StreamId> sorted(ids.begin(), ids.end());
   PendingIds found;
   for (const auto& named : stream.groups()) {
     StreamGroup* group = named.second.get();
-    if (group->pending().size() < ids.size()) {
-      group->pending().walk(0, ListEnd::kBack, [&](const ItemById& item) {
-        if (ids.contains(item.id)) found.emplace_back(group, item.id);
-        return true;
-      });
-      continue;
-    }
-    for (const StreamId& id : ids) {
-      if (group->pending().find(id)) found.emplace_back(group, id);
-    }
+    visit_items_among(group->pending(), sorted, [&](std::size_t /*index*/, const ItemById& item) {
+      found.emplace_back(group, item.id);
+    });
   }
   return found;
 }
@@ -52,19 +48,37 @@ std::size_t count_before_pending(const StreamValue& stream) {
   return count;
 }
 
-// Each round looks at as many entries as all rounds before it, so there are few.
+// Appends those of the ascending `ids` that no group has pending.
+void add_not_pending(const StreamValue& stream, const std::vector<StreamId>& ids,
+                     std::vector<StreamId>& out) {
+  std::vector<bool> is_pending(ids.size());
+  std::size_t left = ids.size();
+  for (const auto& [name, group] : stream.groups()) {
+    visit_items_among(group->pending(), ids, [&](std::size_t index, const ItemById& /*item*/) {
+      if (!is_pending[index]) --left;
+      is_pending[index] = true;
+    });
+    if (left == 0) return;
+  }
+  for (std::size_t index = 0; index < ids.size(); ++index) {
+    if (!is_pending[index]) out.push_back(ids[index]);
+  }
+}
+
+// Each round looks at as many entries as all rounds before it, so there are few. Counts cannot show that a
+// range of entries is pending, because deleted entries may be pending in between.
 std::vector<StreamId> first_unneeded(const StreamValue& stream, const CutRange& range) {
+  constexpr std::size_t kRoundIdsMax = 65'536;
   std::vector<StreamId> found;
-  for (std::size_t at = 0; at < range.among_first && found.size() < range.count_max;) {
-    const std::size_t count = std::min(std::max(at, range.count_max), range.among_first - at);
-    IdSet ids;
+  std::vector<StreamId> ids;
+  for (std::size_t at = 0; at < range.among_first && found.size() < range.count_max; at += ids.size()) {
+    const std::size_t count = std::min({std::max(at, range.count_max), kRoundIdsMax, range.among_first - at});
+    ids.clear();
     stream.entries().walk(at, ListEnd::kBack, count, [&ids](const ItemById& entry) {
-      ids.insert(ids.end(), entry.id);
+      ids.push_back(entry.id);
       return true;
     });
-    for (const auto& [group, id] : pending_among(stream, ids)) ids.erase(id);
-    found.insert(found.end(), ids.begin(), ids.end());
-    at += count;
+    add_not_pending(stream, ids, found);
   }
   found.resize(std::min(found.size(), range.count_max));
   return found;
@@ -87,12 +101,17 @@ void forget_first_pending(Stream& stream, std::size_t count) {
   const StreamValue& value = stream.value();
   const StreamId last = value.entries().at(count - 1).id;
   PendingIds found;
+  std::vector<StreamId> ids;
   for (const auto& named : value.groups()) {
     const ItemsById& pending = named.second->pending();
+    ids.clear();
     pending.walk(pending.count_before(value.first_id()), ListEnd::kBack, [&](const ItemById& item) {
       if (item.id > last) return false;
-      if (value.entries().find(item.id)) found.emplace_back(named.second.get(), item.id);
+      ids.push_back(item.id);
       return true;
+    });
+    visit_items_among(value.entries(), ids, [&](std::size_t /*index*/, const ItemById& entry) {
+      found.emplace_back(named.second.get(), entry.id);
     });
   }
   remove_from_groups(stream, found);
