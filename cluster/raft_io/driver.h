@@ -32,6 +32,7 @@
 #include "cluster/raft_io/lag_watch.h"
 #include "cluster/raft_io/log_store.h"
 #include "cluster/raft_io/refill.h"
+#include "cluster/raft_io/replay_budget.h"
 #include "cluster/raft_io/snapshot_files.h"
 #include "cluster/raft_io/state_machine.h"
 #include "cluster/raft_io/transport.h"
@@ -62,7 +63,7 @@ struct DriverOptions {
   raft::Bounds bounds;
   LogOptions log;
   // A snapshot is taken when the log has grown by this since the last one, or by the size of that snapshot if
-  // it is larger.
+  // it is larger. For entries that take long to apply, see ReplayBudget.
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
   // At most so much log is kept for archives: see StateMachine::archived_up_to.
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
@@ -161,6 +162,9 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // with the reason why there is none.
   using Saved = std::function<void(const Result<void>&)>;
   void take_snapshot(Saved done);
+  // The state machine has spent this time on an entry before it was proposed. Applying that entry will cost
+  // this replica nothing, but a start has to do the work again.
+  void count_work_ahead(std::chrono::microseconds time) { replay_.spend(time); }
   Consistency consistency() const;
   // Whether a majority has another state than this replica, which is being refilled.
   bool is_outvoted() const { return refill_ != nullptr; }
@@ -267,6 +271,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void rebuild_with(const std::vector<raft::Entry>& entries);
   void say_whether_it_may_lead();
   void take_snapshot_if_due();
+  void limit_replay();
   bool may_take_snapshot() const;
   void answer_savers(const Result<raft::SnapshotMeta>& saved);
   void on_saved(const Result<raft::SnapshotMeta>& saved);
@@ -318,6 +323,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // The last entry in the state while it is rebuilt; nullopt: all applied entries.
   std::optional<raft::LogIndex> rebuilt_to_;
   std::uint64_t log_bytes_ = 0;  // written since the last snapshot was begun
+  ReplayBudget replay_;
   std::vector<raft::ReplicaId> want_snapshot_;
   std::vector<std::pair<raft::LogIndex, Saved>> savers_;  // wait for a snapshot with that entry
   DigestHistory digests_;

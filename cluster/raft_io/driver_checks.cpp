@@ -21,7 +21,10 @@ void Driver::begin_checks() {
 }
 
 void Driver::apply_to_machine(const raft::Entry& entry) {
+  // This clock is coarse, but cheap, and its errors cancel out over many entries.
+  const MonoTime began = world_.clock.tick();
   machine_.apply(entry);
+  replay_.spend(world_.clock.tick() - began);
   digests_.add(entry.position.index, machine_.digest());
   if (check_ != nullptr) check_->on_applied();
 }

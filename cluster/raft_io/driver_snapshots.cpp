@@ -9,13 +9,6 @@
 
 namespace ringhold::raft_io {
 
-namespace {
-
-// A snapshot may take its time until the log has grown by this share of what makes the next one due.
-constexpr std::uint64_t kHurryShare = 8;
-
-}  // namespace
-
 void Driver::carry_out_snapshots(raft::Output& out) {
   for (const raft::ReadLog& wanted : out.read_log) {
     log_->read(wanted.from, wanted.bytes_max, [this, wanted](std::vector<raft::Entry> entries) {
@@ -58,7 +51,18 @@ void Driver::take_snapshot_if_due() {
   // A wrong state should not replace the snapshot and the log from which a start may find the right one.
   if (log_bytes_ >= due * (is_outvoted() ? limits::kRefillLogFactor : 1)) take_snapshot();
   // Else the log would grow by much more meanwhile, where clients write all they can.
-  if (snapshots_.saving() && log_bytes_ >= due / kHurryShare) machine_.hurry_save();
+  if (snapshots_.saving() && log_bytes_ >= due / limits::kSnapshotHurryShare) machine_.hurry_save();
+  limit_replay();
+}
+
+void Driver::limit_replay() {
+  const auto restore_time = machine_.restore_time();
+  if (replay_.is_due(restore_time) && !is_outvoted()) take_snapshot();
+  const auto grant = replay_.take_grant();
+  if (!snapshots_.saving() || !replay_.is_late(restore_time)) return;
+  machine_.hurry_save();
+  // One slice in each turn is too little where the entries of a turn take long.
+  machine_.grant_to_save(grant);
 }
 
 bool Driver::may_take_snapshot() const {
@@ -93,6 +97,7 @@ void Driver::answer_savers(const Result<raft::SnapshotMeta>& saved) {
 void Driver::take_snapshot() {
   if (snapshots_.saving() || !may_take_snapshot()) return;
   log_bytes_ = 0;
+  replay_.restart();
   snapshots_.save([this] { return core_->describe_applied(draw_id(world_.rng), 0); },
                   [this](const Result<raft::SnapshotMeta>& saved) { on_saved(saved); });
 }
@@ -114,6 +119,8 @@ void Driver::on_saved(const Result<raft::SnapshotMeta>& saved) {
     if (life.expired()) return;
   }
   answer_savers(saved);
+  // No further entry may come that would start the next one.
+  if (!life.expired()) limit_replay();
 }
 
 void Driver::compact(const raft::SnapshotMeta& snapshot) {
@@ -145,6 +152,7 @@ void Driver::rebuild_state() {
   const auto restored = snapshots_.restore_newest();
   if (!restored.ok()) return fault(restored.error().message);
   rebuilt_to_ = *restored;
+  replay_.restart();
   digests_.restart(*restored);
   is_state_lost_ = false;
   held_bytes_ = 0;
@@ -159,6 +167,7 @@ void Driver::rebuild_more() {
     const raft::LogIndex next = rebuilt_to_->next();
     if (next > core_->applied()) {
       rebuilt_to_.reset();
+      limit_replay();
       say_whether_it_may_lead();
       return handler_.on_change();
     }
@@ -214,6 +223,7 @@ void Driver::on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFile
     return feed(raft::SnapshotUnusable{snapshot.id});
   }
   // It is the state by now.
+  replay_.restart();
   digests_.restart(snapshot.position.index);
   end_refill(/*is_refilled=*/true);
   if (rebuilt_to_) rebuilt_to_ = snapshot.position.index;

@@ -131,6 +131,7 @@ void Driver::begin(raft::Recovered recovered) {
   update_peers();
   note_changes();
   arm_timer();
+  limit_replay();
 }
 
 }  // namespace ringhold::raft_io

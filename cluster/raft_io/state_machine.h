@@ -1,6 +1,7 @@
 // StateMachine: what a shard's committed entries are applied to: the store, with what belongs to it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -34,6 +35,8 @@ class StateMachine {
                     std::function<void(Result<void>)> done) = 0;
   // Gives priority to the current save, if any, because the driver is waiting for it.
   virtual void hurry_save() {}
+  // Lets the current save work for so long without giving way to others.
+  virtual void grant_to_save(std::chrono::microseconds /*time*/) {}
   // Reads the description that was stored with the state. With `all`, the whole file is verified. Blocks.
   virtual Result<std::string> inspect(const std::string& path, bool all) = 0;
   // Replaces the state by the one in the file; a current save ends with an error. Blocks. After an error, the
@@ -45,6 +48,8 @@ class StateMachine {
   virtual std::optional<raft::LogIndex> archived_up_to() const { return std::nullopt; }
   // The approximate size of a snapshot now.
   virtual std::uint64_t bytes() const = 0;
+  // About how long restore() would take for that snapshot; rather too little than too much.
+  virtual std::chrono::microseconds restore_time() const { return {}; }
 };
 
 }  // namespace ringhold::raft_io

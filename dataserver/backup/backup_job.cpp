@@ -55,6 +55,20 @@ void BackupJob::start(Pace pace, Done done) {
   begin();
 }
 
+void BackupJob::grant(std::chrono::microseconds time) {
+  // Clients wait for a step.
+  constexpr std::chrono::microseconds kGrantMax = std::chrono::milliseconds(500);
+  if (running()) granted_ = std::min(granted_ + time, kGrantMax);
+}
+
+bool BackupJob::has_time(MonoTime began) const {
+  return granted_.count() > 0 && world_.clock.tick() - began < granted_;
+}
+
+void BackupJob::spend_time(MonoTime began) {
+  granted_ -= std::min(granted_, world_.clock.tick() - began);
+}
+
 void BackupJob::begin() {
   ++attempt_;
   restart_ = flushed_ = false;
@@ -261,7 +275,13 @@ void BackupJob::walk_some() {
   if (writing_bytes_ > 0) return;
   // Where nothing is to be written, a turn ends all the same.
   constexpr int kSlicesMax = 80;
-  for (int slices = 0; is_walking_ && piled_.empty() && slices < kSlicesMax; ++slices) {
+  const MonoTime began = world_.clock.tick();
+  for (int slices = 0; is_walking_; ++slices) {
+    if (!piled_.empty() || slices >= kSlicesMax) {
+      // Writes must not come to wait for the room that this takes.
+      if (!has_time(began) || piled_bytes_ >= set_aside_bytes_max() / 4) break;
+      is_piled_by_grant_ = true;
+    }
     if (!large_.empty()) {
       write_large();
     } else if (!store_.backup_slice(
@@ -272,6 +292,7 @@ void BackupJob::walk_some() {
     }
     if (encoder_.bytes() + pending_.size() > 0 && pace_ == Pace::kGentle) break;
   }
+  spend_time(began);
   if (!is_walking_) {
     seal_entries();
     writer_->append(pending_, ChunkKind::kFooter,
@@ -289,6 +310,10 @@ void BackupJob::append_pending() {
   } else {
     bytes.swap(piled_.front());
     piled_.pop_front();
+    if (std::exchange(is_piled_by_grant_, false)) {
+      bytes.reserve(piled_bytes_);
+      for (; !piled_.empty(); piled_.pop_front()) bytes += piled_.front();
+    }
     piled_bytes_ -= bytes.size();
   }
   writing_bytes_ = bytes.size();
@@ -345,11 +370,15 @@ void BackupJob::on_synced(const Result<void>& outcome) {
 
 void BackupJob::read_back_some() {
   if (is_reading_) return;
-  for (int steps = pace_ == Pace::kHurry ? limits::kReadBackStepsInHurry : 1; steps > 0; --steps) {
+  const MonoTime began = world_.clock.tick();
+  const int steps_max = pace_ == Pace::kHurry ? limits::kReadBackStepsInHurry : 1;
+  for (int steps = 0; steps < steps_max || has_time(began); ++steps) {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
-      return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(),
-                                    limits::kBackupReadBytes, guarded(&BackupJob::on_read));
+      const std::size_t bytes = granted_.count() > 0 ? set_aside_bytes_max() / 4 : limits::kBackupReadBytes;
+      spend_time(began);
+      return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(), bytes,
+                                    guarded(&BackupJob::on_read));
     }
     if (const Result<void> good = read_back_->step(); !good) {
       ++figures_.unreadable;
@@ -357,6 +386,7 @@ void BackupJob::read_back_some() {
     }
     if (read_back_->is_finished()) return name();
   }
+  spend_time(began);
   rest();
 }
 
@@ -438,14 +468,20 @@ void BackupJob::end(const Result<void>& outcome) {
   }
   state_ = State::kIdle;
   pace_ = Pace::kGentle;
+  granted_ = {};
+  is_piled_by_grant_ = false;
   ++attempt_;
   give_up_work();
   for (const Done& done : std::exchange(waiting_, {})) done(outcome);
 }
 
 // What is set aside may grow to a tenth of the data, or to the least bound if that is more.
+std::size_t BackupJob::set_aside_bytes_max() const {
+  return std::max<std::size_t>(limits::kBackupSetAsideBytesMin, store_.used_bytes() / 10);
+}
+
 void BackupJob::update_full() {
-  const std::size_t bound = std::max<std::size_t>(limits::kBackupSetAsideBytesMin, store_.used_bytes() / 10);
+  const std::size_t bound = set_aside_bytes_max();
   const std::size_t aside = pending_.size() + piled_bytes_ + writing_bytes_ + held_;
   const bool was_full = full_;
   full_ = full_ ? aside > bound / 2 : aside > bound;

@@ -76,6 +76,9 @@ class BackupJob final : private BackupObserver {
   // `done` is called once, in a later turn. If a job is already running, it continues (with the faster pace
   // of the two), and its end is reported to all callers.
   void start(Pace pace, Done done);
+  // Lets the job's next steps work for so long in all, and write or read more at once. Without that, a job
+  // gets about a millisecond in each turn, however long the turns of others are.
+  void grant(std::chrono::microseconds time);
   bool running() const { return state_ != State::kIdle; }
   // Whether it is waiting for Options::is_settled.
   bool is_settling() const { return state_ == State::kSettling; }
@@ -147,6 +150,10 @@ class BackupJob final : private BackupObserver {
   void drop_pending();
   void give_up_work();
   void update_full();
+  std::size_t set_aside_bytes_max() const;
+  // Whether a step that began then may go on beyond its usual size.
+  bool has_time(MonoTime began) const;
+  void spend_time(MonoTime began);
   BackupKey about_key(const Entry& entry, Database database) const;
   // Wraps `callback` so that it does nothing if the job was destroyed or restarted meanwhile.
   template <typename Callback>
@@ -175,9 +182,10 @@ class BackupJob final : private BackupObserver {
   int slices_ = 0;                   // since the last pause
   std::uint64_t served_before_ = 0;  // Options::served() at the last pause
   bool full_ = false;
-  UnixMs point_ = 0;            // the moment that the file shows
-  BackupHeader header_;         // as of then
-  DatabaseSet held_databases_;  // likewise: see Store::set_loading
+  bool is_piled_by_grant_ = false;  // all of piled_ goes into one write
+  UnixMs point_ = 0;                // the moment that the file shows
+  BackupHeader header_;             // as of then
+  DatabaseSet held_databases_;      // likewise: see Store::set_loading
   // Large values that are being written, because it is their turn or they were about to change.
   struct Large {
     Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held, UnixMs now)
@@ -193,6 +201,7 @@ class BackupJob final : private BackupObserver {
   std::uint64_t changes_at_start_ = 0;
   std::uint64_t changes_at_last_ = 0;
   MonoTime started_{};
+  std::chrono::microseconds granted_{0};  // and not spent yet
   BackupState figures_;
   std::uint64_t attempt_ = 0;  // what the disk still answers to an earlier one does not count
   Guard guard_;

@@ -54,7 +54,9 @@ void Replica::run_ahead() {
   has_ended_script_ = false;
   const auto in_log = std::make_shared<std::string>();  // shared by the work and its end
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
+    const MonoTime began = world_.clock.tick();
     *in_log = state_.run_ahead(*payload, term);
+    driver_.count_work_ahead(world_.clock.tick() - began);
   };
   const auto propose =
       guard_.wrap([this, in_log, origin = batch.origin] { propose_ahead(origin, std::move(*in_log)); });

@@ -439,6 +439,17 @@ void ReplicatedStore::hurry_save() {
   if (job_ != nullptr && job_->running()) job_->start(BackupJob::Pace::kHurry, nullptr);
 }
 
+void ReplicatedStore::grant_to_save(std::chrono::microseconds time) {
+  if (job_ != nullptr) job_->grant(time);
+}
+
+// A fast machine loads three million keys, or a gigabyte of large values, in a second.
+std::chrono::microseconds ReplicatedStore::restore_time() const {
+  constexpr std::uint64_t kKeysPerMicrosecond = 3;
+  constexpr std::uint64_t kBytesPerMicrosecond = 1000;
+  return std::chrono::microseconds(store_.size() / kKeysPerMicrosecond + bytes() / kBytesPerMicrosecond);
+}
+
 void ReplicatedStore::end_save_later(const Result<void>& outcome) {
   world_.scheduler.post(guard_.wrap([this, outcome, number = saves_] {
     if (number == saves_) end_save(outcome);

@@ -97,6 +97,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void save(const std::string& path, std::function<std::string()> about,
             std::function<void(Result<void>)> done) override;
   void hurry_save() override;
+  void grant_to_save(std::chrono::microseconds time) override;
   Result<std::string> inspect(const std::string& path, bool all) override;
   Result<void> restore(const std::string& path) override;
   // The same from a file of any origin, in two steps: the state beside the keys, which its header has, and
@@ -107,6 +108,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void clear() override;
   std::optional<raft::LogIndex> archived_up_to() const override;
   std::uint64_t bytes() const override { return store_.live_bytes(); }
+  std::chrono::microseconds restore_time() const override;
 
   // --- scripts ---
   // Only the leader runs scripts, before it proposes their batch; the log then contains their writes. Until

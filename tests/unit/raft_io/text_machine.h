@@ -44,6 +44,7 @@ class TextMachine final : public StateMachine {
         }));
   }
   void hurry_save() override { is_hurried = true; }
+  void grant_to_save(std::chrono::microseconds time) override { granted += time; }
   Result<std::string> inspect(const std::string& path, bool /*all*/) override {
     const auto bytes = world_.disk.read_file(path, limits::kMiB);
     if (!bytes.ok()) return bytes.error();
@@ -71,6 +72,7 @@ class TextMachine final : public StateMachine {
   bool hold_back = false;
   bool is_written = false;
   bool is_hurried = false;
+  std::chrono::microseconds granted{0};
 
  private:
   static constexpr std::size_t kDigits = 8;

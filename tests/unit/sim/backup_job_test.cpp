@@ -43,10 +43,10 @@ struct BackedUp {
 
   // More than a backup walks through in one slice, and more than the disk takes at once: values that cannot
   // be compressed.
-  void fill() {
+  void fill(int keys = 20'000) {
     std::minstd_rand random(1);
     std::string value(100, ' ');
-    for (int i = 0; i < 20'000; ++i) {
+    for (int i = 0; i < keys; ++i) {
       for (char& byte : value) byte = static_cast<char>(random() >> 8U);
       strings::set(store, fmt::format("key:{}", i), value, {}, loop.world().clock.wall_ms());
     }
@@ -101,6 +101,30 @@ TEST_CASE("backup job: a client that flushes in a loop keeps no backup from its 
     CHECK(b.saved().keys == 20'000);
     CHECK(b.job->figures().changes_since == 0);
   }
+}
+
+TEST_CASE("backup job: with granted time it needs few turns, which may each be long") {
+  const auto turns_with = [](std::chrono::microseconds grant) {
+    BackedUp b(1);
+    std::optional<Result<void>> outcome;
+    b.sim.run_on(b.loop, [&] {
+      b.fill(200'000);
+      b.job->start(BackupJob::Pace::kHurry, [&](const Result<void>& ended) { outcome = ended; });
+      b.job->grant(grant);
+    });
+    int turns = 0;
+    std::uint64_t handled = 0;
+    const auto has_ended = [&] {
+      if (std::exchange(handled, b.job->handled_bytes()) != b.job->handled_bytes()) ++turns;
+      return outcome.has_value();
+    };
+    REQUIRE(b.sim.run_until(has_ended, std::chrono::seconds(600)));
+    REQUIRE(outcome->ok());
+    CHECK(b.saved().keys == 200'000);
+    return turns;
+  };
+  CHECK(turns_with({}) > 50);
+  CHECK(turns_with(milliseconds(500)) < 10);
 }
 
 TEST_CASE("backup job: flushes that leave keys do not make it begin again") {
