@@ -10,6 +10,7 @@
 #include "common/process/run_id.h"
 #include "common/reactor/beat.h"
 #include "common/reactor/drop_stream.h"
+#include "common/reactor/wait_report.h"
 #include "common/session/client_tracker.h"
 #include "common/session/health_port.h"
 #include "dataserver/archive/archive_commands.h"
@@ -177,6 +178,18 @@ class DataServer::Impl final : private AcceptHandler,
     for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->report_held();
     if (joiner_ != nullptr) joiner_->tick();
     bootstrap_search_.tick();
+    report_waits();
+  }
+
+  void report_waits() {
+    process_.pause.report_waits(waits_, world_.clock.turn_time());
+    users_.report_waits(waits_);
+    shard_.work().report_waits(waits_);
+    authority_.report_waits(waits_);
+    if (backups_ != nullptr) backups_->report_waits(waits_);
+    if (joiner_ != nullptr) joiner_->report_waits(waits_);
+    if (replica() != nullptr) replica()->report_waits(waits_);
+    process_.waits.update(/*loop=*/0, world_.clock.turn_time(), waits_.take());
   }
 
   // --- connections ---
@@ -369,6 +382,7 @@ class DataServer::Impl final : private AcceptHandler,
                        authority_, joiner_.get(), migrator_,      importer_};
 
   ServerIdentity identity_{.mode = "standalone", .kind = "dataserver"};
+  WaitReport waits_{world_.clock};
   const std::unique_ptr<Timer> tick_timer_ = world_.scheduler.make_timer([this] { tick(); });
   std::function<void()> shutdown_;
   std::function<void(const std::string& why)> fault_;

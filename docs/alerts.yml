@@ -202,6 +202,14 @@ groups:
           description: ringhold_error_replies_total counts them by their first word.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/errors#the-first-word-of-a-reply
 
+      - alert: RingholdLongWait
+        expr: ringhold_wait_seconds{wait!~"catch-up|snapshot"} > 60 or ringhold_wait_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: The wait "{{ $labels.wait }}" at {{ $labels.instance }} has lasted {{ $value | humanizeDuration }}.
+          description: "`ringhold status` and the log of that process have the reason. The manual says what to do about each kind of wait."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/waits#the-waits
+
       - alert: RingholdUncertainWrites
         expr: increase(ringhold_upstream_uncertain_writes_total[10m]) > 0
         labels: {severity: warning}

@@ -264,6 +264,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
     const auto has_job = [](const ShardStatus& shard) { return shard.job.has_value(); };
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
+  worker_.host().wait_watch().add_info(extra);
   StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
   const ScriptTexts::Figures scripts = worker_.host().scripts().figures(client_.tenant_id);
   store.scripts = scripts.count;
@@ -286,6 +287,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
   if (asked.row.id == CommandId::kMetrics) {
     MetricsWriter metrics;
     write_process_metrics(metrics, process);
+    worker_.host().wait_watch().write_metrics(metrics);
     write_upstream_metrics(metrics, workers.upstream);
     write_cluster_metrics(metrics, *asked.status);
     writer.verbatim(metrics.take());

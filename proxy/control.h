@@ -21,6 +21,7 @@
 #include "cluster/upstream/peer_link.h"
 #include "cluster/users/user_keeper.h"
 #include "common/process/server_commands.h"
+#include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "proxy/cluster_change.h"
 #include "proxy/key_use.h"
@@ -43,6 +44,7 @@ class Control final : private PeerLinkHandler {
   // A worker has received a topology.
   void offer(TopologyPtr topology) { topology_.offer(std::move(topology)); }
   ClusterStatus status() const;
+  void report_waits(WaitReport& waits) const;
   // Asks the data servers for their figures now. `done` is called, perhaps at once, when status() and
   // on_figures have them, or after limits::kFreshFiguresWait.
   void refresh_figures(std::function<void()> done);

@@ -136,6 +136,11 @@ ClusterStatus Control::status() const {
   status.users_warning = users_.warning();
   status.left = left_;
   status.given_up = given_up_;
+  for (const auto& [address, server] : servers_) {
+    if (!server.pong || server.pong->long_waits.empty()) continue;
+    const Shard* shard = topology != nullptr ? topology->find_shard_at(address) : nullptr;
+    add_long_waits(status, address.text(), shard != nullptr ? shard->name : "", server.pong->long_waits);
+  }
   if (topology == nullptr) return status;
   for (std::size_t i = 0; i < status.shards.size(); ++i) {
     const Shard& shard = topology->shards[i];
@@ -151,6 +156,16 @@ ClusterStatus Control::status() const {
   status.moves = moves_of(*topology, status.shards);
   add_removed_without_leader(status);
   return status;
+}
+
+void Control::report_waits(WaitReport& waits) const {
+  if (const auto& pending = reconciler_.pending(); pending && pending->error.empty()) {
+    waits.add_ongoing(WaitName("edit"), 0, "{} is not in effect yet: {}", options_.servers_file,
+                      pending->note);
+  } else if (asked_ != 0) {
+    waits.add_ongoing(WaitName("edit"), asked_, "the authority has not answered a change of the cluster yet");
+  }
+  users_.report_waits(waits);
 }
 
 // Pings that are under way may have been answered before the caller's last write.

@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/process/run_id.h"
+#include "common/reactor/beat.h"
 #include "proxy/control.h"
 #include "proxy/worker.h"
 
@@ -70,6 +71,7 @@ class Proxy::Impl final : private WorkerHost {
     facts_.threads = static_cast<std::uint32_t>(workers_.size());
     facts_.clients_max = options_.connections_max;
     facts_.run_id = make_run_id(world_.rng);
+    report_waits();
     return address;
   }
 
@@ -120,6 +122,19 @@ class Proxy::Impl final : private WorkerHost {
     workers_[first]->post([this, first, task] { after_workers(first + 1, task); });
   }
 
+  // The control loop comes after the workers. It wakes up for its pings anyway.
+  void report_waits() {
+    control_.report_waits(waits_);
+    wait_watch_.update(workers_.size(), world_.clock.turn_time(), waits_.take());
+    waits_timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
+  }
+
+  ClusterStatus status() const {
+    ClusterStatus status = control_.status();
+    add_long_waits(status, facts_.advertise.text(), /*shard=*/"", wait_watch_.waits());
+    return status;
+  }
+
   void stop_workers() {
     stopping_ = workers_.size();
     for (const auto& worker : workers_) {
@@ -140,7 +155,7 @@ class Proxy::Impl final : private WorkerHost {
   void post_status_request(Worker& asker, bool is_fresh,
                            std::function<void(const ClusterStatus&)> answer) override {
     const auto report = [this, &asker, answer = std::move(answer)] {
-      asker.post([status = control_.status(), answer] { answer(status); });
+      asker.post([status = status(), answer] { answer(status); });
     };
     world_.scheduler.post(
         [this, is_fresh, report] { is_fresh ? control_.refresh_figures(report) : report(); });
@@ -173,6 +188,7 @@ class Proxy::Impl final : private WorkerHost {
   AclLog& acl_log() override { return acl_log_; }
   TenantMeters& tenant_meters() override { return tenant_meters_; }
   Pause& pause() override { return pause_; }
+  WaitWatch& wait_watch() override { return wait_watch_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
     StoreFigures since_reset = figures_;
@@ -195,6 +211,9 @@ class Proxy::Impl final : private WorkerHost {
   AclLog acl_log_;
   TenantMeters tenant_meters_;
   Pause pause_;
+  WaitWatch wait_watch_;
+  WaitReport waits_{world_.clock};  // of the control loop
+  const std::unique_ptr<Timer> waits_timer_ = world_.scheduler.make_timer([this] { report_waits(); });
   std::vector<std::unique_ptr<Worker>> workers_;
   mutable std::mutex figures_mutex_;
   StoreFigures figures_;

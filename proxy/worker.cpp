@@ -63,7 +63,13 @@ Result<Address> Worker::listen_as_sentinel(const Address& address, SentinelMaste
 void Worker::sample() {
   stats_.sample(world_.clock.turn_time(), 0);
   audit_.tick(world_.clock.turn_time());
+  report_waits();
   sample_timer_->start(until_beat(world_.clock.turn_time(), limits::kRateSampleInterval));
+}
+
+void Worker::report_waits() {
+  host_.pause().report_waits(waits_, world_.clock.turn_time());
+  host_.wait_watch().update(place_.index, world_.clock.turn_time(), waits_.take());
 }
 
 void Worker::add_parameters() {

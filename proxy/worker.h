@@ -18,6 +18,8 @@
 #include "cluster/upstream/router.h"
 #include "common/process/config_table.h"
 #include "common/process/server_commands.h"
+#include "common/process/wait_watch.h"
+#include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "common/session/health_port.h"
 #include "common/session/resp_session.h"
@@ -68,6 +70,7 @@ class WorkerHost {
   virtual AclLog& acl_log() = 0;
   virtual TenantMeters& tenant_meters() = 0;
   virtual Pause& pause() = 0;
+  virtual WaitWatch& wait_watch() = 0;
 };
 
 class Worker final : private SessionOwner {
@@ -134,6 +137,7 @@ class Worker final : private SessionOwner {
   void add_parameters();
   void add_memory_parameters();
   void sample();
+  void report_waits();
 
   World world_;
   Place place_;
@@ -148,6 +152,7 @@ class Worker final : private SessionOwner {
   TurnShare turns_{world_};
   AuditLog audit_;
   KeySample keys_;
+  WaitReport waits_{world_.clock};
   ConfigTable config_;
   // Clients need not know Redis Cluster: those that see "cluster" here refuse commands over several slots.
   ServerIdentity identity_{.mode = "standalone", .kind = "proxy"};

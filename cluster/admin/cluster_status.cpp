@@ -163,6 +163,18 @@ Json warnings_json(const ClusterStatus& status) {
   return list;
 }
 
+Json long_waits_json(const std::vector<WaitStatus>& waits) {
+  Json list = Json::array();
+  for (const WaitStatus& one : waits) {
+    list.push_back({{"addr", one.addr},
+                    {"shard", one.shard.empty() ? Json(nullptr) : Json(one.shard)},
+                    {"name", one.wait.name},
+                    {"ms", one.wait.waited.count()},
+                    {"reason", one.wait.reason}});
+  }
+  return list;
+}
+
 Json archive_json(const ArchiveStatus& archive) {
   return {{"age_ms", number_or_null(archive.age_ms)}, {"follows", archive.follows}};
 }
@@ -192,6 +204,16 @@ ArchiveStatus archive_of(const std::vector<ShardStatus>& shards) {
     all.follows = all.follows || shard.archive.follows;
   }
   return all;
+}
+
+void add_long_waits(ClusterStatus& status, const std::string& addr, const std::string& shard,
+                    const std::vector<LongWait>& waits) {
+  std::vector<WaitStatus>& all = status.long_waits;
+  for (const LongWait& wait : waits) {
+    const auto is_shorter = [&wait](const WaitStatus& other) { return other.wait.waited < wait.waited; };
+    all.insert(std::find_if(all.begin(), all.end(), is_shorter), {addr, shard, wait});
+    if (all.size() > limits::kWarningsMax) all.pop_back();
+  }
 }
 
 ClusterStatus status_of_topology(const Topology* topology) {
@@ -273,6 +295,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
                    {"behind", behind_json(status.behind)},
                    {"warnings", warnings_json(status)}};
+  if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
   for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -12,6 +12,7 @@
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
+#include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 
 namespace ringhold {
@@ -128,6 +129,13 @@ struct PendingEdit {
   std::string note;   // what it would change, or what to do
 };
 
+// A long wait, and the process that has it.
+struct WaitStatus {
+  std::string addr;   // HOST:PORT
+  std::string shard;  // empty at a proxy, and at a server that no shard lists
+  LongWait wait;
+};
+
 struct ClusterStatus {
   std::string cluster;  // hex
   std::uint64_t epoch = 0;
@@ -144,10 +152,14 @@ struct ClusterStatus {
   std::uint64_t revision = 0;
   std::string users_warning;  // about --acl-file; empty: none
   std::vector<TenantStatus> tenants;
+  std::vector<WaitStatus> long_waits;  // the longest first
 };
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.
 ClusterStatus status_of_topology(const Topology* topology);
+// Adds the long waits of one process. The limits::kWarningsMax longest ones are kept.
+void add_long_waits(ClusterStatus& status, const std::string& addr, const std::string& shard,
+                    const std::vector<LongWait>& waits);
 // The cluster's backup is as old as that of the shard that is furthest behind. Shards without one do not
 // count: the keys of a shard that was added later are in the backup of the others.
 ArchiveStatus archive_of(const std::vector<ShardStatus>& shards);

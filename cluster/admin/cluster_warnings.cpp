@@ -90,6 +90,14 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
     out.push_back({"behind", fmt::format("{}: {}", behind->file, behind->note)});
 }
 
+void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
+  for (const auto& [addr, shard, wait] : waits) {
+    out.push_back(
+        {"wait", fmt::format("{}{} has waited {} s ({}): {}", addr, shard.empty() ? "" : " of shard " + shard,
+                             wait.waited.count() / 1000, wait.name, wait.reason)});
+  }
+}
+
 }  // namespace
 
 std::string zone_of_majority(const ShardStatus& shard) {
@@ -116,6 +124,7 @@ std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
       warnings.push_back(
           {"time", fmt::format("the expiry time of shard {} is ahead of the clock", shard.name)});
   }
+  warn_of_waits(status.long_waits, warnings);
   warn_of_placement(status.shards, warnings);
   if (warnings.size() <= limits::kWarningsMax) return warnings;
   const std::size_t more = warnings.size() - limits::kWarningsMax;

@@ -122,6 +122,27 @@ bool read_site(WireReader& in, SiteFigures& site) {
   return in.ok();
 }
 
+void write_long_waits(WireWriter& out, const std::vector<LongWait>& waits) {
+  out.varint(waits.size());
+  for (const LongWait& wait : waits) {
+    out.bytes(wait.name);
+    out.varint(static_cast<std::uint64_t>(wait.waited.count()));
+    out.bytes(wait.reason);
+  }
+}
+
+bool read_long_waits(WireReader& in, std::vector<LongWait>& waits) {
+  const std::uint64_t count = in.varint();
+  if (count > limits::kLongWaitsMax) return false;
+  waits.resize(count);
+  for (LongWait& wait : waits) {
+    wait.name = in.bytes();
+    wait.waited = std::chrono::milliseconds(static_cast<std::int64_t>(in.varint()));
+    wait.reason = in.bytes();
+  }
+  return in.ok();
+}
+
 }  // namespace
 
 void write_version(WireWriter& out, const TopologyVersion& version) {
@@ -345,7 +366,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_site = message.site != SiteFigures{};
+  const bool has_site = message.site != SiteFigures{} || !message.long_waits.empty();
   const bool has_transfers = message.transfers != TransferFigures{} || has_site;
   const bool has_tail = message.differs || message.differences > 0 || message.ping != 0 ||
                         message.resident_bytes > 0 || has_transfers;
@@ -374,6 +395,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.varint(figure);
   if (has_transfers) write_transfers(writer, message.transfers);
   if (has_site) write_site(writer, message.site);
+  if (!message.long_waits.empty()) write_long_waits(writer, message.long_waits);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -424,7 +446,9 @@ bool read_message(std::string_view body, PongMessage& message) {
     *figure = in.left() > 0 ? in.varint() : 0;
   message.transfers = in.left() > 0 ? read_transfers(in) : TransferFigures{};
   message.site = {};
-  return in.left() > 0 ? read_site(in, message.site) : in.ok();
+  message.long_waits.clear();
+  if (in.left() > 0 && !read_site(in, message.site)) return false;
+  return in.left() > 0 ? read_long_waits(in, message.long_waits) : in.ok();
 }
 
 void write_message(ByteBuffer& out, const TopologyMessage& message) {

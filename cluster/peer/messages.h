@@ -25,6 +25,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
+#include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 #include "common/base/stamp.h"
 #include "common/resp/reply_writer.h"
@@ -259,6 +260,7 @@ struct PongMessage {
   std::uint64_t resident_bytes = 0;
   TransferFigures transfers = {};
   SiteFigures site = {};
+  std::vector<LongWait> long_waits = {};  // at most limits::kLongWaitsMax
 };
 
 struct TopologyMessage {

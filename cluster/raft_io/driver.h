@@ -37,6 +37,7 @@
 #include "cluster/raft_io/state_machine.h"
 #include "cluster/raft_io/transport.h"
 #include "common/base/guard.h"
+#include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 
 namespace ringhold::raft_io {
@@ -191,6 +192,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   const raft::Core* core() const { return core_.get(); }
   const Identity& identity() const { return options_.identity; }
   std::string describe() const;  // one line for logs
+  void report_waits(WaitReport& waits) const;
   bool faulty() const { return faulty_; }
   const LogStore& log_store() const { return *log_; }
 

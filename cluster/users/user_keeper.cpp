@@ -219,6 +219,12 @@ void UserKeeper::save() {
   });
 }
 
+void UserKeeper::report_waits(WaitReport& waits) const {
+  if (changes_.empty()) return;
+  waits.add(WaitName("users"), changes_.front().deadline - kChangePatience,
+            "a change of the users waits for {}", is_saving_ ? "the disk" : "the shards");
+}
+
 void UserKeeper::give_up() {
   const Change& change = changes_.front();
   const std::string why = is_asking_      ? publisher_->why_unanswered()

@@ -15,6 +15,7 @@
 #include "cluster/users/last_users.h"
 #include "cluster/users/users_file_keeper.h"
 #include "cluster/users/users_publisher.h"
+#include "common/reactor/wait_report.h"
 
 namespace ringhold {
 
@@ -45,6 +46,7 @@ class UserKeeper {
   std::string first_users() const;
   // For `ringhold status`; empty if all is well.
   std::string warning() const { return file_ != nullptr ? file_->warning() : ""; }
+  void report_waits(WaitReport& waits) const;
 
  private:
   struct Change {

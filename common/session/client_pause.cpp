@@ -46,6 +46,17 @@ void Pause::end() {
   writes_until_ = all_until_ = {};
 }
 
+void Pause::report_waits(WaitReport& waits, MonoTime now) {
+  if (!is_possible()) return;
+  const std::scoped_lock lock(mutex_);
+  if (now >= writes_until_) return;
+  const bool is_for_all = now < all_until_;
+  waits.add_ongoing(
+      WaitName("client-pause"), 0, "CLIENT PAUSE holds {} for {} s more",
+      is_for_all ? "all commands" : "writes",
+      std::chrono::ceil<std::chrono::seconds>((is_for_all ? all_until_ : writes_until_) - now).count());
+}
+
 ClientPause::ClientPause(const SessionEnvironment& environment, const ClientState& client,
                          ReplyStream& replies)
     : environment_(environment),

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "common/base/guard.h"
+#include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "common/session/reply_stream.h"
 
@@ -26,6 +27,7 @@ class Pause {
   // An earlier pause is never shortened by it.
   void extend(bool is_for_all, MonoTime until);
   void end();
+  void report_waits(WaitReport& waits, MonoTime now);
 
  private:
   std::atomic<bool> is_possible_ = false;

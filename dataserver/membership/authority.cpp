@@ -65,6 +65,13 @@ bool Authority::has_made_topology(const TopologyPtr& before) const {
   return is_of_authority(decider()) || is_of_authority(earlier);
 }
 
+void Authority::report_waits(WaitReport& waits) const {
+  if (!is_deciding_) return;
+  waits.add_ongoing(WaitName("topology"), topology_.version().epoch.value,
+                    "the topology after {} is not committed yet, and {} requests wait behind it",
+                    topology_.version().text(), edits_.size() + hand_overs_.size());
+}
+
 void Authority::handle(const EditMessage& message, const Done& done) {
   const Reply reply = [done, request = message.request, ask = message.ask](EditStatus status,
                                                                            const std::string& text) {

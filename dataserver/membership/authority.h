@@ -44,6 +44,7 @@ class Authority {
   // Whether this server's shard has made the present topology, the one after `before`, and so has to send it
   // to all connected processes.
   bool has_made_topology(const TopologyPtr& before) const;
+  void report_waits(WaitReport& waits) const;
 
  private:
   using Reply = std::function<void(EditStatus status, const std::string& message)>;

@@ -273,6 +273,18 @@ std::string Joiner::why_not_caught_up() const {
   return is_current ? "" : "it has not caught up with its shard";
 }
 
+void Joiner::report_waits(WaitReport& waits) const {
+  if (leaderless_since_) {
+    return waits.add(WaitName("election"), *leaderless_since_,
+                     "the shard has no leader: a majority of its replicas must run, and reach each other");
+  }
+  // Nobody waits for a replica that was removed, or that is listed for another shard.
+  const bool has_log = replica() != nullptr && replica()->core() != nullptr;
+  if (placement_.is_misplaced() || (has_log && !is_member() && !is_wanted())) return;
+  if (const std::string why = why_not_caught_up(); !why.empty())
+    waits.add_ongoing(WaitName("catch-up"), 0, "this replica cannot stand in for another: {}", why);
+}
+
 // The warning names the voters, because servers.json may not list them any more.
 void Joiner::watch_leader(MonoTime now) {
   if (!is_member() || !replica()->leadership().leader.empty()) {

@@ -41,6 +41,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   MemberKeeper& members() { return members_; }
   // Why this replica cannot stand in for another one yet; empty if it can, or if no shard needs it.
   std::string why_not_caught_up() const;
+  void report_waits(WaitReport& waits) const;
   // Every limits::kHousekeepingInterval.
   void tick();
   // Transfers the leadership, if possible, before this server stops. `done` is called once, perhaps at once.

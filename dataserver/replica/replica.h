@@ -109,6 +109,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // Call it every limits::kHousekeepingInterval: advances log time, and ends commands that have waited too
   // long.
   void tick();
+  void report_waits(WaitReport& waits) const { driver_.report_waits(waits); }
 
   // --- who leads ---
   bool leads() const {

@@ -34,6 +34,12 @@ bool LongWork::is_long() const {
   return begun_ && world_.clock.turn_time() - *begun_ >= patience_;
 }
 
+void LongWork::report_waits(WaitReport& waits) const {
+  if (!begun_) return;
+  waits.add(WaitName("script"), *begun_, "a script is running, and commands on keys {}",
+            is_long() ? "are refused" : "wait for it");
+}
+
 void LongWork::go_on_later() {
   world_.scheduler.post([this, life = guard_.watch()] {
     if (life.expired()) return;

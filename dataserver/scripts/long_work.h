@@ -10,6 +10,7 @@
 
 #include "common/base/guard.h"
 #include "common/base/limits.h"
+#include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "dataserver/lua/fiber.h"
 
@@ -34,6 +35,7 @@ class LongWork {
   bool is_busy() const { return begun_.has_value(); }
   // For so long that nobody waits for it any more.
   bool is_long() const;
+  void report_waits(WaitReport& waits) const;
   std::chrono::milliseconds patience() const { return patience_; }
   void set_patience(std::chrono::milliseconds patience) { patience_ = patience; }
 

@@ -56,6 +56,7 @@ void AdminCommands::execute_about_process(const Request& request) {
 std::string AdminCommands::metrics(const ProcessSnapshot& process) const {
   MetricsWriter out;
   write_process_metrics(out, process);
+  process_.waits.write_metrics(out);
   write_store_metrics(out, process, !options_.backup_file.empty());
   out.family("ringhold_forwarded_commands_total", MetricsWriter::Kind::kCounter,
              "Commands that were forwarded to another server.")

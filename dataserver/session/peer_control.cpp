@@ -289,6 +289,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   }
   pong.transfers = info_.transfers();
   if (peer.level >= kLevelOfTransfers) pong.site = site(/*with_disk=*/ping != 0);
+  pong.long_waits = process_.waits.waits();
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

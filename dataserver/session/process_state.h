@@ -8,6 +8,7 @@
 #include "common/process/server_commands.h"
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
+#include "common/process/wait_watch.h"
 #include "common/session/client_pause.h"
 #include "common/session/turn_share.h"
 
@@ -25,6 +26,7 @@ struct ProcessState {
   TenantMeters meters;
   UserDirectory users;
   Pause pause;
+  WaitWatch waits;
   KeySample key_sample;
   ConfigTable config;
   ClusterReplyCache cluster_replies;

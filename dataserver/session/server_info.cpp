@@ -110,6 +110,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
     info.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
   }
   add_archive_info(info.extra, archive(), /*has_open_job=*/!transfers().job_phase.empty());
+  process_.waits.add_info(info.extra);
   info.backup = backup_state();
   info.replication = replication_info();
   return info;
@@ -195,6 +196,8 @@ ClusterStatus ServerInfo::cluster_status() const {
       shard.job = JobStatus{own.job_title, own.job_phase, own.job_error};
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
+  add_long_waits(status, shard_.placement().self().text(), shard_.placement().ownership().shard(),
+                 process_.waits.waits());
   status.tenants = tenant_statuses(process_.users, shard_.placement().topology().current().get(),
                                    status.shards, clock_.turn_time());
   return status;

@@ -140,10 +140,17 @@ bool CacheBackups::start() {
 
 // A backup in progress may have passed the keys that the caller has just changed: then another one follows.
 void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
+  if (!awaited_since_) awaited_since_ = world_.clock.turn_time();
   job_->start(BackupJob::Pace::kHurry, [this, changes, caller, done](const Result<void>& outcome) {
+    awaited_since_.reset();
     if (caller.expired()) return;
     outcome.ok() && job_->covered_changes() < changes ? save_up_to(changes, caller, done) : done(outcome);
   });
+}
+
+void CacheBackups::report_waits(WaitReport& waits) const {
+  if (awaited_since_)
+    waits.add(WaitName("snapshot"), *awaited_since_, "SAVE waits for the backup that is being written");
 }
 
 // A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/shard/local_shard.h"
@@ -37,6 +38,7 @@ class CacheBackups final : public ShardBackups {
   // Null until restore() has succeeded.
   const BackupJob* job() const { return job_.get(); }
   void on_topology_changed();
+  void report_waits(WaitReport& waits) const;
 
  private:
   Result<void> lock();
@@ -53,7 +55,8 @@ class CacheBackups final : public ShardBackups {
   TopologyPtr remembered_;     // from the file, until the server knows its address
   TopologyVersion backed_up_;  // the topology in the last backup, or in the next one
   std::uint64_t keys_loaded_ = 0;
-  std::uint64_t keys_expired_ = 0;  // and therefore not loaded
+  std::uint64_t keys_expired_ = 0;         // and therefore not loaded
+  std::optional<MonoTime> awaited_since_;  // by SAVE, the backup that is being written
   int attempts_left_ = limits::kLastBackupAttempts;
 };
 

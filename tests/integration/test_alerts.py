@@ -102,6 +102,13 @@ CASES = {
             f"ringhold_command_duration_seconds_count{SERVER}": "0+2x40",
         },
     ),
+    "RingholdLongWait": (
+        {'ringhold_wait_seconds{job="ringhold", instance="s:1", wait="script"}': "_x38 30 90 150"},
+        {
+            'ringhold_wait_seconds{job="ringhold", instance="s:1", wait="script"}': "5x40",
+            'ringhold_wait_seconds{job="ringhold", instance="s:1", wait="catch-up"}': "600x40",
+        },
+    ),
     "RingholdUncertainWrites": (
         {f"ringhold_upstream_uncertain_writes_total{PROXY}": "0x35 3x5"},
         {f"ringhold_upstream_uncertain_writes_total{PROXY}": "3x40"},

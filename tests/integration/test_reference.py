@@ -103,7 +103,8 @@ def client_page_has_every_option():
 @case()
 def metrics_page_has_every_metric():
     page = (reference.PAGES / "metrics.md").read_text()
-    names = [name for kind in ("COMMON", "DATASERVER", "REPLICA", "LEADER", "DISK", "BACKUP", "ARCHIVE", "PROXY") for name in getattr(metric_names, kind)]
+    kinds = ("COMMON", "WAITS", "DATASERVER", "REPLICA", "LEADER", "DISK", "BACKUP", "ARCHIVE", "PROXY")
+    names = [name for kind in kinds for name in getattr(metric_names, kind)]
     missing = [name for name in names if not re.search(rf"`{name}\b", page)]
     assert not missing, f"docs/metrics.md lacks {missing}"
 

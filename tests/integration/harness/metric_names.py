@@ -24,10 +24,13 @@ COMMON = {
     "ringhold_commands_rejected_total": ("counter", {"group"}),
     "ringhold_error_replies_total": ("counter", {"error"}),
     "ringhold_tls_handshakes_total": ("counter", {"result"}),
+    "ringhold_long_waits_total": ("counter", set()),
     "ringhold_topology_generation": ("gauge", set()),
     "ringhold_topology_epoch": ("gauge", set()),
     "ringhold_topology_shards": ("gauge", set()),
 }
+# While something has waited for 2 s.
+WAITS = {"ringhold_wait_seconds": ("gauge", {"wait"})}
 DATASERVER = {
     "ringhold_keys": ("gauge", set()),
     "ringhold_expiring_keys": ("gauge", set()),
@@ -106,6 +109,6 @@ PROXY = {
 
 def series():
     """The names as queries use them."""
-    told = {**COMMON, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **ARCHIVE, **PROXY}
+    told = {**COMMON, **WAITS, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **ARCHIVE, **PROXY}
     suffixes = {"histogram": ("_bucket", "_sum", "_count")}
     return {name + suffix for name, (kind, _) in told.items() for suffix in suffixes.get(kind, ("",))}

@@ -234,6 +234,26 @@ TEST_CASE("messages: a pong says which members vote, and older proxies understan
   CHECK(body_of(out, PeerMessage::kPong).back() == 20);
 }
 
+TEST_CASE("messages: long waits come at the end of a pong, where older releases ignore them") {
+  PongMessage pong;
+  pong.site.machine = "m1";
+  ByteBuffer without;
+  write_message(without, pong);
+  pong.long_waits = {{"script", std::chrono::seconds(3), "a script is running"}};
+  ByteBuffer with;
+  write_message(with, pong);
+  const std::string_view body = body_of(with, PeerMessage::kPong);
+  CHECK(body.starts_with(body_of(without, PeerMessage::kPong)));
+  PongMessage read;
+  REQUIRE(read_message(body, read));
+  CHECK(read.long_waits == pong.long_waits);
+  CHECK_FALSE(read_message(body.substr(0, body.size() - 1), read));
+  pong.long_waits.resize(limits::kLongWaitsMax + 1);
+  ByteBuffer too_many;
+  write_message(too_many, pong);
+  CHECK_FALSE(read_message(body_of(too_many, PeerMessage::kPong), read));
+}
+
 TEST_CASE("messages: a pong tells of keys with a deadline, if there are any") {
   PongMessage pong;
   pong.expires = 7;
