@@ -7,14 +7,21 @@ ringhold_library(rh_sim_world
 
 ringhold_library(rh_sim_check
   SOURCES
-    check/item_list.cpp check/key_history.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp
-    check/operation.cpp check/progress.cpp check/raft_entries.cpp check/raft_invariants.cpp check/raft_invariants_commit.cpp
+    check/commit_clock.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp
+    check/operation.cpp check/own_keys.cpp check/progress.cpp check/raft_entries.cpp check/raft_invariants.cpp check/raft_invariants_commit.cpp
     check/raft_invariants_log.cpp check/raft_members.cpp check/raft_terms.cpp
   LINKS rh_base PkgConfig::xxhash)
 
 ringhold_library(rh_sim_load
   SOURCES load/bank.cpp load/client_connection.cpp load/command_mix.cpp load/http_dialect.cpp load/logbook.cpp load/newsroom.cpp load/radio.cpp load/reply_check.cpp load/scan_watch.cpp load/sim_client.cpp load/steady_client.cpp load/talker.cpp load/tenants.cpp load/ticket_line.cpp load/workshop.cpp
   LINKS rh_sim_world rh_sim_check rh_resp)
+
+ringhold_library(rh_sim_traffic
+  SOURCES
+    traffic/audience.cpp traffic/crowd.cpp traffic/job_queue.cpp traffic/pipeline_draw.cpp traffic/pipeliner.cpp traffic/referee.cpp
+    traffic/stamper.cpp traffic/traffic_client.cpp
+  LINKS rh_sim_load
+  OPTIONS ${RINGHOLD_COLD_CODE})
 
 ringhold_library(rh_sim_everything
   SOURCES
@@ -27,7 +34,8 @@ ringhold_library(rh_sim_scenario
   SOURCES
     scenario/administrator.cpp scenario/applications.cpp scenario/availability.cpp scenario/chaos.cpp scenario/chaos_edits.cpp scenario/cluster.cpp scenario/edit_meter.cpp scenario/file_editor.cpp scenario/file_editor_hasty.cpp scenario/founding.cpp scenario/large.cpp scenario/long_commands.cpp
     scenario/everything.cpp scenario/ownership_log.cpp scenario/plan.cpp scenario/replica_audit.cpp scenario/run.cpp scenario/run_checks.cpp scenario/store_life.cpp scenario/store_load.cpp scenario/team.cpp
-  LINKS rh_sim_everything rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
+    scenario/chaos_leaders.cpp scenario/drain.cpp scenario/end_watch.cpp scenario/traffic.cpp
+  LINKS rh_sim_traffic rh_sim_everything rh_sim_load rh_sim_raft rh_dataserver rh_proxy rh_topology)
 
 ringhold_library(rh_sim_transfer
   SOURCES

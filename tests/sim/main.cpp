@@ -34,7 +34,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 16> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 17> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -45,6 +45,7 @@ constexpr std::array<Scenario, 16> kScenarios = {{{"store", run_store_seed},
                                                   {"upgrades", run_upgrades_seed},
                                                   {"applications", run_applications_seed},
                                                   {"everything", run_everything_seed},
+                                                  {"traffic", run_traffic_seed},
                                                   {"transfer", run_transfer_seed},
                                                   {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
@@ -63,12 +64,16 @@ struct Options {
   bool verbose = false;
   std::string break_name;
   std::string scenario = "all";
+  bool any_pace = false;
+  bool no_drain = false;
   std::uint32_t shards = 10;
 };
 
 std::string replay_line(const Options& options, std::uint64_t seed, const std::string& program) {
   std::string more = options.break_name.empty() ? "" : " --break " + options.break_name;
   if (options.scenario != "all") more += " --scenario " + options.scenario;
+  if (options.any_pace) more += " --any-pace";
+  if (options.no_drain) more += " --no-drain";
   if (options.scenario == "large") more += fmt::format(" --shards {}", options.shards);
   return fmt::format("replay: {} --seed {}{} --verbose", program, seed, more);
 }
@@ -95,7 +100,8 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::st
 
 // What failed first counts; of all that ran, the figures are added up.
 RunResult run_scenarios(const Options& options, std::uint64_t seed) {
-  const RunOptions run{seed, options.verbose, options.trace ? stdout : nullptr};
+  const RunOptions run{seed, options.verbose, options.trace ? stdout : nullptr, !options.any_pace,
+                       !options.no_drain};
   if (options.scenario == "large") return run_large_seed(run, options.shards);
   RunResult all;
   for (const Scenario& scenario : kScenarios) {
@@ -152,12 +158,17 @@ void declare(CommandLine& line, Options& options) {
       "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
       "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
       "at a time), applications (the same, with clients of several databases, which edits move), everything "
-      "(all commands, faults and edits at once, with shrunk limits), transfer (backups, restores and "
+      "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
+      "whose progress is judged), transfer (backups, restores and "
       "imports), tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "
       "all, or large (what edits cost a cluster of many shards)");
   line.number("shards", options.shards, {2, limits::kShardsMax - 11}, "Of --scenario large: how many");
+  line.flag("any-pace", options.any_pace,
+            "Let each command of a pipeline cost a commit, to see what else fails");
+  line.flag("no-drain", options.no_drain,
+            "Do not check that queues and tables drain, to see what else fails");
   line.flag("trace", options.trace, "Print every event, and what the programs log");
   line.flag("verbose", options.verbose, "Print what each seed stands for, and its figures");
 #ifdef RINGHOLD_BROKEN

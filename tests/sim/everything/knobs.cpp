@@ -70,10 +70,10 @@ ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
   }
 }
 
-ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows) {
+ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows, bool all) {
   for (const KnobRow& row : rows) {
     SimRng rng(seed, row.name);
-    if (!rng.one_in(4)) shrink(row, rng);
+    if (all || !rng.one_in(4)) shrink(row, rng);
   }
 }
 

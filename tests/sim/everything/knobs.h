@@ -32,8 +32,8 @@ class ShrunkKnobs {
   // `has_large_values`: the limits that bound memory are all small, and pieces stay large enough to carry
   // such values within a run.
   ShrunkKnobs(std::uint64_t seed, bool has_large_values);
-  // Most of these, in place of those of the scenario `everything`.
-  ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows);
+  // Most of these, or `all`, in place of those of the scenario `everything`.
+  ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows, bool all = false);
   ~ShrunkKnobs();
   ShrunkKnobs(const ShrunkKnobs&) = delete;
   ShrunkKnobs& operator=(const ShrunkKnobs&) = delete;

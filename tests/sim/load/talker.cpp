@@ -38,6 +38,27 @@ void Talker::on_input() {
 void Talker::ask(const std::vector<Command>& commands, std::function<void(const Replies&)> then) {
   then_ = std::move(then);
   expected_ = commands.size();
+  write(commands);
+}
+
+void Talker::ask_in_parts(const std::vector<Command>& commands, std::function<void(const Replies&)> then) {
+  then_ = std::move(then);
+  expected_ = commands.size();
+  unsent_ = commands;
+  if (part_timer_ == nullptr) part_timer_ = loop_.world().scheduler.make_timer([this] { write_part(); });
+  write_part();
+}
+
+void Talker::write_part() {
+  if (unsent_.empty()) return;
+  const auto end = unsent_.begin() + rng_.between(1, std::ssize(unsent_));
+  write({unsent_.begin(), end});
+  unsent_.erase(unsent_.begin(), end);
+  if (!unsent_.empty()) part_timer_->start(std::chrono::microseconds(rng_.between(50, 5000)));
+}
+
+void Talker::write(std::span<const Command> commands) {
+  sent_at_ = now();
   for (const Command& command : commands) {
     std::string request = fmt::format("*{}\r\n", command.size());
     for (const std::string& arg : command) request += fmt::format("${}\r\n{}\r\n", arg.size(), arg);
@@ -55,12 +76,18 @@ void Talker::leave() {
   then_ = nullptr;
   is_open_ = false;
   replies_.clear();
+  unsent_.clear();
   timer_->start(milliseconds(rng_.between(5, 60)));
 }
 
 void Talker::give_up() {
   stream_->abort();
   leave();
+}
+
+void Talker::move_to(const Address& front) {
+  give_up();
+  front_ = front;
 }
 
 void Talker::wake() {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -42,12 +43,19 @@ class Talker : private StreamHandler {
 
   // In one write. `then` hears all replies, unless the connection is lost before.
   void ask(const std::vector<Command>& commands, std::function<void(const Replies&)> then);
+  // The same in a few writes, some milliseconds apart: later commands find earlier ones in flight.
+  void ask_in_parts(const std::vector<Command>& commands, std::function<void(const Replies&)> then);
+  // When the last command was written.
+  MonoTime sent_at() const { return sent_at_; }
   // Whether all replies have come, though `then` may not have heard them yet.
   bool is_answered() const { return then_ == nullptr || replies_.size() >= expected_; }
   void rest(std::int64_t us_min = 200, std::int64_t us_max = 20000);
   // After an error the connection may be in the middle of something.
   void give_up();
+  // Gives up the connection, and opens the next one there.
+  void move_to(const Address& front);
 
+  const Address& front() const { return front_; }
   SimRng& rng() { return rng_; }
   SimLoop& loop() { return loop_; }
   MonoTime now() const { return loop_.turn_time(); }
@@ -58,6 +66,8 @@ class Talker : private StreamHandler {
   void on_input() override;
   void leave();
   void wake();
+  void write(std::span<const Command> commands);
+  void write_part();
 
   SimLoop& loop_;
   Address front_;
@@ -67,6 +77,9 @@ class Talker : private StreamHandler {
   ReplyParser parser_;
   bool is_open_ = false;
   std::size_t expected_ = 0;
+  std::vector<Command> unsent_;
+  std::unique_ptr<Timer> part_timer_;
+  MonoTime sent_at_{};
   Replies replies_;
   std::function<void(const Replies&)> then_;
 };

@@ -64,6 +64,7 @@ void Chaos::strike_one() {
   };
   if (falls_on(mix_.crash)) return crash_server();
   if (falls_on(mix_.pause)) return pause_server();
+  if (falls_on(mix_.failover)) return fail_over();
   if (falls_on(mix_.clock)) return turn_clock();
   if (falls_on(mix_.full_disk)) return fill_disk();
   falls_on(mix_.slow_disk) ? slow_disk() : start_with_wrong_clock();
@@ -191,6 +192,8 @@ void Chaos::strike() {
   if (falls_on(mix_.restart)) return restart_server();
   if (falls_on(mix_.slow_disk)) return slow_disk();
   if (falls_on(mix_.full_disk)) return fill_disk();
+  if (falls_on(mix_.failover)) return fail_over();
+  if (falls_on(mix_.hung_disks)) return hang_disks();
   worsen_weather();
 }
 

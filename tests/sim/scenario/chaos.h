@@ -59,6 +59,10 @@ class Chaos {
   // Mends after a while, or when chaos ends.
   void mend_later(std::int64_t ms_min, std::int64_t ms_max, std::function<void()> mend);
   void restart(SimProxy& proxy);
+  // Faults that go by who leads: chaos_leaders.cpp
+  SimServer* pick_leader();
+  void fail_over();
+  void hang_disks();
   // FaultMix::at_edits: chaos_edits.cpp
   void watch(SimServer& server);
   void on_arrival(const SimServer& leader);

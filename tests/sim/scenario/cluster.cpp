@@ -59,6 +59,7 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
     server.machine = fmt::format("m{}", i % of_each);
     server.level = plan.first_level;
     server.process = &world.add_process(node(server.name, server.address.host, rng));
+    server.process->files().faults().slow = plan.disk_time_max;
     servers_.push_back(std::move(server));
   }
   for (std::uint32_t i = 0; i < plan.proxies; ++i) {
@@ -225,6 +226,14 @@ std::string SimCluster::incomplete_shard(const std::vector<ShardSpec>& wanted) c
   return leaders.size() == wanted.size() ? std::string() : "a shard has no leader";
 }
 
+std::vector<Address> SimCluster::peers_of(const SimServer& server) const {
+  std::vector<Address> peers;
+  for (const SimServer& other : servers_) {
+    if (other.shard == server.shard && &other != &server) peers.push_back(other.address);
+  }
+  return peers;
+}
+
 bool SimCluster::is_led(const std::string& shard) const {
   return std::any_of(servers_.begin(), servers_.end(), [&shard](const SimServer& server) {
     const raft::Core* core = core_of(server);
@@ -302,6 +311,14 @@ void SimCluster::crash(SimServer& server, CrashMode mode) {
 
 void SimCluster::crash(SimProxy& proxy, CrashMode mode) {
   proxy.process->crash(mode, [&] { proxy.program.reset(); });
+}
+
+void SimCluster::upgrade_older_servers() {
+  for (SimServer& server : servers_) {
+    if (server.level >= kOwnLevel) continue;
+    crash(server, CrashMode::kReset);
+    start(server);
+  }
 }
 
 void SimCluster::observe(SimProxy& proxy) {

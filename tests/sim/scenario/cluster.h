@@ -70,6 +70,8 @@ class SimCluster {
   bool start(SimProxy& proxy);
   void crash(SimServer& server, CrashMode mode);
   void crash(SimProxy& proxy, CrashMode mode);
+  // Restarts those of an older release, which could not join a shard whose log has been upgraded.
+  void upgrade_older_servers();
   // Called after each turn of a server that runs.
   std::function<void(SimServer&)> after_turn;
   // The same, for checks.
@@ -81,6 +83,8 @@ class SimCluster {
   // The first shard of which not all replicas that are `wanted`, and they alone, are voters that have applied
   // the same, with a leader; empty: all is well, or there are only caches.
   std::string incomplete_shard(const std::vector<ShardSpec>& wanted) const;
+  // The other servers of its shard, spares included.
+  std::vector<Address> peers_of(const SimServer& server) const;
   // Is there a living server that leads the shard, or thinks so?
   bool is_led(const std::string& shard) const;
   // By how many leaders of the shards that are `wanted` two machines differ at most.

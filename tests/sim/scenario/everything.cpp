@@ -88,24 +88,13 @@ void Everything::add_administrators() {
   };
   world_.run_on(*administration_, [&] {
     add(cluster_.proxies().front().address, {});
-    for (const SimServer& server : cluster_.servers()) {
-      std::vector<Address> successors;
-      for (const SimServer& other : cluster_.servers()) {
-        if (other.shard == server.shard && &other != &server) successors.push_back(other.address);
-      }
-      add(server.address, std::move(successors));
-    }
+    for (const SimServer& server : cluster_.servers()) add(server.address, cluster_.peers_of(server));
   });
 }
 
 void Everything::pause() {
   load_.is_over = true;
-  // A server of the level before cannot join a shard whose log has been upgraded.
-  for (SimServer& server : cluster_.servers()) {
-    if (server.level == kOwnLevel) continue;
-    cluster_.crash(server, CrashMode::kReset);
-    cluster_.start(server);
-  }
+  cluster_.upgrade_older_servers();
   for (const auto& administrator : administrators_) administrator->lift_memory_limit();
   world_.after(std::chrono::seconds(plan_.max_memory == 0 ? 0 : 4),
                [this] { world_.run_on(*administration_, [this] { administrators_.clear(); }); });

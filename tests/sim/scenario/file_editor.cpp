@@ -167,7 +167,7 @@ bool FileEditor::change_wanted() {
     place_tenants();
     return true;
   }
-  const std::uint64_t kind = plan_.mixed_clients > 0 ? rng_.below(4) : 0;
+  const std::uint64_t kind = plan_.mixed_clients > 0 || plan_.has_traffic ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
   if (kind == 2 || (plan_.has_applications && !plan_.has_stamped_spread)) {
     place_databases();

@@ -21,8 +21,9 @@ LongCommands::~LongCommands() {
 }
 
 // Clients notice it if a leader crashes after a long command, and locks are timed to some milliseconds.
+// Traffic is timed in commits.
 bool LongCommands::suits(const Plan& plan) {
-  return plan.replicas > 0 && !plan.faults.one_at_a_time && plan.client.keys.locks == 0;
+  return plan.replicas > 0 && !plan.faults.one_at_a_time && plan.client.keys.locks == 0 && !plan.has_traffic;
 }
 
 bool LongCommands::is_calm(const Plan& plan) {

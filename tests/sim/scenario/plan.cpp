@@ -347,6 +347,78 @@ Plan make_everything_plan(std::uint64_t seed) {
   return plan;
 }
 
+namespace {
+
+// Slow disks or far servers, never both at their worst: a few commits must fit into a client's deadline.
+void slow_down_commits(Plan& plan, SimRng& rng) {
+  if (rng.one_in(2)) {
+    plan.disk_time_max = std::chrono::milliseconds(rng.between(6, 25));
+    return;
+  }
+  plan.weather.delay_max_us = rng.between(3'000, 20'000);
+  plan.weather.delay_min_us = plan.weather.delay_max_us * 3 / 4;
+  if (rng.one_in(2)) plan.weather.window_bytes = 32 * limits::kKiB << rng.below(3);
+}
+
+FaultMix make_traffic_faults(SimRng& rng) {
+  if (rng.one_in(3)) return {.hung_disks = 1, .interval_ms = rng.between(300, 1000)};
+  // It takes many cuts to hit the moments between a commit and its reply.
+  if (rng.one_in(3)) return {.cut = 1, .interval_ms = rng.between(5, 50), .at_edits = rng.one_in(2)};
+  FaultMix mix = make_faults(rng);
+  mix.weather = 0;  // it would split long commands into single bytes
+  mix.restart = rng.below(5);
+  mix.failover = rng.below(10) + 1;
+  mix.hung_disks = rng.below(2);
+  mix.at_edits = rng.one_in(2);
+  return mix;
+}
+
+}  // namespace
+
+Plan make_traffic_plan(std::uint64_t seed) {
+  SimRng rng(seed, "traffic");
+  Plan plan;
+  plan.seed = seed;
+  plan.has_traffic = plan.moves_slots = true;
+  plan.clients = plan.spares = 0;
+  plan.replicas = seed % 2 == 0 && rng.one_in(2) ? 1 : 3;
+  plan.servers = static_cast<std::uint32_t>(rng.between(1, plan.replicas == 1 ? 5 : 3));
+  plan.shard_spares = plan.servers < 3 ? 1 : 0;
+  plan.proxies = rng.one_in(4) ? 2 : 1;
+  plan.conns = static_cast<std::uint32_t>(rng.between(1, 4));
+  plan.snapshot_log_bytes = static_cast<std::uint64_t>(rng.between(100'000, 2'000'000));
+  plan.duration_ms = rng.between(1500, 4000);
+  plan.edit_interval_ms = rng.one_in(4) ? 0 : rng.between(300, 1500);
+  plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(100, 2000), .window_bytes = limits::kMiB};
+  if (seed % 2 == 0) {
+    if (!rng.one_in(3)) slow_down_commits(plan, rng);
+    plan.replica_spares = plan.servers < 3 && rng.one_in(4) ? 1 : 0;
+  } else if (seed % 4 == 1) {
+    plan.faults = {.failover = 1, .interval_ms = 300, .one_at_a_time = true};
+  } else {
+    plan.faults = make_traffic_faults(rng);
+    plan.duration_ms += plan.faults.hung_disks > 0 ? 3000 : 0;
+    if (rng.one_in(8)) plan.first_level = kOwnLevel - 1;
+  }
+  if (rng.one_in(3) && plan.first_level == kOwnLevel) {
+    // The servers' links must be able to carry what a few clients send at once.
+    const auto most = static_cast<std::int64_t>(std::min(plan.weather.window_bytes, 200 * limits::kKiB));
+    plan.large_bytes = static_cast<std::uint64_t>(rng.between(most / 4, most));
+    plan.snapshot_log_bytes *= 8;
+  } else if (plan.edit_interval_ms > 0) {
+    const std::int64_t commit_us = 4 * plan.weather.delay_max_us + plan.disk_time_max.count() + 5000;
+    plan.ballast_keys = static_cast<std::uint32_t>(rng.between(0, 4'000'000) / commit_us);
+  }
+  if (seed % 4 != 1 && plan.first_level == kOwnLevel && rng.one_in(10)) {
+    // Caches lose nothing as long as none crashes.
+    plan.replicas = plan.replica_spares = 0;
+    plan.spares = std::exchange(plan.shard_spares, 0);
+    plan.faults = {
+        .cut = plan.faults.cut, .stall = plan.faults.stall, .interval_ms = plan.faults.interval_ms};
+  }
+  return plan;
+}
+
 std::string describe(const Plan& plan) {
   const std::string replicas =
       plan.replicas == 0 ? ""

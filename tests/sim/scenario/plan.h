@@ -1,6 +1,7 @@
 // What a seed stands for: the sizes, the clients, the weather and the faults of one run.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -28,6 +29,8 @@ struct FaultMix {
   std::uint64_t slow_disk = 0;
   std::uint64_t wrong_start = 0;   // a clock is wrong when its server starts; only with one_at_a_time
   std::uint64_t restart = 0;       // a data server stops as at SIGTERM; only without one_at_a_time
+  std::uint64_t failover = 0;      // a leader crashes or pauses for a moment
+  std::uint64_t hung_disks = 0;    // of a shard's followers; only without one_at_a_time
   std::int64_t interval_ms = 300;  // mean pause between two faults
 
   // Only what happens to one server, never to two at the same time, and with time in between to catch up: a
@@ -40,7 +43,7 @@ struct FaultMix {
 
   std::uint64_t total() const {
     return cut + stall + pause + crash + refuse + weather + clock + full_disk + slow_disk + wrong_start +
-           restart;
+           restart + failover + hung_disks;
   }
 };
 
@@ -89,11 +92,18 @@ struct Plan {
   bool has_distinct_ids = false;            // clients of different processes, as outside the simulator
   std::string users_file;                   // of the first proxy; empty: none
   std::vector<std::string> moving_tenants;  // edits ask for them at one shard or another
+  // The scenario `traffic`: its clients, with large_bytes, and edits of all kinds.
+  bool has_traffic = false;
+  std::uint32_t ballast_keys = 0;
+  std::chrono::microseconds disk_time_max{0};  // of all data servers; zero: the usual
+  bool checks_pace = true;                     // that a pipeline takes only a few commits
+  bool checks_drain = true;                    // that nothing is left when clients have gone
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
 
   std::uint32_t servers_per_shard() const { return (replicas > 0 ? replicas : 1) + replica_spares; }
+  bool has_faults() const { return faults.total() > 0 || faults.at_edits || faults.at_scripts; }
   // The nth servers of all shards run on one machine, so proxies move leaders. Not where nothing else
   // happens: there, no leader may change.
   bool shares_machines() const {
@@ -120,6 +130,8 @@ Plan make_upgrades_plan(std::uint64_t seed);
 Plan make_applications_plan(std::uint64_t seed);
 // All commands, faults and edits at once.
 Plan make_everything_plan(std::uint64_t seed);
+// Clients as programs have them, in calm, in failovers, or under all faults.
+Plan make_traffic_plan(std::uint64_t seed);
 std::string describe(const Plan& plan);
 
 }  // namespace ringhold::sim

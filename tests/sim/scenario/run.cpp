@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -20,6 +22,8 @@
 #include "tests/sim/scenario/applications.h"
 #include "tests/sim/scenario/chaos.h"
 #include "tests/sim/scenario/cluster.h"
+#include "tests/sim/scenario/drain.h"
+#include "tests/sim/scenario/end_watch.h"
 #include "tests/sim/scenario/everything.h"
 #include "tests/sim/scenario/file_editor.h"
 #include "tests/sim/scenario/founding.h"
@@ -27,6 +31,7 @@
 #include "tests/sim/scenario/run_checks.h"
 #include "tests/sim/scenario/store_life.h"
 #include "tests/sim/scenario/team.h"
+#include "tests/sim/scenario/traffic.h"
 
 namespace ringhold::sim {
 
@@ -37,6 +42,11 @@ using std::chrono::seconds;
 
 // After the last fault: links come back, late replies arrive, an edit goes through.
 constexpr auto kSettleBound = seconds(12);
+// After the last fault: connections to a host that had silently gone are noticed, and leaders are elected.
+constexpr auto kRecoveryBound = seconds(4);
+// All hand-overs of the last edit, while clients go on.
+constexpr auto kMoveBound = seconds(40);
+constexpr auto kCalmStretch = milliseconds(500);
 
 std::vector<std::string> watched_keys(const KeySpace& space) {
   std::vector<std::string> keys = all_keys(space);
@@ -53,7 +63,10 @@ class Run {
         cluster_(world_, plan_, ownership_),
         editor_(world_, cluster_, plan_),
         founding_(world_, cluster_, editor_, plan_),
+        ends_(world_, cluster_),
         verbose_(options.verbose) {
+    plan_.checks_pace = options.checks_pace;
+    plan_.checks_drain = options.checks_drain;
     world_.trace().print_to(options.trace);
     if (plan_.mixed_clients > 0) everything_.emplace(world_, cluster_, editor_, plan_);
     if (plan_.team != TeamWork::kNone) team_.emplace(world_, cluster_, plan_, editor_.wanted());
@@ -68,6 +81,8 @@ class Run {
     if (going()) probe();
     if (going()) check_what_clients_saw();
     clients_.clear();
+    if (going() && plan_.checks_drain && plan_.has_traffic) check_drain(world_, cluster_, editor_.wanted());
+    ends_.stop();
     if (going()) cluster_.stop_all();
     return result();
   }
@@ -131,6 +146,7 @@ class Run {
       add_client(fmt::format("c{}", i), fronts_of(i), plan_.client);
     std::vector<SimProcess*> processes;
     if (everything_) processes = everything_->start();
+    if (plan_.has_traffic) processes = {&start_traffic()};
     for (const auto& [name, process] : client_processes_) processes.push_back(process);
     Chaos chaos(world_, cluster_, editor_, processes, plan_.faults, faults_);
     chaos.start();
@@ -141,7 +157,7 @@ class Run {
     }
     team_ ? team_->start() : editor_.start();
     // Their keys would not outlast the flushes of mixed clients.
-    if (!everything_) {
+    if (!everything_ && !traffic_) {
       if (plan_.moves_slots) watch_scans();
       if (plan_.proxies > 0) open_bank();
       if (plan_.proxies > 0) open_workshop();
@@ -152,6 +168,8 @@ class Run {
     long_commands.end();
     if (!team_) editor_.end();  // again: what a proxy reads at its start is no edit
     world_.fabric().reset_half_dead();
+    ends_.start();
+    if (traffic_) end_traffic();
     // A reply of a megabyte takes its time in bad weather; whether it comes at all is the question.
     world_.fabric().set_weather({});
     on_clients([](SimClient& client) { client.stop(); });
@@ -172,6 +190,30 @@ class Run {
     if (!world_.run_until(all_done, kSettleBound) && going()) world_.violation(describe_waiting());
     // Events of chaos that are still to come refer to it.
     world_.run_for(seconds(8));
+  }
+
+  SimProcess& start_traffic() {
+    traffic_.emplace(world_, cluster_, editor_, plan_).load_ballast();
+    if (!plan_.has_faults()) {
+      traffic_->set_calm_from(world_.now());
+      ends_.start();
+    }
+    return traffic_->start();
+  }
+
+  // After the last fault, clients go on until all has ended and calm has returned. In some seeds they stop at
+  // once, so that no command of theirs helps.
+  void end_traffic() {
+    cluster_.upgrade_older_servers();
+    const MonoTime calm = world_.now() + (plan_.has_faults() ? kRecoveryBound : seconds(0));
+    if (plan_.has_faults()) traffic_->set_calm_from(calm);
+    const bool stops_at_once = SimRng(plan_.seed, "end of traffic").one_in(3);
+    if (stops_at_once) traffic_->stop();
+    insist();
+    wait_for_agreement("the last edit has not been carried out in time", kMoveBound);
+    if (stops_at_once) return;
+    world_.run_until([&] { return world_.now() >= calm + kCalmStretch; }, kRecoveryBound + kCalmStretch);
+    traffic_->stop();
   }
 
   void watch_scans() {
@@ -375,9 +417,9 @@ class Run {
     }
   }
 
-  void wait_for_agreement(const std::string& complaint) {
+  void wait_for_agreement(const std::string& complaint, seconds bound = kSettleBound) {
     if (plan_.proxies == 0) return;
-    const MonoTime end = world_.now() + kSettleBound;
+    const MonoTime end = world_.now() + bound;
     std::string problem = "nothing was asked";
     while (going() && !problem.empty() && world_.now() < end) {
       world_.run_for(milliseconds(20));
@@ -438,6 +480,7 @@ class Run {
     r.ok = going();
     r.plan = describe(plan_);
     if (everything_) r.plan += "; " + everything_->describe();
+    if (traffic_) r.plan += "; " + traffic_->describe();
     for (const std::string& text : world_.violations()) r.failure += text + "\n";
     if (!r.ok) r.failure += cluster_.describe_replicas() + describe_troubles();
     r.trace_hash = world_.trace().hash();
@@ -458,6 +501,7 @@ class Run {
   SimCluster cluster_;
   FileEditor editor_;
   Founding founding_;
+  EndWatch ends_;
   bool verbose_;
   FaultLog faults_;
   RunLog log_;
@@ -473,6 +517,7 @@ class Run {
   std::unique_ptr<Logbook> logbook_;
   std::optional<Applications> applications_;
   std::optional<Everything> everything_;
+  std::optional<Traffic> traffic_;
   std::optional<Team> team_;
   std::size_t undecided_ = 0;
 };
@@ -538,6 +583,21 @@ RunResult run_everything_seed(const RunOptions& options) {
   const ShrunkKnobs knobs(options.seed, plan.large_bytes > 0);
   RunResult result = Run(options, plan).run();
   result.plan += "; " + knobs.text();
+  return result;
+}
+
+RunResult run_traffic_seed(const RunOptions& options) {
+  const Plan plan = make_traffic_plan(options.seed);
+  // Either replies that are large beside the bounds, or moves of many pieces.
+  const std::array bounds = {
+      KnobRow{"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 256 * limits::kKiB},
+      KnobRow{"kReplyRecordsBytesMax", limits::kReplyRecordsBytesMax, limits::kMiB}};
+  const std::array pieces = {KnobRow{"kMovePieceBytes", limits::kMovePieceBytes, limits::kKiB}};
+  const ShrunkKnobs knobs(options.seed, plan.large_bytes > 0 ? std::span<const KnobRow>(bounds) : pieces,
+                          /*all=*/true);
+  RunResult result = Run(options, plan).run();
+  result.plan += fmt::format("; disks take up to {} us; {} keys of ballast; large values of {} bytes; {}",
+                             plan.disk_time_max.count(), plan.ballast_keys, plan.large_bytes, knobs.text());
   return result;
 }
 

@@ -11,6 +11,8 @@ struct RunOptions {
   std::uint64_t seed = 0;
   bool verbose = false;        // a failure comes with all edits and faults, not only with the last ones
   std::FILE* trace = nullptr;  // every event as a line
+  bool checks_pace = true;     // see Plan
+  bool checks_drain = true;
 };
 
 struct RunResult {
@@ -53,6 +55,8 @@ RunResult run_upgrades_seed(const RunOptions& options);
 RunResult run_applications_seed(const RunOptions& options);
 // All commands in all forms, under all faults and edits, with shrunk limits.
 RunResult run_everything_seed(const RunOptions& options);
+// Clients as programs have them, whose progress is judged.
+RunResult run_traffic_seed(const RunOptions& options);
 
 // What edits cost a cluster of so many shards, of one replica each, where nothing goes wrong.
 RunResult run_large_seed(const RunOptions& options, std::uint32_t shards);

@@ -145,11 +145,15 @@ void SimDisk::start(DiskOperation operation, DiskDone done) {
   if (!loop_.alive()) return;
   loop_.check_on_loop("a disk operation");
   const auto shared = std::make_shared<DiskOperation>(std::move(operation));
-  if (!files_.begin(shared)) return;
+  if (files_.begin(shared)) finish_later(shared, std::move(done));
+}
+
+void SimDisk::finish_later(const std::shared_ptr<DiskOperation>& shared, DiskDone done) {
   const std::int64_t slowest = std::max(kDelayMaxUs, std::int64_t{files_.faults().slow.count()});
   const auto delay = microseconds(loop_.chaos().between(kDelayMinUs, slowest));
   SimWorld& world = loop_.sim();
   world.push(world.now() + delay, &loop_, [this, &world, shared, done = std::move(done)] {
+    if (files_.faults().hangs) return finish_later(shared, done);
     files_.end(shared);
     const Result<void> outcome = shared->carry_out();  // whether or not the process is paused
     const std::string text = fmt::format("{} {}: {}", loop_.process().name(), shared->what,

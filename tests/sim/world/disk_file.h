@@ -55,6 +55,7 @@ class SimDisk final : public Disk {
   void start(DiskOperation operation, DiskDone done);
 
  private:
+  void finish_later(const std::shared_ptr<DiskOperation>& shared, DiskDone done);
   using Opened = Result<std::shared_ptr<SimFile>>;
   void start_opening(std::string what, std::string path, std::function<Opened()> open,
                      std::function<void(Result<std::unique_ptr<WritableFile>>)> done);

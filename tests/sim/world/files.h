@@ -32,6 +32,7 @@ struct DiskFaults {
   bool fail_next_sync = false;                // with EIO: see SimFile::fail_sync; the next one succeeds
   std::uint64_t fail_syncs_percent = 0;       // ... again and again
   std::chrono::microseconds slow{0};          // not zero: an operation takes up to this long
+  bool hangs = false;                         // no operation ends meanwhile
 };
 
 // The process crashes at one of its writes or syncs.

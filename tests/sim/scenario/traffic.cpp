@@ -1,0 +1,162 @@
+#include "tests/sim/scenario/traffic.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/slot.h"
+#include "tests/sim/load/resp_client.h"
+
+namespace ringhold::sim {
+
+namespace {
+
+using std::chrono::microseconds;
+
+// Clients are near their servers, whatever lies between those.
+constexpr Weather kWeatherOfClients{.window_bytes = 4 * limits::kMiB};
+// Longer than a client's deadline, and than a stamp that waits for room.
+constexpr auto kLastRepliesBound = std::chrono::milliseconds(Crowd::kStampTimeMaxMs + 5000);
+
+// A calm stretch at the end of another scenario has the default weather.
+Weather weather_of_traffic(const Plan& plan) {
+  return plan.has_traffic ? plan.weather : Weather{};
+}
+
+microseconds round_trip_of(const Plan& plan) {
+  return microseconds(2 * (weather_of_traffic(plan).delay_max_us + kWeatherOfClients.delay_max_us));
+}
+
+}  // namespace
+
+Traffic::Traffic(SimWorld& world, SimCluster& cluster, const FileEditor& editor, const Plan& plan)
+    : world_(world),
+      cluster_(cluster),
+      plan_(plan),
+      process_(world.add_process({.name = "traffic", .host = "10.0.7.1"})),
+      clock_(world.now(), round_trip_of(plan)),
+      referee_(clock_, {plan.has_traffic && plan.faults.one_at_a_time, weather_of_traffic(plan).window_bytes,
+                        [&world](const std::string& why) {
+                          if (world.violations().empty()) world.violation(why);
+                        }}),
+      stage_{process_.add_loop("main"),
+             referee_,
+             {},
+             [this](const std::string& key, Database database) { return leader_of(key, database); },
+             [&cluster, &editor](const Address& address) {
+               return std::any_of(cluster.servers().begin(), cluster.servers().end(),
+                                  [&](const auto& server) {
+                                    return server.address == address && is_listed(editor.wanted(), server);
+                                  });
+             }} {
+  for (const SimProxy& proxy : cluster.proxies()) stage_.proxies.push_back(proxy.address);
+  world.fabric().set_weather_of(process_, kWeatherOfClients);
+}
+
+Traffic::~Traffic() = default;
+
+void Traffic::load_ballast() {
+  constexpr std::uint32_t kKeysAtOnce = 20;
+  const std::string value(limits::kMovePieceBytes, 'b');
+  RespClient client;
+  std::size_t sent = 0;
+  world_.run_on(stage_.loop, [&] {
+    client.stream = stage_.loop.world().network.connect(stage_.proxies.front(), Protocol::kRedis, client);
+  });
+  world_.run_for(std::chrono::milliseconds(5));
+  for (std::uint32_t first = 0; first < plan_.ballast_keys; first += kKeysAtOnce) {
+    world_.run_on(stage_.loop, [&] {
+      // Half of them are in database 0.
+      const std::uint32_t turn = first / kKeysAtOnce;
+      client.send({"SELECT", std::to_string(turn % 2 == 0 ? 0 : turn / 2 % Crowd::kLastDatabase + 1)});
+      for (std::uint32_t i = 0; i < kKeysAtOnce; ++i)
+        client.send({"SET", fmt::format("b{}", first + i), value});
+    });
+    sent += kKeysAtOnce + 1;
+    world_.run_until([&] { return client.replies.size() == sent; }, kLastRepliesBound);
+  }
+  if (static_cast<std::size_t>(std::count(client.replies.begin(), client.replies.end(), "+OK\r\n")) != sent)
+    referee_.complain("the first keys were not all written, though nothing has failed");
+  world_.run_on(stage_.loop, [&] { client.stream.reset(); });
+}
+
+SimProcess& Traffic::start() {
+  const CrowdOptions options{
+      .large_bytes = plan_.has_traffic ? plan_.large_bytes : 0,
+      .is_durable = plan_.replicas > 0,
+      .is_paced = plan_.checks_pace && (!plan_.has_traffic || plan_.first_level == kOwnLevel),
+      .may_have_pool = plan_.has_traffic};
+  world_.run_on(stage_.loop, [&] { crowd_ = std::make_unique<Crowd>(stage_, options); });
+  crowd_text_ = crowd_->text();
+  if (plan_.has_traffic && SimRng(plan_.seed, "administrators").one_in(3)) add_administrators();
+  watch();
+  return process_;
+}
+
+// Snapshots, and transfers of leadership.
+void Traffic::add_administrators() {
+  SimLoop& loop =
+      world_.add_process({.name = "admin", .host = "10.0.6.1", .role = Role::kAdmin}).add_loop("main");
+  world_.run_on(loop, [&] {
+    for (const SimServer& server : cluster_.servers()) {
+      administrators_.push_back(std::make_unique<Administrator>(loop, server.address,
+                                                                cluster_.peers_of(server),
+                                                                /*may_disturb=*/false));
+    }
+  });
+  administration_ = &loop;
+}
+
+void Traffic::watch() {
+  if (crowd_ == nullptr) return;
+  std::vector<CommitClock::Log> logs;
+  bool has_changed = false;
+  const auto raise = [&has_changed](std::uint64_t& highest, std::uint64_t now) {
+    has_changed = has_changed || now > highest;
+    highest = std::max(highest, now);
+  };
+  for (const SimServer& server : cluster_.servers()) {
+    if (!server.program) continue;
+    if (const TopologyPtr topology = server.program->topology()) raise(epoch_, topology->version.epoch.value);
+    const raft::Core* core = server.program->replica().core;
+    if (core == nullptr || !core->is_leader()) continue;
+    raise(terms_[server.shard], core->term().value);
+    logs.push_back({server.shard, core->log().last_index().value, core->commit().value});
+  }
+  if (has_changed) referee_.record_change(world_.now());
+  clock_.observe(world_.now(), logs);
+  world_.after(round_trip_of(plan_) / 2, [this] { watch(); });
+}
+
+Address Traffic::leader_of(const std::string& key, Database database) const {
+  const SimProxy& proxy = cluster_.proxies().front();
+  const TopologyPtr topology = proxy.program ? proxy.program->topologies().front() : nullptr;
+  const Slot slot = slot_of(key, database);
+  if (topology == nullptr || !topology->has_owner(slot)) return proxy.address;
+  for (const SimServer& server : cluster_.servers()) {
+    if (!server.program || server.shard != topology->owner(slot).name) continue;
+    const raft::Core* core = server.program->replica().core;
+    if (plan_.replicas == 0 || (core != nullptr && core->is_leader())) return server.address;
+  }
+  return proxy.address;
+}
+
+void Traffic::stop() {
+  stage_.is_over = true;
+  if (administration_ != nullptr) world_.run_on(*administration_, [this] { administrators_.clear(); });
+  const MonoTime end = world_.now() + kLastRepliesBound;
+  while (world_.violations().empty() && !crowd_->who_waits().empty() && world_.now() < end)
+    world_.run_for(std::chrono::milliseconds(20));
+  if (const std::string name = crowd_->who_waits(); !name.empty())
+    referee_.complain(name + " still waits long after the last fault");
+  world_.run_on(stage_.loop, [this] { crowd_.reset(); });
+}
+
+std::string Traffic::describe() const {
+  const Referee::Stats& stats = referee_.stats();
+  return fmt::format("{}; {} errands, {} failed, {} timed, the plain ones within {} commits", crowd_text_,
+                     stats.errands, stats.errors, stats.timed, stats.plain_commits_max);
+}
+
+}  // namespace ringhold::sim
