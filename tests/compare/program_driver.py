@@ -137,7 +137,7 @@ class Program:
         """Waits until all requests that were sent so far have ended."""
         sent = self.sent
         while True:
-            if any(process.poll() is not None for process in self._processes):
+            if not self._thread.is_alive() or any(process.poll() is not None for process in self._processes):
                 said = self.log_path.read_text(errors="replace").strip().splitlines()
                 raise Failed(f"{self.name} has ended: {said[-1][-300:] if said else 'its log is empty'}")
             number, seconds = self.oldest()
@@ -162,8 +162,10 @@ class Program:
 
     def _drive(self):
         unread, due, before = b"", 0.0, time.monotonic()
+        readable = select.poll()
+        readable.register(self._outcomes, select.POLLIN)
         while not self._stopping:
-            if select.select([self._outcomes], [], [], TICK_SECONDS)[0]:
+            if readable.poll(TICK_SECONDS * 1000):
                 piece = os.read(self._outcomes, 65536)
                 if not piece:
                     return  # `settle` says why

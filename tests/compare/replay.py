@@ -41,7 +41,7 @@ class Replay:
         self._select(database)
         system = self.system
         commits = system.commits()
-        calls, cpu = measure.io_calls(system.pids), measure.cpu_ns(system.pids, children=True)
+        calls, cpu, front_cpu = measure.io_calls(system.pids), measure.cpu_ns(system.pids, children=True), measure.cpu_ns(system.front_pids)
         seen = self._run(traffic, clients, seconds)
         system.catch_up()
         sample = {
@@ -51,6 +51,8 @@ class Replay:
             "p50_ms": seen["p50_ms"],
             "p99_ms": seen["p99_ms"],
         }
+        if system.front_pids:
+            sample["front_cpu_us"] = (measure.cpu_ns(system.front_pids) - front_cpu) / 1000 / seen["commands"]
         if commits:
             sample["commits"] = max(after - before for before, after in zip(commits, system.commits())) * clients / seen["pipelines"]
         return sample

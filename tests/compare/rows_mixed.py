@@ -35,7 +35,8 @@ def groups():
     }
     durable = [deep_row(f"mixed.durable.{name}", DURABLE, *row) for name, row in deep.items()]
     publish = deep_row("mixed.cache.set_publish", CACHED, *deep["set_publish"], about_cpu=True)
-    made = [group(REPLICATED, durable, **SLOW_SYNCS), group(CACHES, [publish, *skewed_rows(3)]), group(CACHES, skewed_rows(1), shards=1)]
+    made = [group(REPLICATED, durable, **SLOW_SYNCS), group(CACHES, [publish])]
+    made += [group(CACHES, skewed_rows(shards), shards=shards) for shards in (1, 3, 12)]
     return [*made, Group(beside_redis(CACHES), open_crowded, [idle_row(depth) for depth in (1, 16)])]
 
 
@@ -101,7 +102,7 @@ def deep_row(name, where, what, traffic, database, about_cpu=False):
 
 def skewed_rows(shards):
     what = f"90% GET, 10% SET, Zipf 1.2, values of {len(SKEWED_VALUE)} bytes"
-    where = CACHED if shards == 3 else "proxy + 1 cache; Redis: one server"
+    where = f"proxy + {shards} {'cache' if shards == 1 else 'caches'}; Redis: one server"
     return [
         Row(f"mixed.skewed.d{depth}.s{shards}", f"{what}, depth {depth}, {where}", measure, measure)
         for depth in (1, 16)

@@ -1,0 +1,79 @@
+"""The sweep and the rows of mixed traffic measure what they say: a few cells and rows, beside the Redis that came with redis-cli."""
+
+import functools
+import json
+import sys
+
+from harness import certs, npm, workspace
+from harness.case import case
+from harness.cluster import standalone
+from harness.processes import run
+from harness.resp import encode
+
+FOLDER = workspace.ROOT / "tests" / "compare"
+
+
+@functools.cache
+def cache():
+    return workspace.new_folder("compare")
+
+
+def measured(program, *arguments):
+    """Its document and what it has printed."""
+    file = workspace.new_folder("figures") / "figures.json"
+    result = run([sys.executable, FOLDER / program, "--no-download", "--cache", cache(), "--json", file, *arguments], 100)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return json.loads(file.read_text()), result.stdout
+
+
+@functools.cache
+def swept():
+    cells = "cache.deep.db0.*+stream.same,cache.many.whole.script+waiting.other,durable.deep.db0.read+read.other,durable.deep.db0.write+write.other"
+    return measured("sweep", "--cells", cells, "--milliseconds", 30, "--again", 1)
+
+
+@case(timeout=120, alone=True)
+def sweep_counts_commits_and_shows_the_worst_first():
+    """Every kind is among the cells, and none gets an error."""
+    document, printed = swept()
+    cells = {cell["name"]: cell for cell in document["cells"]}
+    assert len(cells) == 12 and [line.split()[0] for line in printed.splitlines() if "+" in line] == list(cells), printed
+    speeds = [cell["speed"] for cell in cells.values()]
+    assert speeds == sorted(speeds) and speeds[0] > 0, speeds
+    assert sorted(len(cell["rounds"]) for cell in cells.values()) == [1] * 10 + [3] * 2, cells
+    for cell in cells.values():
+        quotients = sorted(samples["ringhold"]["ops_per_s"] / samples["redis"]["ops_per_s"] for samples in cell["rounds"])
+        assert cell["speed"] == quotients[len(quotients) // 2], cell
+    reads, writes = cells["durable.deep.db0.read+read.other"], cells["durable.deep.db0.write+write.other"]
+    assert reads["commits"] < 0.5 < writes["commits"] < 3, (reads, writes)
+    assert all(sample["p50_ms"] >= 2 for samples in writes["rounds"] for sample in samples.values()), writes  # both wait for a slow sync
+
+
+@case(timeout=120, alone=True)
+def an_error_or_a_miss_is_no_success():
+    swept()  # which compiles the load generator
+    good, file = certs.good(), workspace.new_folder("traffic") / "pipelines"
+    with standalone() as server:
+        for commands, refusal in (
+            ([("SET", "a", "-1\r\n-ERR"), ("MGET", "a", "a")], None),
+            ([("MULTI",), ("INCR", "a"), ("EXEC",)], "an unexpected reply: -ERR"),
+            ([("MGET", "a", "missing")], "an unexpected reply: $-1"),
+        ):
+            pipeline = b"".join(encode(*words) for words in commands)
+            file.write_bytes(b"%d %d\n%s" % (len(commands), len(pipeline), pipeline))
+            result = run([cache() / "tools" / "replay", server.port, good.cert("client"), good.key("client"), good.ca], input=f"3 0 {file}\n")
+            if refusal:
+                assert result.returncode == 1 and refusal in result.stderr, result
+            else:
+                assert result.returncode == 0 and json.loads(result.stdout)["commands"] == 6, result
+
+
+@case(timeout=240, alone=True)
+def rows():
+    npm.modules(workspace.ROOT / "tests" / "integration" / "applications")
+    about = {"mixed.durable.get_set": "pipelines_per_s", "mixed.idle.d16": "idle_growth", "programs.cache.ioredis": "requests_per_s"}
+    document, _ = measured("run", "--rows", ",".join(about), "--quick", "--rounds", 1)
+    systems = {row["name"]: row["systems"] for row in document["rows"]}
+    for name, metric in about.items():
+        assert all(systems[name][system]["metrics"][metric]["median"] > 0 for system in ("ringhold", "redis")), systems[name]
+    assert systems["mixed.durable.get_set"]["ringhold"]["metrics"]["commits"]["median"] > 0.5, systems
