@@ -15,6 +15,7 @@ import fuzz
 import integration
 import kubernetes
 import native
+import rehearsal
 import rotation
 import sim
 import style
@@ -30,6 +31,7 @@ SUITES = {
     "integration": (integration.run_suite, integration.parts),
     "differential": (differential.run_suite, differential.parts),
     "kubernetes": (kubernetes.run_suite, kubernetes.parts),
+    "rehearsal": (rehearsal.run_suite, rehearsal.parts),
     "analyzer": (style.run_analyzer, style.analyzer_parts),
 }
 FIND_SEEDS_MINUTES = 10
@@ -42,6 +44,7 @@ class Plan:
     preset: str
     length: str  # quick, all or sanitize
     background: bool = False  # the suite runs beside another, which goes first
+    scale: float = 1  # of the rehearsal
 
     @property
     def full(self):
@@ -82,6 +85,7 @@ def parse_arguments():
     parser.add_argument("--preset", required=True)
     parser.add_argument("--only", action="append", default=[])
     parser.add_argument("--minutes", type=float)
+    parser.add_argument("--scale", type=float, default=1)
     parser.add_argument("--find-seeds", action="store_true")
     parser.add_argument("--allowed-skips", type=Path)
     parser.add_argument("--sums", type=Path)
@@ -91,7 +95,7 @@ def parse_arguments():
 
 def main():
     arguments = parse_arguments()
-    plan = Plan(Path(__file__).resolve().parents[2], arguments.build.resolve(), arguments.preset, arguments.length)
+    plan = Plan(Path(__file__).resolve().parents[2], arguments.build.resolve(), arguments.preset, arguments.length, scale=arguments.scale)
     report = Report(
         arguments.only,
         sums=arguments.sums and Sums.load(arguments.sums),
