@@ -28,7 +28,6 @@ std::optional<StreamId> stream_id_argument(CommandContext& context, std::string_
 struct StreamRange {
   StreamId first;
   StreamId last;
-  bool has(const StreamId& id) const { return first <= id && id <= last; }
 };
 std::optional<StreamRange> stream_range(CommandContext& context, std::string_view first,
                                         std::string_view last);

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
+#include "dataserver/store/items_among.h"
 
 namespace ringhold::handlers {
 
@@ -89,8 +90,10 @@ void reply_whole_group(CommandContext& context, const StreamValue& stream, const
     reply_field(context, "seen-time", about.seen_at);
     reply_field(context, "pel-count", about.pending.size());
     context.reply.bulk("pending");
-    reply_some(context, about.pending, limit, [&](const ItemById& item) {
-      const PendingEntry entry = *group.find_pending(item.id);
+    const std::vector<StreamId> ids = ids_of(about.pending, 0, limit > 0 ? limit : about.pending.size());
+    context.reply.array(ids.size());
+    visit_items_among(group.pending(), ids, [&](std::size_t /*index*/, const ItemById& item) {
+      const PendingEntry entry = StreamGroup::read_pending(item);
       context.reply.array(3);
       reply_id(context, entry.id);
       context.reply.integer(entry.delivered_at);

@@ -20,6 +20,9 @@ namespace {
 
 using streams::Stream;
 
+// Pending entries are looked up many at a time. Each round takes as many as all rounds before it, up to this.
+constexpr std::size_t kRoundIdsMax = 4096;
+
 // The group args[2] of the stream args[1]; null after replying that there is none.
 StreamGroup* pending_group(CommandContext& context, const Stream& stream) {
   if (reply_if_wrong_type(context, stream)) return nullptr;
@@ -87,22 +90,16 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
   return parsed;
 }
 
-// `listed` is the group's pending entries, or a consumer's part of them, which has only their IDs. With IDLE,
-// any number of them may have to be passed over, so they are looked up many at a time.
+// `listed` is the group's pending entries, or a consumer's part of them, which has only their IDs.
 std::vector<PendingEntry> select_pending(const CommandContext& context, const StreamGroup& group,
                                          const ItemsById& listed, const PendingArguments& arguments) {
-  constexpr std::size_t kRoundIdsMax = 4096;
   std::vector<PendingEntry> found;
-  std::vector<StreamId> ids;
   const std::size_t first = listed.count_before(arguments.range.first);
   const std::size_t end = listed.count_through(arguments.range.last);
-  for (std::size_t at = first; at < end && found.size() < arguments.count; at += ids.size()) {
+  for (std::size_t at = first; at < end && found.size() < arguments.count;) {
     const std::size_t count = std::min({std::max(at - first, arguments.count), kRoundIdsMax, end - at});
-    ids.clear();
-    listed.walk(at, ListEnd::kBack, count, [&ids](const ItemById& item) {
-      ids.push_back(item.id);
-      return true;
-    });
+    const std::vector<StreamId> ids = ids_of(listed, at, count);
+    at += count;
     visit_items_among(group.pending(), ids, [&](std::size_t /*index*/, const ItemById& item) {
       const PendingEntry entry = StreamGroup::read_pending(item);
       if (found.size() < arguments.count && idle_ms(context, entry) >= arguments.idle_min)
@@ -268,6 +265,26 @@ std::optional<ClaimOptions> autoclaim_options(CommandContext& context) {
   return options;
 }
 
+struct ClaimCandidate {
+  PendingEntry entry;
+  bool exists = false;  // in the stream
+};
+
+// At most `count` of the group's pending entries, from the one at `from` on.
+std::vector<ClaimCandidate> claim_candidates(const StreamValue& stream, const StreamGroup& group,
+                                             std::size_t from, std::size_t count) {
+  std::vector<ClaimCandidate> candidates;
+  std::vector<StreamId> ids;
+  group.pending().walk(from, ListEnd::kBack, count, [&](const ItemById& item) {
+    candidates.push_back({StreamGroup::read_pending(item)});
+    ids.push_back(item.id);
+    return true;
+  });
+  visit_items_among(stream.entries(), ids,
+                    [&](std::size_t index, const ItemById& /*item*/) { candidates[index].exists = true; });
+  return candidates;
+}
+
 void xautoclaim(CommandContext& context) {
   constexpr std::size_t kLooksPerEntry = 10;
   const auto options = autoclaim_options(context);
@@ -280,16 +297,19 @@ void xautoclaim(CommandContext& context) {
     std::vector<StreamId> gone;
     std::size_t left = options->count;
     std::size_t at = group->pending().count_before(options->first);
-    for (std::size_t looks = options->count * kLooksPerEntry;
-         looks > 0 && left > 0 && at < group->pending().size(); --looks) {
-      const PendingEntry entry = StreamGroup::read_pending(group->pending().at(at));
-      if (!claim.exists(entry.id)) {
-        gone.push_back(entry.id);
-        --left;
-        continue;
+    const std::size_t looks_max = options->count * kLooksPerEntry;
+    for (std::size_t looks = 0; looks < looks_max && left > 0 && at < group->pending().size();) {
+      const std::size_t count = std::min({std::max(looks, left), kRoundIdsMax, looks_max - looks});
+      looks += count;
+      for (const auto& [entry, exists] : claim_candidates(value, *group, at, count)) {
+        if (exists) {
+          ++at;
+        } else {
+          group->remove_pending(heap, entry.id);
+          gone.push_back(entry.id);
+        }
+        if ((!exists || claim.take(entry.id, entry)) && --left == 0) break;
       }
-      if (claim.take(entry.id, entry)) --left;
-      ++at;
     }
     const bool has_more = at < group->pending().size();
     context.reply.array(3);

@@ -15,6 +15,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
+#include "dataserver/store/items_among.h"
 
 namespace ringhold::handlers {
 
@@ -141,16 +142,6 @@ void reply_history(CommandContext& context, BoundedReply& bound, const StreamPar
     }
     return !bound.is_over();
   });
-}
-
-std::vector<StreamId> ids_of(const ItemsById& items, std::size_t from, std::size_t count) {
-  std::vector<StreamId> ids;
-  ids.reserve(count);
-  items.walk(from, ListEnd::kBack, count, [&ids](const ItemById& item) {
-    ids.push_back(item.id);
-    return true;
-  });
-  return ids;
 }
 
 void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id) {

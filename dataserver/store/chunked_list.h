@@ -171,7 +171,16 @@ std::size_t ChunkedList::count_while(Test&& test) const {
   for (std::size_t i = 0; i < block; ++i) count += blocks_[i].items;
   for (std::size_t i = 0; i < chunk; ++i) count += chunks[i].count();
   const PackedItems items = chunks[chunk].items();
-  for (std::size_t at = 0; at < items.size() && test(items.at(at)); at = items.next(at)) ++count;
+  // Passing over an item is much cheaper than testing it.
+  constexpr std::size_t kStride = 16;
+  std::size_t at = 0;
+  for (std::size_t left = chunks[chunk].count(); left > kStride; left -= kStride, count += kStride) {
+    std::size_t ahead = at;
+    for (std::size_t i = 0; i < kStride; ++i) ahead = items.next(ahead);
+    if (!test(items.at(ahead))) break;
+    at = ahead;
+  }
+  for (; at < items.size() && test(items.at(at)); at = items.next(at)) ++count;
   return count;
 }
 

@@ -1,6 +1,6 @@
 // Looks up many IDs in an ItemsById at once.
 //
-// A single search scans a chunk, which costs as much as walking over a hundred items. So this walks from one
+// A single search scans a chunk, which costs as much as walking over dozens of items. So this walks from one
 // ID to the next, and searches only to jump over a long gap. The work is bounded by the smaller of the two
 // sides, and where they are dense, it is one step per item.
 #pragma once
@@ -8,10 +8,22 @@
 #include <algorithm>
 #include <cstddef>
 #include <span>
+#include <vector>
 
 #include "dataserver/store/items_by_id.h"
 
 namespace ringhold {
+
+// The IDs of at most `count` items, from the one at `from` on.
+inline std::vector<StreamId> ids_of(const ItemsById& items, std::size_t from, std::size_t count) {
+  std::vector<StreamId> ids;
+  ids.reserve(std::min(count, items.size()));
+  items.walk(from, ListEnd::kBack, count, [&ids](const ItemById& item) {
+    ids.push_back(item.id);
+    return true;
+  });
+  return ids;
+}
 
 // Calls visit(index in `ids`, const ItemById&) for each of the ascending `ids` that is in `items`, in order.
 template <typename Visit>

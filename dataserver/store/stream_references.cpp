@@ -70,15 +70,10 @@ void add_not_pending(const StreamValue& stream, const std::vector<StreamId>& ids
 std::vector<StreamId> first_unneeded(const StreamValue& stream, const CutRange& range) {
   constexpr std::size_t kRoundIdsMax = 65'536;
   std::vector<StreamId> found;
-  std::vector<StreamId> ids;
-  for (std::size_t at = 0; at < range.among_first && found.size() < range.count_max; at += ids.size()) {
+  for (std::size_t at = 0; at < range.among_first && found.size() < range.count_max;) {
     const std::size_t count = std::min({std::max(at, range.count_max), kRoundIdsMax, range.among_first - at});
-    ids.clear();
-    stream.entries().walk(at, ListEnd::kBack, count, [&ids](const ItemById& entry) {
-      ids.push_back(entry.id);
-      return true;
-    });
-    add_not_pending(stream, ids, found);
+    add_not_pending(stream, ids_of(stream.entries(), at, count), found);
+    at += count;
   }
   found.resize(std::min(found.size(), range.count_max));
   return found;
