@@ -206,6 +206,7 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   pong.transfers.backup_at = 9;  // what appends a field writes all before it
   const SiteFigures site{"m", "z", true, true, 1, 2, 3, {{"db-2:9443", "10.0.0.2"}}};
   pong.site = site;
+  pong.long_waits = {{"script", std::chrono::seconds(2), "a script is running"}};
   REQUIRE(read_message(extended(PongMessage(pong), PeerMessage::kPong), pong));
   CHECK(pong.site == site);
   CHECK(pong.keys == 5);
