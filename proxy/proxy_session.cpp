@@ -10,9 +10,7 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
     : RespSession(id, local, std::move(stream), environment),
       worker_(worker),
       cluster_(worker.world().scheduler, worker.router(), worker.abandoned_waits(), client(), replies(),
-               &worker.host().scripts()) {
-  cluster_.pipeline();  // clients get their lanes in the order in which they connect
-}
+               &worker.host().scripts()) {}
 
 // All keys of a whole database are on one shard. While that refuses commands, the proxy answers as it would.
 bool ProxySession::awaits_script() const {

@@ -18,12 +18,15 @@ class ProxySession final : public RespSession {
  private:
   void execute(const CommandRow& row, Args args) override;
   // INFO has to show what this client has written before.
-  bool must_wait(const CommandRow& row) override { return row.id == CommandId::kInfo && !cluster_.idle(); }
+  bool must_wait(const CommandRow& row) override {
+    return row.id == CommandId::kInfo ? !cluster_.idle() : cluster_.must_wait(row);
+  }
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
   bool is_sharded(Database database) const override { return !database.is_whole(); }
   bool awaits_script() const override;
   Upstream& upstream() override { return cluster_; }
   bool overloaded() const override { return cluster_.overloaded(); }
+  bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
   void on_gone() override { cluster_.close(); }
   void execute_about_proxy(const CommandRow& row, Args args);

@@ -526,7 +526,7 @@ bool read_message(std::string_view body, CommandMessage& message) {
     if (message.database.is_for_tenants()) message.tenant = static_cast<TenantId>(in.varint());
   }
   if ((flags & kHasWaited) != 0) message.waited = in.varint();
-  if ((flags & kSharesStamp) != 0 && !read_enum(in, StampSharing::kNumbered, message.sharing)) return false;
+  if ((flags & kSharesStamp) != 0 && !read_enum(in, StampSharing::kChained, message.sharing)) return false;
   if (resp != 2 && resp != 3) return false;
   message.resp = static_cast<RespVersion>(resp);
   if (!read_enum(in, Role::kAdmin, message.role)) return false;
@@ -561,7 +561,7 @@ void write_message(ByteBuffer& out, const ReplyMessage& message) {
 bool read_message(std::string_view body, ReplyMessage& message) {
   WireReader in(body);
   message.request = in.varint();
-  if (!read_enum(in, ReplyStatus::kWaits, message.status)) return false;
+  if (!read_enum(in, ReplyStatus::kChainBroken, message.status)) return false;
   message.reply = in.rest();
   return in.ok();
 }

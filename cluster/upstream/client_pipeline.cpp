@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
+#include "cluster/upstream/limits.h"
 #include "cluster/upstream/router.h"
+#include "cluster/upstream/wave.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
@@ -15,8 +17,8 @@ namespace ringhold {
 namespace {
 
 // A client with a node's certificate still gets only client rights: the node role is for peers.
-Role role_at_shard(const ClientCommand& command) {
-  return std::min(command.role, Role::kAdmin);
+Role role_at_shard(Role role) {
+  return std::min(role, Role::kAdmin);
 }
 
 // A reply that is made here, not by a shard.
@@ -30,14 +32,7 @@ void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t t
 
 }  // namespace
 
-std::vector<std::string_view> sink_arguments(std::string_view arguments) {
-  std::vector<std::string_view> args;
-  if (!arguments.empty()) INVARIANT(decode_arguments(arguments, args));
-  return args;
-}
-
-ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
-    : router_(router), client_(client), lane_(router.take_lane()) {}
+ClientPipeline::ClientPipeline(Router& router, std::uint64_t client) : router_(router), client_(client) {}
 
 ClientPipeline::~ClientPipeline() {
   router_.forget_pipeline(*this);
@@ -46,7 +41,6 @@ ClientPipeline::~ClientPipeline() {
     unlink(request);
     router_.cancel(request);
   }
-  router_.return_lane(lane_);
 }
 
 void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
@@ -81,36 +75,61 @@ void ClientPipeline::submit(const ClientCommand& command, ReplySink& sink, std::
   start(request);
 }
 
+template <typename Head>
+UpstreamRequest* ClientPipeline::open_run(const Head& like, const CommandRow& row, Slot slot,
+                                          const ReplySink& sink, std::size_t bytes) {
+  ShardUpstream* upstream = router_.upstream_of(slot);
+  UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, row);
+  if (run == nullptr || run->pipeline != this || run->sink != &sink || run->resp != like.resp ||
+      run->tracking != like.tracking || run->role != role_at_shard(like.role) ||
+      (run->database != like.database && !broken(Bug::kRunIgnoresDatabase)) ||
+      run->arguments.size() + bytes > limits::kRunBytesMax)
+    return nullptr;
+  if (!run->is_run()) {
+    run->run.add(
+        {run->row, run->tag, run->order, static_cast<std::uint32_t>(run->arguments.size()), run->slot});
+    run->arguments.prepare(last_run_bytes_);
+  }
+  return run;
+}
+
+[[gnu::always_inline]] inline void ClientPipeline::extend_run(UpstreamRequest& run, RunCommand command,
+                                                              std::size_t start) {
+  if (command.row->is_read_only() && !run.has_reads()) ++reads_;
+  command.end = static_cast<std::uint32_t>(run.arguments.size());
+  run.run.add(command);
+  argument_bytes_ += command.end - start;
+  run.upstream->extend_run(run, run.arguments.view().substr(start));
+  router_.count_request();
+}
+
 // The command joins only if start() would write it to the link at once, right behind the run and with the
 // same head.
 bool ClientPipeline::join_run(const ClientCommand& command, Slot slot, const ReplySink& sink,
                               std::uint64_t tag) {
-  const bool is_held = scattered_ > 0 || !settled() || must_follow_read(command.row, slot);
+  const bool is_held = scattered_ > 0 || !settled() || gathered_waves_ > 0 ||
+                       (reads_ > 0 && !command.row.is_read_only() && must_follow_read({&slot, 1}));
   if (is_held && !broken(Bug::kRunOvertakesHeld)) return false;
-  ShardUpstream* upstream = router_.upstream_of(slot);
-  UpstreamRequest* request = upstream == nullptr ? nullptr : upstream->open_run(lane_, command.row);
-  if (request == nullptr || request->pipeline != this || request->sink != &sink ||
-      request->resp != command.resp || request->tracking != command.tracking ||
-      request->role != role_at_shard(command) ||
-      (request->database != command.database && !broken(Bug::kRunIgnoresDatabase)))
-    return false;
-  ByteBuffer& arguments = request->arguments;
-  const std::size_t start = arguments.size();
-  std::size_t bytes = start + command.args.size();
+  std::size_t bytes = command.args.size();
   for (const std::string_view argument : command.args) bytes += argument.size();
-  if (bytes > limits::kRunBytesMax) return false;
+  UpstreamRequest* run = open_run(command, command.row, slot, sink, bytes);
+  if (run == nullptr) return false;
+  const std::size_t start = run->arguments.size();
+  encode_arguments(run->arguments, command.args);
+  extend_run(*run, {&command.row, tag, next_order_++, 0, slot}, start);
+  return true;
+}
 
-  const auto end = [&arguments] { return static_cast<std::uint32_t>(arguments.size()); };
-  if (!request->is_run()) {
-    request->run.add({request->row, request->tag, request->order, end(), request->slot});
-    arguments.prepare(last_run_bytes_);
-  }
-  if (command.row.is_read_only() && !request->has_reads()) ++reads_;
-  encode_arguments(arguments, command.args);
-  request->run.add({&command.row, tag, next_order_++, end(), slot});
-  argument_bytes_ += arguments.size() - start;
-  upstream->extend_run(*request, arguments.view().substr(start));
-  router_.count_request();
+bool ClientPipeline::move_into_run(UpstreamRequest& request) {
+  if (!request.may_begin_run || request.is_stamped() || scattered_ > 0) return false;
+  UpstreamRequest* run =
+      open_run(request, *request.row, request.slot, *request.sink, request.arguments.size());
+  if (run == nullptr) return false;
+  const std::size_t start = run->arguments.size();
+  run->arguments.append(request.arguments.view());
+  extend_run(*run, {request.row, request.tag, request.order, 0, request.slot}, start);
+  on_done(request);
+  router_.give_way_to_parts(request);
   return true;
 }
 
@@ -158,16 +177,31 @@ void ClientPipeline::unlink(UpstreamRequest& request) {
   if (request.has_reads()) --reads_;
   if (request.row->routing == Routing::kScatter) --scattered_;
   if (request.may_wait()) waits_.erase(request.tag);
+  if (requests_ == 0) become_idle();
+}
+
+void ClientPipeline::become_busy() {
+  const bool is_free = requests_ == 0 && stand_ins_.empty() && !keeps_lane_;
+  if (is_free) lane_ = router_.lanes().choose();
+  router_.lanes().add_busy(lane_);
+  is_busy_ = true;
+}
+
+void ClientPipeline::become_idle() {
+  if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);
 }
 
 UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, ReplySink& sink,
                                               std::uint64_t tag) {
+  if (!is_busy_) become_busy();
+  // An invalidation must come on the link of the write that has caused it, in front of that write's reply.
+  if (command.tracking != 0) keep_lane();
   UpstreamRequest& request = router_.allocate();
   request.client = client_;
-  request.lane = lane_;
+  request.lane = broken(Bug::kLaneChangedInFlight) ? router_.lanes().choose() : lane_;
   request.row = &command.row;
   request.resp = command.resp;
-  request.role = role_at_shard(command);
+  request.role = role_at_shard(command.role);
   request.stamp = command.stamp;
   // Numbered apart: others would have to be remembered for as long as this one waits.
   if (request.may_wait()) {
@@ -217,50 +251,26 @@ std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
   return tags;
 }
 
-bool ClientPipeline::settled() const {
-  return !routing_ && held_.empty() && retry_.empty() && outcome_checks_ == 0 &&
+bool ClientPipeline::is_route_settled() const {
+  return retry_.empty() && outcome_checks_ == 0 &&
          (outstanding_ == 0 || route_changes_ == router_.route_changes() || !is_ordered_);
 }
 
-namespace {
-
-// Sent to its shard or about to be, and not answered yet.
-bool is_in_flight(const UpstreamRequest& request) {
-  return request.state == UpstreamRequest::State::kInFlight ||
-         request.state == UpstreamRequest::State::kParked;
+bool ClientPipeline::settled() const {
+  return !routing_ && !has_unsent() && is_route_settled();
 }
 
-// Nullopt if the request has several.
-std::optional<Slot> only_slot(const UpstreamRequest& request) {
-  if (request.many_slots || request.row->routing == Routing::kScatter) return std::nullopt;
-  return request.slot;
-}
-
-// Whether a write to the slot (nullopt: to several) could change what the request reads.
-bool reads_slot(const UpstreamRequest& request, std::optional<Slot> slot) {
-  if (!request.has_reads()) return false;
-  if (!slot || !only_slot(request)) return true;
-  return request.is_run() ? request.run.is_reading(*slot) : request.slot == *slot;
-}
-
-}  // namespace
-
-// A client that hears a message can read all that its sender wrote before it, on any shard.
-bool ClientPipeline::must_follow_write(const UpstreamRequest& request) const {
-  // Nor does it wait for what it has written itself: XREAD … $.
-  const bool follows = request.row->id == CommandId::kSendMessage || request.row->id == CommandId::kXreadWait;
-  if (!follows || broken(Bug::kMessageOvertakesWrite)) return false;
+bool ClientPipeline::has_write_in_flight() const {
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_in_flight(*other) && (other->row->is_write() || other->run.has_writes())) return true;
+    if (other->is_in_flight() && other->has_writes()) return true;
   }
   return false;
 }
 
-bool ClientPipeline::must_follow_read(const CommandRow& row, std::optional<Slot> slot) const {
-  if (reads_ == 0 || row.is_read_only() || !router_.retries_writes()) return false;
-  if (broken(Bug::kWriteOvertakesRead)) return false;
+bool ClientPipeline::must_follow_read(std::span<const Slot> slots) const {
+  if (!router_.retries_writes() || broken(Bug::kWriteOvertakesRead)) return false;
   for (const UpstreamRequest* other = first_; other != nullptr; other = other->next) {
-    if (is_in_flight(*other) && reads_slot(*other, slot)) return true;
+    if (other->is_in_flight() && other->reads_any_of(slots)) return true;
   }
   return false;
 }
@@ -280,23 +290,31 @@ bool ClientPipeline::must_keep_place(const UpstreamRequest& request) const {
   return false;
 }
 
-bool ClientPipeline::must_wait(UpstreamRequest& request) const {
+bool ClientPipeline::must_wait(const UpstreamRequest& request) const {
   if (!is_ordered_) return false;
-  if (!must_keep_place(request))
-    return must_follow_read(*request.row, only_slot(request)) || must_follow_write(request);
-  request.is_queued = true;
-  return true;
+  if (gathered_waves_ > 0 || must_keep_place(request)) return true;
+  if (follows_writes(*request.row)) return has_write_in_flight() && !broken(Bug::kMessageOvertakesWrite);
+  return reads_ > 0 && !request.row->is_read_only() && router_.retries_writes() &&
+         must_follow_read(request.slots());
 }
 
 void ClientPipeline::start(UpstreamRequest& request) {
-  if (must_wait(request) || !settled()) {
-    request.state = UpstreamRequest::State::kHeld;
-    held_.push_back(&request);
+  if (!settled() || must_wait(request)) {
+    request.is_queued = is_ordered_ && (is_route_settled() || must_keep_place(request));
+    hold(request);
+    releases_again_ = true;
+    if (!routing_ && !std::exchange(releases_soon_, true)) router_.release_soon(*this);
     return;
   }
+  has_sent_chain_ = false;
   route_changes_ = router_.route_changes();
   UpstreamRequest* const one = &request;
   route_all({&one, 1});
+}
+
+void ClientPipeline::hold(UpstreamRequest& request) {
+  request.state = UpstreamRequest::State::kHeld;
+  held_.push_back(&request);
 }
 
 void ClientPipeline::on_passed(std::uint16_t shard_index, std::uint64_t order) {
@@ -339,6 +357,7 @@ void ClientPipeline::on_waits(UpstreamRequest& request, std::string_view argumen
   on_passed(request.shard_index, request.order);
   --outstanding_;
   request.state = UpstreamRequest::State::kWaiting;
+  if (outstanding_ == 0) become_idle();
 }
 
 void ClientPipeline::on_retry(UpstreamRequest& request) {
@@ -352,34 +371,69 @@ void ClientPipeline::on_retry(UpstreamRequest& request) {
   retry_.push_back(&request);
 }
 
-// If no command of this client is in flight, sends all held ones in order. Routing may fail a request at
-// once, and its reply may cause new commands; those are held, and sent in a further round.
-void ClientPipeline::release_if_clear() {
+void ClientPipeline::on_chain_broken(UpstreamRequest& request) {
+  chain_commands_max_ = limits::kChainCommandsMin;
+  --outstanding_;
+  request.is_queued = true;
+  hold(request);
+}
+
+bool ClientPipeline::join_chain(UpstreamRequest& request, ShardUpstream& upstream) {
+  return wave_->link(request, upstream);
+}
+
+// While other commands are in flight, their replies may be in the same input: one wave follows them all.
+void ClientPipeline::release_now_or_soon() {
+  releases_again_ = true;
   if (routing_) return;
-  while ((outstanding_ == 0 || !is_ordered_) && (!held_.empty() || !retry_.empty())) {
-    const bool bounced_just_now = !retry_.empty() && route_changes_ == router_.route_changes() && !may_retry_;
-    if (bounced_just_now) return;
-    may_retry_ = false;
-    std::vector<UpstreamRequest*> ready = std::exchange(retry_, {});
-    ready.insert(ready.end(), held_.begin(), held_.end());
-    held_.clear();
-    std::stable_sort(ready.begin(), ready.end(),
-                     [](const UpstreamRequest* a, const UpstreamRequest* b) { return a->order < b->order; });
-    route_changes_ = router_.route_changes();
-    outstanding_ += ready.size();
-    for (UpstreamRequest* request : ready) request->state = UpstreamRequest::State::kRouting;
-    routing_ = true;
-    auto next = ready.begin();
-    while (next != ready.end() && !must_wait(**next)) {
-      router_.leave_queue(**next);
-      router_.route(**next++);
-      if (outcome_checks_ > 0) break;
-    }
-    // The rest waits for another round.
-    outstanding_ -= static_cast<std::size_t>(ready.end() - next);
-    for (auto held = next; held != ready.end(); ++held) (*held)->state = UpstreamRequest::State::kHeld;
-    held_.insert(held_.begin(), next, ready.end());
-    routing_ = false;
+  if (outstanding_ == 0 || !is_ordered_) return release();
+  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
+}
+
+bool ClientPipeline::may_release() const {
+  if (held_.empty() && retry_.empty()) return false;
+  if (outstanding_ > 0 && is_ordered_) return is_route_settled();
+  const bool bounced_just_now = !retry_.empty() && route_changes_ == router_.route_changes() && !may_retry_;
+  return !bounced_just_now;
+}
+
+// Routing may fail a request at once, and its reply may cause new commands; those are held, and sent in a
+// further wave.
+void ClientPipeline::release() {
+  releases_soon_ = false;
+  if (routing_) return;
+  do {
+    releases_again_ = false;
+    if (may_release()) send_wave();
+  } while (releases_again_);
+}
+
+void ClientPipeline::send_wave() {
+  may_retry_ = false;
+  has_sent_chain_ = has_chain();
+  std::vector<UpstreamRequest*> ready = std::exchange(retry_, {});
+  ready.insert(ready.end(), held_.begin(), held_.end());
+  held_.clear();
+  const auto by_order = [](const UpstreamRequest* a, const UpstreamRequest* b) {
+    return a->order < b->order;
+  };
+  if (!std::is_sorted(ready.begin(), ready.end(), by_order))
+    std::stable_sort(ready.begin(), ready.end(), by_order);
+  route_changes_ = router_.route_changes();
+  outstanding_ += ready.size();
+  for (UpstreamRequest* request : ready) request->state = UpstreamRequest::State::kRouting;
+  Wave wave(*this, router_, std::move(ready), has_sent_chain_);
+  wave_ = &wave;
+  routing_ = true;
+  wave.send();
+  routing_ = false;
+  wave_ = nullptr;
+  if (wave.has_chain()) {
+    has_sent_chain_ = true;
+    gathered_waves_ = limits::kGatheredWaves;
+    chain_commands_max_ = std::min(2 * chain_commands_max_, limits::kInFlightCommandsMax);
+  } else if (!has_sent_chain_ && gathered_waves_ > 0) {
+    --gathered_waves_;
   }
 }
 
@@ -403,11 +457,8 @@ UpstreamRequest& ClientPipeline::make_part(const UpstreamRequest& whole,
   part.order = whole.order;
   part.retries = whole.retries;
   part.may_have_run = whole.may_have_run;
+  part.joins_chain = whole.joins_chain;
   return part;
-}
-
-bool ClientPipeline::overloaded() const {
-  return argument_bytes_ > limits::kInFlightBytesMax || parked_ > 0 || !held_.empty() || !retry_.empty();
 }
 
 void ClientPipeline::remove_stand_in(const StandIn& stand_in) {

@@ -1,32 +1,32 @@
 // ClientPipeline: one client's ordered path into the cluster.
 //
-// It keeps the promise that commands of one client on one slot take effect in the order sent. While the
-// topology is unchanged that needs no work, because a client's commands for one shard share one link. But a
-// command that is refused and sent elsewhere could be overtaken by a later one. So as soon as a command must
-// be sent again, or the topology changes while commands are in flight, the pipeline holds back later commands
-// until the earlier ones are settled, and then sends all of them in order. A command for all shards may be
-// sent again after other shards have executed it, so it travels alone, unless it and the others only read.
+// It keeps the promise that commands of one client on one slot take effect in the order sent. As a rule that
+// needs no work, because a client's commands for one shard share one link. A command is held, and all later
+// ones with it, when it could overtake an earlier one or be seen by it: see README.md. Held commands leave in
+// a Wave when what they wait for is answered. After a change of the route, or a command that must be sent
+// again, they wait until nothing is in flight.
 //
 //   submit ─▶ route ─▶ (in flight) ─▶ reply ─▶ sink
-//     │ behind a barrier          └▶ bounced, lost ─▶ retry ─┐
-//     └▶ held ◀───────────── when nothing is in flight ──────┘
+//     │         ▲             └▶ bounced, lost ─▶ retry ─┐
+//     └▶ held ─▶ Wave ◀──────────────────────────────────┘
 //
 // Owned by a client's session; destroying it cancels all its commands. Lives on the router's loop.
 #pragma once
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <memory>
-#include <optional>
+#include <span>
 #include <unordered_map>
 #include <vector>
 
 #include "cluster/upstream/request.h"
+#include "common/base/limits.h"
 
 namespace ringhold {
 
 class Router;
+class Wave;
 
 struct ClientCommand {
   const CommandRow& row;
@@ -66,8 +66,7 @@ class StandIn : public ReplySink {
 
 class ClientPipeline {
  public:
-  // `client` is unique within the process. `router` outlives the pipeline, and chooses the link that it uses
-  // in every pool.
+  // `client` is unique within the process. `router` outlives the pipeline.
   ClientPipeline(Router& router, std::uint64_t client);
   ~ClientPipeline();
 
@@ -97,10 +96,15 @@ class ClientPipeline {
 
   bool idle() const { return requests_ == 0; }
   // Whether the client's commands should wait: too many are in progress, or some cannot be sent.
-  bool overloaded() const;
+  bool overloaded() const {
+    return argument_bytes_ > limits::kInFlightBytesMax || parked_ > 0 || !retry_.empty() ||
+           (!held_.empty() && !is_route_settled());
+  }
+  // Whether some commands are still to be sent, or may have to be because their chain breaks.
+  bool has_unsent() const { return !held_.empty() || has_chain(); }
   // The arguments' size of all commands that are not answered yet.
   std::size_t argument_bytes() const { return argument_bytes_; }
-  // Whether all commands in flight were sent by the router's present topology, and none has to be sent again.
+  // Whether all commands were sent, by the router's present topology, and none has to be sent again.
   // Then a command that is sent to another shard cannot overtake one of them.
   bool settled() const;
 
@@ -114,7 +118,17 @@ class ClientPipeline {
   // The request is waiting at its shard, so later ones need not wait for it. `arguments`, if any, replace its
   // own: see ReplyStatus::kWaits.
   void on_waits(UpstreamRequest& request, std::string_view arguments);
-  void release_if_clear();
+  void on_chain_broken(UpstreamRequest& request);  // was never executed, and has no stamp any more
+  // See Wave::link.
+  bool join_chain(UpstreamRequest& request, ShardUpstream& upstream);
+  // A command has ended: sends those that have waited for it, at once or later in this turn.
+  void release_if_clear() {
+    if (!held_.empty() || !retry_.empty()) release_now_or_soon();
+  }
+  // Sends all held commands that need not wait any more.
+  void release();
+  // A command has ended without its shard's reply, so its link may still hold it.
+  void keep_lane() { keeps_lane_ = true; }
   // Lets commands be sent again although the topology by which they were refused has not changed.
   void allow_retry() { may_retry_ = true; }
 
@@ -134,6 +148,7 @@ class ClientPipeline {
   friend class OutcomeCheck;
   friend class Scatter;
   friend class StandIn;
+  friend class Wave;
 
   template <typename Kind>
   Kind& add_stand_in(const UpstreamRequest& request) {
@@ -151,25 +166,45 @@ class ClientPipeline {
   void submit_to_named_shard(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   // Adds the command to the run that this client has just begun for the slot's owner. False if it cannot.
   bool join_run(const ClientCommand& command, Slot slot, const ReplySink& sink, std::uint64_t tag);
+  // The same for a request that was held, which is freed if it has joined.
+  bool move_into_run(UpstreamRequest& request);
+  // The run that a command with this head and so many bytes can join, or null. `like` has `resp`, `tracking`,
+  // `role` and `database`.
+  template <typename Head>
+  UpstreamRequest* open_run(const Head& like, const CommandRow& row, Slot slot, const ReplySink& sink,
+                            std::size_t bytes);
+  // The command's arguments have been appended to the run's, from `start` on.
+  void extend_run(UpstreamRequest& run, RunCommand command, std::size_t start);
+  // Keeps the router's count of busy clients, and takes another lane if nothing depends on the present one.
+  void become_busy();
+  void become_idle();
   void link(UpstreamRequest& request);
   void unlink(UpstreamRequest& request);
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   Stamp next_wait_stamp();
   void start(UpstreamRequest& request);
-  // Whether the command is a write that must wait for an earlier read of its slot (nullopt: it has several),
-  // because writes may be sent again: see Router::retries_writes.
-  bool must_follow_read(const CommandRow& row, std::optional<Slot> slot) const;
-  // Whether the request is a message that must wait for an earlier write of its client.
-  bool must_follow_write(const UpstreamRequest& request) const;
+  void hold(UpstreamRequest& request);
+  void release_now_or_soon();
+  bool may_release() const;
+  void send_wave();
+  bool has_chain() const { return has_sent_chain_ && outstanding_ > 0; }
+  // Whether the commands in flight were sent by the present topology, and none of them is to be sent again.
+  bool is_route_settled() const;
+  // Whether a write to these slots (see UpstreamRequest::slots) must wait for an earlier read, because writes
+  // may be sent again: see Router::retries_writes.
+  bool must_follow_read(std::span<const Slot> slots) const;
+  bool has_write_in_flight() const;
   // Whether the request must wait for an earlier one, because one of the two is for all shards.
   bool must_keep_place(const UpstreamRequest& request) const;
-  // Whether any of the three holds. Sets UpstreamRequest::is_queued.
-  bool must_wait(UpstreamRequest& request) const;
+  // Whether a new request must wait for one that is in flight.
+  bool must_wait(const UpstreamRequest& request) const;
 
   Router& router_;
   std::uint64_t client_;
   TenantId tenant_ = kNoTenant;
-  std::uint32_t lane_;
+  std::uint32_t lane_ = 0;
+  bool is_busy_ = false;  // the router counts it on that lane
+  bool keeps_lane_ = false;
   std::uint64_t next_order_ = 0;
   UpstreamRequest* first_ = nullptr;  // all requests that are not done, unordered
   std::size_t requests_ = 0;          // not done, in any state
@@ -185,11 +220,19 @@ class ClientPipeline {
   Stamp flush_stamp_;                                          // of the last part of a flush
   bool routing_ = false;                                       // several requests are being routed in a row
   bool may_retry_ = false;
+  bool has_sent_chain_ = false;  // since nothing was outstanding
+  bool releases_soon_ = false;   // the router will call release()
+  bool releases_again_ = false;  // commands have come or ended during the present wave
+  // For so many more waves, new commands are held until their session has submitted all that it has. Then the
+  // first reads can be kept, too.
+  int gathered_waves_ = 0;
+  std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
+  Wave* wave_ = nullptr;  // that is being sent
   bool is_ordered_ = true;
   // By shard: the highest order of a command that may have taken effect there. Shards may share a place.
   std::array<std::uint64_t, 8> passed_{};
   MonoTime postponed_until_{};
-  std::deque<UpstreamRequest*> held_;
+  std::vector<UpstreamRequest*> held_;
   std::vector<UpstreamRequest*> retry_;
   std::vector<std::uint32_t> key_positions_;  // scratch
   std::vector<std::unique_ptr<StandIn>> stand_ins_;

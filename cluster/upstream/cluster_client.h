@@ -25,7 +25,7 @@ class ClusterClient : public Upstream, private ReplySink {
         replies_(replies),
         scripts_(scripts) {}
 
-  // Created on first use, which chooses the client's lane.
+  // Created on first use.
   ClientPipeline& pipeline() {
     if (pipeline_ == nullptr) pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
     pipeline_->set_tenant(client_.tenant_id);
@@ -40,6 +40,10 @@ class ClusterClient : public Upstream, private ReplySink {
   bool idle() const { return pipeline_ == nullptr || pipeline_->idle(); }
   bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
   bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
+  bool has_unsent() const { return pipeline_ != nullptr && pipeline_->has_unsent(); }
+  // Whether the session must not begin this command yet. Commands on keys and messages may queue behind
+  // unsent ones; others act on the connection or the process, or let the connection close under them.
+  bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
   std::size_t bytes_in_flight() const { return pipeline_ == nullptr ? 0 : pipeline_->argument_bytes(); }
 
   // Executes WAIT or WAITAOF. `is_durable_alone`: this process has a log, which counts without a topology.
@@ -63,6 +67,11 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies() const { return replies_; }
 
  private:
+  static bool may_follow_unsent(const CommandRow& row) {
+    if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return !row.has(kBlocking);
+    return row.group == CommandGroup::kTransactions || row.id == CommandId::kPing ||
+           row.id == CommandId::kEcho || row.id == CommandId::kSelect;
+  }
   // Called before WAIT or a feed uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);

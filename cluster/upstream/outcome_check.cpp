@@ -14,8 +14,8 @@ namespace ringhold {
 
 namespace {
 
-// SPOP's error for an invalid count, which it returns before it accesses the key. MSET, DEL and UNLINK never
-// reply like this.
+// SPOP's error for an invalid count, which it returns before it accesses the key. Commands that can be
+// split never reply like this.
 constexpr std::string_view kNoEffectReply = "-ERR ";
 
 // In one of the slots that the shard has: another server would send the question back.
@@ -65,7 +65,7 @@ void OutcomeCheck::on_reply(std::uint64_t /*tag*/, std::string_view reply, std::
 // As a new command, in the old one's place.
 void OutcomeCheck::send_again() {
   const std::vector<std::string_view> args = sink_arguments(arguments_.view());
-  UpstreamRequest& request = make_in_place({row_, args, resp_, role_}, sink_, tag_);
+  UpstreamRequest& request = make_in_place({row_, args, resp_, role_, {}, {}, tracking_}, sink_, tag_);
   std::vector<std::uint32_t> positions;
   INVARIANT(key_positions(row_, args, positions).ok());
   request.slot = slot_of(args[positions.front()]);

@@ -24,13 +24,16 @@ class OutcomeCheck final : public StandIn {
   // it is outstanding in its pipeline, and not with any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
-  OutcomeCheck(Router& router, const UpstreamRequest& request) : StandIn(router, request) {}
+  OutcomeCheck(Router& router, const UpstreamRequest& request)
+      : StandIn(router, request), tracking_(request.tracking) {}
 
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
  private:
   void ask(UpstreamRequest& request, const std::string& shard, std::string_view key);
   void send_again();
+
+  std::uint8_t tracking_;
 };
 
 }  // namespace ringhold

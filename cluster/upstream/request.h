@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,12 @@ struct UpstreamRequest;
 // Whether a command on all keys concerns one shard only: the keys of a whole database are on one shard.
 inline bool is_of_one_shard(const CommandRow& row, Database database) {
   return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions(row);
+}
+
+// Whether the command waits for all earlier writes of its client. A client that gets a message can then read
+// all that was written before it, on any shard; and XREAD … $ does not return its own client's entries.
+inline bool follows_writes(const CommandRow& row) {
+  return row.id == CommandId::kSendMessage || row.id == CommandId::kXreadWait;
 }
 
 // Receives a reply, exactly once for each command that was submitted, unless it was cancelled, then never.
@@ -80,9 +87,9 @@ struct RequestState {
   std::string shard;
   bool is_part = false;     // of a scattered command
   TopologyVersion version;  // of a part that names a shard: the topology that says which slots it covers
-  std::uint16_t shard_index = 0;  // of the shard that it was routed to, in the topology of that time
-  bool many_slots = false;        // it has keys of several slots
-  bool is_queued = false;         // it is held by ClientPipeline::must_keep_place, and its time does not run
+  std::uint16_t shard_index = 0;      // of the shard that it was routed to, in the topology of that time
+  bool many_slots = false;            // it has keys of several slots
+  bool is_queued = false;             // it is held only for its place in the order, and its time does not run
   ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
   MonoTime deadline{};
   MonoTime began_at{};
@@ -105,14 +112,17 @@ struct RequestState {
   UpstreamRequest* previous = nullptr;  // of the same pipeline
   UpstreamRequest* next = nullptr;
   int retries = 0;
-  ScriptAttempts script;       // only if runs_scripts(*row)
-  bool may_begin_run = false;  // until it is first written to a link
+  ScriptAttempts script;                     // only if runs_scripts(*row)
+  bool may_begin_run = false;                // until it is first written to a link
+  bool joins_chain = false;                  // between its Wave's decision and its arrival at a pool
+  StampSharing chain = StampSharing::kNone;  // its place in a chain when it was last sent
 };
 
 // Owned by the Router, which reuses it. Its ClientPipeline refers to it until it is done.
 struct UpstreamRequest : RequestState {
-  ByteBuffer arguments;  // encode_arguments, for each command
-  Run run;               // if there is one, the state is that of its first command
+  ByteBuffer arguments;                     // encode_arguments, for each command
+  Run run;                                  // if there is one, the state is that of its first command
+  mutable std::vector<Slot> several_slots;  // computed by slots(), when that is first needed
 
   // With thousands of requests under way, none stays in the processor's cache until it is needed again.
   void prefetch() const {
@@ -124,6 +134,14 @@ struct UpstreamRequest : RequestState {
   bool is_run() const { return !run.commands().empty(); }
   std::size_t commands() const { return is_run() ? run.commands().size() : 1; }
   bool has_reads() const { return row->is_read_only() || run.has_reads(); }
+  bool has_writes() const { return row->is_write() || run.has_writes(); }
+  bool is_message() const { return row->id == CommandId::kSendMessage; }
+  // Whether it was sent to its shard or is about to be, and is not answered yet.
+  bool is_in_flight() const { return state == State::kInFlight || state == State::kParked; }
+  // The slots of its keys, ascending; empty if it may concern any. Not for runs.
+  std::span<const Slot> slots() const;
+  // Whether a write to these slots, given as by slots(), could change a reply that it is waiting for.
+  bool reads_any_of(std::span<const Slot> written) const;
   bool is_stamped() const { return stamp.session != 0; }
   // Whether its client waits for nothing else.
   bool is_alone() const { return previous == nullptr && next == nullptr; }

@@ -28,7 +28,7 @@ Router::Router(World world, RouterOptions options, TopologyHolder& topology)
       topology_(topology),
       deadline_timer_(world.scheduler.make_timer([this] { expire_requests(); })),
       release_timer_(world.scheduler.make_timer([this] { release_pipelines(); })),
-      lane_clients_(options_.conns) {
+      lanes_(options_.conns) {
   sync_upstreams();
 }
 
@@ -190,14 +190,6 @@ bool Router::is_looking_for_leaders() const {
 
 // --- requests ---
 
-std::uint32_t Router::take_lane() {
-  auto chosen = std::find_if(lane_clients_.begin(), lane_clients_.end(),
-                             [](std::uint32_t clients) { return clients < limits::kClientsPerLink; });
-  if (chosen == lane_clients_.end()) chosen = std::min_element(lane_clients_.begin(), lane_clients_.end());
-  ++*chosen;
-  return static_cast<std::uint32_t>(chosen - lane_clients_.begin());
-}
-
 UpstreamRequest& Router::take_free() {
   if (free_.empty()) {
     memory_.push_back(std::make_unique<UpstreamRequest>());
@@ -219,7 +211,8 @@ UpstreamRequest& Router::take_free() {
   request.was_late = request.may_have_run = false;
   request.retries = 0;
   request.script = {};
-  request.is_ending = request.may_begin_run = false;
+  request.is_ending = request.may_begin_run = request.joins_chain = false;
+  request.chain = StampSharing::kNone;
   return request;
 }
 
@@ -245,8 +238,10 @@ void Router::advance_deadline(UpstreamRequest& request, MonoTime deadline) {
 
 void Router::leave_queue(UpstreamRequest& request) {
   if (!std::exchange(request.is_queued, false)) return;
-  request.deadline = world_.clock.turn_time() + options_.deadline;
-  add_deadline(request);
+  const MonoTime now = world_.clock.turn_time();
+  if (!request.may_wait()) request.began_at = now;
+  // expire_requests() finds it under its old deadline, and enters the new one.
+  request.deadline = now + options_.deadline;
   allow_for_transfer(request);
 }
 
@@ -280,6 +275,7 @@ void Router::free_request(UpstreamRequest& request) {
   if (request.stamps != nullptr)
     std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence, request.commands());
   if (request.is_run()) request.run.clear();
+  if (request.many_slots) request.several_slots = {};
   request.id = 0;
   request.state = UpstreamRequest::State::kFree;
   request.pipeline = nullptr;
@@ -323,7 +319,7 @@ void Router::route(UpstreamRequest& request) {
     } else if (request.row->routing != Routing::kSplit && !is_alone() &&
                has_several_slots(args, *request.row)) {
       fail(request, kCrossSlot);
-    } else if (has_several_owners(args, *request.row)) {
+    } else if (has_several_owners(request)) {
       const bool is_in_doubt = request.may_have_run && request.stamps != nullptr;
       is_in_doubt ? OutcomeCheck::settle(*this, request, shard_of(*request.stamps))
                   : Scatter::split(*this, request, args);
@@ -336,14 +332,6 @@ void Router::route(UpstreamRequest& request) {
   route_to_owner(request);
 }
 
-bool Router::has_several_owners(std::span<const std::string_view> args, const CommandRow& row) {
-  INVARIANT(key_positions(row, args, key_positions_).ok());
-  const auto owner = [&](std::uint32_t at) { return topology()->slots[slot_of(args[at]).value]; };
-  const std::uint16_t first = owner(key_positions_.front());
-  return std::any_of(key_positions_.begin() + 1, key_positions_.end(),
-                     [&](std::uint32_t at) { return owner(at) != first; });
-}
-
 void Router::route_to_owner(UpstreamRequest& request) {
   if (request.shard.empty()) {
     request.shard_index = static_cast<std::uint16_t>(topology()->owner_index(request.slot));
@@ -354,7 +342,26 @@ void Router::route_to_owner(UpstreamRequest& request) {
     if (shard == nullptr) return fail_without_shard(request);
     request.shard_index = static_cast<std::uint16_t>(shard - topology()->shards.data());
   }
-  upstream_at(request.shard_index).send(request);
+  ShardUpstream& upstream = upstream_at(request.shard_index);
+  if (std::exchange(request.joins_chain, false) && !request.pipeline->join_chain(request, upstream)) return;
+  upstream.send(request);
+}
+
+bool Router::has_several_owners(const UpstreamRequest& request) const {
+  const std::span<const Slot> slots = request.slots();
+  if (slots.size() < 2 || request.database.is_whole()) return false;
+  const auto owner = [this](Slot slot) { return topology()->slots[slot.value]; };
+  return std::any_of(slots.begin(), slots.end(),
+                     [&](Slot slot) { return owner(slot) != owner(slots.front()); });
+}
+
+bool Router::keeps_reads(const UpstreamRequest& request) const {
+  const auto keeps = [this](Slot slot) {
+    const ShardUpstream* upstream = upstream_of(slot);
+    return upstream != nullptr && upstream->keeps_reads();
+  };
+  const std::span<const Slot> slots = request.slots();
+  return keeps(request.slot) && std::all_of(slots.begin(), slots.end(), keeps);
 }
 
 void Router::fail_without_shard(UpstreamRequest& request) {
@@ -365,11 +372,13 @@ void Router::fail_without_shard(UpstreamRequest& request) {
 }
 
 void Router::on_request_parked(UpstreamRequest& request) {
+  lanes_.add_parked(request.lane);
   if (request.pipeline != nullptr) request.pipeline->on_parked();
 }
 
 void Router::on_request_unparked(UpstreamRequest& request) {
   request.state = UpstreamRequest::State::kRouting;
+  lanes_.remove_parked(request.lane);
   if (request.pipeline != nullptr) request.pipeline->on_unparked();
 }
 
@@ -384,6 +393,7 @@ void Router::complete(UpstreamRequest& request, std::string_view reply) {
 }
 
 void Router::fail(UpstreamRequest& request, std::string_view error) {
+  request.pipeline->keep_lane();
   // PUBLISH answers how many clients have heard the message. Where that is not known, 0 is no error.
   if (request.row->id == CommandId::kSendMessage && error.starts_with("UNCERTAIN"))
     return complete(request, ":0\r\n");
@@ -423,6 +433,20 @@ void Router::release_pipelines() {
 
 void Router::forget_pipeline(ClientPipeline& pipeline) {
   std::erase(to_release_, &pipeline);
+  std::replace(to_release_soon_.begin(), to_release_soon_.end(), &pipeline,
+               static_cast<ClientPipeline*>(nullptr));
+}
+
+void Router::release_soon(ClientPipeline& pipeline) {
+  to_release_soon_.push_back(&pipeline);
+  if (to_release_soon_.size() > 1) return;
+  world_.scheduler.defer(guard_.wrap([this] {
+    // A release may add further pipelines.
+    for (std::size_t next = 0; next < to_release_soon_.size();) {
+      if (ClientPipeline* one = to_release_soon_[next++]) one->release();
+    }
+    to_release_soon_.clear();
+  }));
 }
 
 void Router::cancel(UpstreamRequest& request) {
@@ -430,6 +454,7 @@ void Router::cancel(UpstreamRequest& request) {
     request.upstream->forget(request);
   } else if (request.state == UpstreamRequest::State::kParked) {
     std::erase(unrouted_, &request);
+    on_request_unparked(request);
   }
   free_request(request);
 }

@@ -15,7 +15,10 @@
 
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/lane_loads.h"
 #include "cluster/upstream/shard_upstream.h"
+#include "cluster/upstream/wakeup_receipts.h"
+#include "common/base/guard.h"
 #include "common/tracking/tracked_keys.h"
 
 namespace ringhold {
@@ -66,13 +69,10 @@ class Router final : private ShardUpstreamHandler {
   TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
 
-  // --- for ClientPipeline and its parts, Scatter and OutcomeCheck ---
+  // --- for ClientPipeline and its parts, Wave, Scatter and OutcomeCheck ---
 
-  // Chooses the lane for a new client: the first one with fewer than limits::kClientsPerLink clients, so that
-  // few clients share few links and their commands share writes; if all are full, the one with the fewest
-  // clients.
-  std::uint32_t take_lane();
-  void return_lane(std::uint32_t lane) { --lane_clients_[lane]; }
+  LaneLoads& lanes() { return lanes_; }
+  ScriptTexts* scripts() const { return options_.scripts; }
   UpstreamRequest& allocate();
   // For a command that joins a run. The pool is null if the slot has no owner, or no links to it exist.
   void count_request() { ++figures_.requests; }
@@ -100,10 +100,19 @@ class Router final : private ShardUpstreamHandler {
   // The client has gone: drops the reply, and frees the request when it is safe.
   void cancel(UpstreamRequest& request);
   void forget_pipeline(ClientPipeline& pipeline);
+  // Calls its release() when the present callback has returned.
+  void release_soon(ClientPipeline& pipeline);
+  // Whether all shards that the read would go to can keep its reply.
+  bool keeps_reads(const UpstreamRequest& request) const;
+  // Precondition: there is a topology.
+  bool has_several_owners(const UpstreamRequest& request) const;
+  // Drops the number that a command has for its shard, so that it gets a new one with a later deadline. Only
+  // if it was not executed. False: the client has given the number.
+  static bool forget_stamp(UpstreamRequest& request);
   std::uint64_t route_changes() const { return route_changes_; }
   // Whether writes may be sent again after their link broke. Then a write must not be sent while an earlier
-  // read of its slot is unanswered: if the read were sent again, it could see the write, which its client
-  // sent later.
+  // read of its slot is unanswered and not kept: if the read were sent again, it could see the write, which
+  // its client sent later.
   bool retries_writes() const { return retries_writes_; }
   std::uint64_t random_session() { return world_.rng.next() | 1U; }
 
@@ -133,13 +142,9 @@ class Router final : private ShardUpstreamHandler {
   UpstreamRequest& take_free();
   UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);
   void route_to_owner(UpstreamRequest& request);
-  bool has_several_owners(std::span<const std::string_view> args, const CommandRow& row);
   void add_deadline(UpstreamRequest& request);
   // Gives a waiting request a new deadline, because it must be sent again or answered soon.
   void resume_deadline(UpstreamRequest& request);
-  // Drops the number that a write has for its shard, so that it gets a new one with a later deadline. Only
-  // after a reply that it was not executed. False: the client has given the number.
-  static bool forget_stamp(UpstreamRequest& request);
   // Whether the request is a waiting command that outlasts a temporary failure of its shard.
   bool keeps_retrying(const UpstreamRequest& request) const;
   void free_request(UpstreamRequest& request);
@@ -149,6 +154,8 @@ class Router final : private ShardUpstreamHandler {
   void drop_idle_retired();
   void arm_deadline_timer();
   void expire_requests();
+  void acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply);
+  void on_chain_broken(UpstreamRequest& request);
   void on_too_late(UpstreamRequest& request);
   void fail_as_late(UpstreamRequest& request);
   bool is_being_served(const UpstreamRequest& request) const;
@@ -190,15 +197,17 @@ class Router final : private ShardUpstreamHandler {
   MonoTime looks_at_deadlines_at_;  // when the timer is due
   std::unique_ptr<Timer> release_timer_;
   std::vector<ClientPipeline*> to_release_;
-  std::vector<std::uint32_t> lane_clients_;   // pipelines by lane
-  std::vector<std::uint32_t> key_positions_;  // scratch
-  std::vector<std::string_view> args_;        // scratch
+  std::vector<ClientPipeline*> to_release_soon_;  // null: it is gone
+  LaneLoads lanes_;
+  std::vector<std::string_view> args_;  // scratch
   std::uint64_t next_id_ = 1;
   std::uint64_t route_changes_ = 0;
   bool retries_writes_ = false;
   TrackedKeys tracked_keys_;
   TopologyPtr tracked_by_ = topology();  // says which pool each of those was read through
   RouterFigures figures_;
+  std::unique_ptr<WakeupReceipts> receipts_;  // null until the first; uses all the above
+  Guard guard_;
 };
 
 }  // namespace ringhold

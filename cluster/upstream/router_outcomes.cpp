@@ -33,6 +33,7 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
       } else if (request.may_have_run && message.reply.starts_with("-BUSY ")) {
         fail(request, not_executed(request, "the shard is busy with a script"));
       } else {
+        if (request.may_wait()) acknowledge_wakeup(request, message.reply);
         complete(request, message.reply);
       }
       return;
@@ -48,9 +49,33 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
       request.may_have_run = request.may_have_run || request.is_stamped();
       retry(request, "the shard keeps changing its leader");
       return;
+    case ReplyStatus::kChainBroken:
+      on_chain_broken(request);
+      return;
     case ReplyStatus::kWaits:
       return;  // see on_request_waits
   }
+}
+
+// A small reply takes less room at its shard than its session does, which stays anyway.
+void Router::acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply) {
+  const ShardUpstream* upstream = upstream_of(request.slot);
+  if (reply.size() <= limits::kSmallReplyBytes || !request.row->is_write() || upstream == nullptr ||
+      !upstream->is_durable())
+    return;
+  if (receipts_ == nullptr) receipts_ = std::make_unique<WakeupReceipts>(*this);
+  receipts_->add(request, reply.size());
+}
+
+// No attempt was executed, so the command begins anew.
+void Router::on_chain_broken(UpstreamRequest& request) {
+  ++figures_.retries;
+  forget_stamp(request);
+  request.may_have_run = false;
+  request.script = {};
+  ClientPipeline& pipeline = *request.pipeline;
+  pipeline.on_chain_broken(request);
+  pipeline.release_if_clear();
 }
 
 // The shard has not executed it this time. If it was given more time here, because the shard was busy, it is
@@ -334,6 +359,7 @@ void Router::expire(UpstreamRequest& request) {
     return;
   }
   if (!has_nothing) ++figures_.expired;
+  request.pipeline->keep_lane();
   const std::string error = expiry_error(request);
   if (request.upstream != nullptr) {
     request.upstream->forget(request);

@@ -6,7 +6,6 @@
 // have been by itself. So the rules for retries and order need not know runs.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -38,12 +37,6 @@ class Run {
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }
   bool has_writes() const { return has_writes_; }
-  // Whether a read of that slot is unanswered.
-  bool is_reading(Slot slot) const {
-    return std::any_of(commands_.begin(), commands_.end(), [slot](const RunCommand& command) {
-      return command.slot == slot && !command.is_answered && command.row->is_read_only();
-    });
-  }
   // The part of the request's arguments that belongs to one command.
   std::string_view arguments_of(std::size_t index, std::string_view all) const {
     const std::size_t start = index == 0 ? 0 : commands_[index - 1].end;

@@ -17,6 +17,7 @@ namespace ringhold {
 namespace {
 
 const char* why_too_old(const UpstreamRequest& request) {
+  if (request.chain != StampSharing::kNone) return "it cannot tell what this command has read before";
   return request.tracking != 0 ? "its release does not support CLIENT TRACKING: upgrade it"
                                : "its release supports only database 0: upgrade it";
 }
@@ -149,8 +150,12 @@ Refusals ShardUpstream::refusals() const {
   return all;
 }
 
-// Where no topology says yet that everybody knows databases.
+// Where no topology says yet that everybody knows databases; and for a chain that is sent again after its
+// slots have moved to a cache, or to a shard of an older release.
 bool ShardUpstream::understands(const Lane& lane, const UpstreamRequest& request) {
+  if (request.chain != StampSharing::kNone)
+    return !lane.link->up() ||
+           (lane.link->peer_level() >= kLevelOfKeptReads && lane.link->leadership().term > 0);
   if (request.tracking != 0) return !lane.link->up() || lane.link->peer_level() >= kLevelOfTracking;
   return !request.database.is_whole() || !lane.link->up() || lane.link->peer_level() >= kLevelOfDatabases;
 }
@@ -264,13 +269,11 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   message.deadline = lane.link->log_time() + left.count();
   message.version = topology_.version();
   message.term = lane.link->leadership().term;
-  if (message.term > 0 && !request.row->is_read_only()) {
-    if (!request.is_stamped()) {
-      request.stamps = &stamps_;
-      request.stamp = {stamps_.session(), stamps_.next(), 0, message.deadline};
-    }
-    if (request.stamp.sharing == StampSharing::kNumbered && request.stamp.deadline == 0)
-      request.stamp.deadline = message.deadline;
+  if (message.term > 0 && (!request.row->is_read_only() || request.chain != StampSharing::kNone)) {
+    if (!request.is_stamped()) give_stamp(request);
+    const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
+    if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
+    message.sharing = request.chain;
     if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
     message.session = broken(Bug::kForwardedWithoutStamp) ? 0 : request.stamp.session;
     message.sequence = request.stamp.sequence;

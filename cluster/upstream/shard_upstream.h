@@ -124,6 +124,14 @@ class ShardUpstream final : private PeerLinkHandler {
   std::string why_parked(const UpstreamRequest& request) const;
   // Whether the shard is durable, so that its writes have stamps and can be sent again.
   bool is_durable() const { return term_ > 0; }
+  // Whether all its replicas understand chains.
+  bool keeps_reads() const { return is_durable() && log_level_ >= kLevelOfKeptReads; }
+  // Gives the request the next number of this loop's session. Its deadline is set when it is first written.
+  void give_stamp(UpstreamRequest& request) {
+    request.stamps = &stamps_;
+    request.stamp = {stamps_.session(), stamps_.next()};
+  }
+  Stamp upcoming_stamp() const { return {stamps_.session(), stamps_.upcoming()}; }
 
   // Sends the request or parks it; may call on_request_refused or on_script_held_back at once.
   void send(UpstreamRequest& request);
@@ -241,6 +249,7 @@ class ShardUpstream final : private PeerLinkHandler {
   Address leader_;              // where the lanes are connected to,
   std::optional<Address> via_;  // relayed by this replica, if set
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet
+  ReleaseLevel log_level_ = kFirstLevel;  // the highest that a replica has reported
   std::vector<Lane> lanes_;
   std::vector<std::unique_ptr<PeerLink>> watchers_;  // by replica; none for a shard of one
   std::size_t pending_ = 0;

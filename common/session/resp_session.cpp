@@ -157,7 +157,7 @@ void RespSession::resume() {
   const std::size_t input = stream_->input().size();
   const bool listens = (runner_.blocked() != nullptr && input < limits::kInputWhileWaitingMax) ||
                        (runner_.is_paused() && input < kInputWhilePausedMax);
-  paused_ = finishing_ || (must_pause() && !listens);
+  paused_ = finishing_ || ((must_pause() || has_unsent()) && !listens);
   if (paused_) {
     stream_->pause_reading();
     wait_for_client();

@@ -65,6 +65,9 @@ class RespSession : public SessionBackend,
   virtual void on_gone() = 0;
   // Whether so many of the client's commands are in flight that no more requests are read.
   virtual bool overloaded() const { return false; }
+  // Whether commands have been taken from the input but not sent yet. Then the stream is not read, so that
+  // the end of the connection does not cancel them.
+  virtual bool has_unsent() const { return false; }
   virtual std::size_t bytes_in_flight() const { return 0; }
   // Gets the requests that are executed next, so that their keys can be read ahead. They are valid until the
   // next call, which may have none.

@@ -74,15 +74,17 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
 
 void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t tag) {
   const CommandRow& row = *call.row;
-  ReplicaCommand command{{call.resp, row.is_read_only() ? Stamp() : *call.stamp, call.encoded, call.database},
-                         call.sender,
-                         call.slot,
-                         /*is_followed=*/true,
-                         runs_scripts(row),
-                         growth(call),
-                         call.noloop_client};
+  const bool is_chained = is_in_chain(call.stamp->sharing);
+  ReplicaCommand command{
+      {call.resp, row.is_read_only() && !is_chained ? Stamp() : *call.stamp, call.encoded, call.database},
+      call.sender,
+      call.slot,
+      /*is_followed=*/true,
+      runs_scripts(row) || is_chained,
+      growth(call),
+      call.noloop_client};
   // The log has a shared stamp only where that matters, and all replicas support it.
-  if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone) {
+  if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
     const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
     if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))
       sharing = StampSharing::kNone;

@@ -260,6 +260,8 @@ bool Replica::is_own(const BatchHead& head) {
 }
 
 void Replica::take(ReplyStatus status, std::string_view reply) {
+  if (status == ReplyStatus::kChainBroken)
+    return end_one(taking_->waiting[taken_++], CommandEnd::kChainBroken, {});
   end_one(taking_->waiting[taken_++], status == ReplyStatus::kDone ? CommandEnd::kDone : CommandEnd::kTooLate,
           reply);
 }

@@ -36,11 +36,12 @@ namespace ringhold {
 
 // The outcome of a command.
 enum class CommandEnd : std::uint8_t {
-  kDone,     // executed, now or when it was first sent; `text` is the reply
-  kTooLate,  // not executed now: its deadline had passed
-  kMoved,    // not executed: another replica leads; `text` is the command's arguments, encoded
-  kGivenUp,  // not executed, and never will be; `text` is why
-  kUnknown,  // unknown whether it was executed; `text` is why
+  kDone,         // executed, now or when it was first sent; `text` is the reply
+  kTooLate,      // not executed now: its deadline had passed
+  kMoved,        // not executed: another replica leads; `text` is the command's arguments, encoded
+  kGivenUp,      // not executed, and never will be; `text` is why
+  kUnknown,      // unknown whether it was executed; `text` is why
+  kChainBroken,  // never executed: see ReplyStatus
 };
 
 class ReplicaClient {

@@ -262,7 +262,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   }
   context.clustered = head.clustered && !command.database.is_whole();
   // No replica runs a script for an entry of the log.
-  context.scripts = lead.writes == nullptr ? nullptr : scripts_.runner;
+  context.scripts = lead.writes == nullptr && !lead.is_kept_read ? nullptr : scripts_.runner;
   context.writes = lead.writes;
   context.messages = taker == nullptr ? nullptr : &messages_;
   context.bounds.memory_ceiling = lead.memory_ceiling;

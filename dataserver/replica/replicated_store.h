@@ -170,7 +170,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
     CommandWrites* writes = nullptr;  // if set, the log gets these instead of the command
     std::uint64_t memory_ceiling = 0;
     std::uint64_t quota_ceiling = 0;
-    bool is_refused = false;  // for lack of memory
+    bool is_refused = false;    // for lack of memory
+    bool is_kept_read = false;  // it may be a read-only script
   };
   // `taker`: of an own command, or null. False if the stamp or a fence keeps it from being executed.
   bool run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed, OutcomeTaker* taker,
@@ -179,6 +180,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
+  void keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key, BatchWriter& log);
+  bool breaks_chain(const Stamp& stamp) const;
   // For the quota of `bounded`; or, without one, for the shard's bound.
   void evict_ahead(const BatchHead& head, std::optional<Database> bounded, BatchWriter& log);
   bool take_ahead(const BatchHead& head);

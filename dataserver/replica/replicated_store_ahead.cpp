@@ -1,4 +1,4 @@
-// What the leader executes ahead of the log: scripts, and commands that may pass --max-memory.
+// What the leader executes ahead of the log: scripts, chains, and commands that may pass --max-memory.
 #include <utility>
 
 #include "common/base/bug.h"
@@ -9,6 +9,7 @@
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
+#include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
 #include "dataserver/scripts/long_work.h"
 
@@ -56,6 +57,14 @@ std::uint64_t seed_of_next(const BatchHead& head, const BatchWriter& log) {
   return head.seed + log.commands() + 1;
 }
 
+// The arguments of a command that repeats these writes, and has this reply.
+ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::string_view writes) {
+  const std::string_view args[] = {command_row(CommandId::kScriptWrites).name, key, reply, writes};
+  ByteBuffer encoded;
+  encode_arguments(encoded, args);
+  return encoded;
+}
+
 }  // namespace
 
 // Where the leader has decided something that replicas cannot, the log gets the outcome instead of the
@@ -67,6 +76,11 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const CommandRow& row = *find_command(args).row;
   std::vector<std::uint32_t> keys;
   const bool has_keys = key_positions(row, args, keys).ok() && !keys.empty();
+  if (is_in_chain(command.stamp.sharing)) {
+    if (breaks_chain(command.stamp)) return ahead_->take(ReplyStatus::kChainBroken, {});
+    command.stamp.sharing = StampSharing::kNone;
+    if (row.is_read_only()) return keep_read_ahead(head, command, args[keys.front()], log);
+  }
   const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
   const bool is_bounded = (scripts_.memory().bytes_max != 0 || has_quota) && has_keys &&
                           !row.is_read_only() && !broken(Bug::kMemoryCheckedTooEarly);
@@ -110,11 +124,37 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
   INVARIANT(has_keys);
-  const std::string_view in_log[] = {command_row(CommandId::kScriptWrites).name, args[keys.front()],
-                                     is_kept ? reply : std::string_view(), writes.bytes()};
-  ByteBuffer written;
-  encode_arguments(written, in_log);
-  command.arguments = written.view();
+  const ByteBuffer outcome =
+      encode_outcome(args[keys.front()], is_kept ? reply : std::string_view(), writes.bytes());
+  command.arguments = outcome.view();
+  log.add(command);
+}
+
+// Only a command that has surely never been executed is sent back. Others get their stamp's verdict.
+bool ReplicatedStore::breaks_chain(const Stamp& stamp) const {
+  if (stamp.sharing != StampSharing::kChained || broken(Bug::kBrokenChainGoesOn)) return false;
+  const ReplyRecords& records = state_.records();
+  return !records.has({stamp.session, stamp.sequence - 1}) && !records.has(stamp) &&
+         stamp.deadline >= std::max(log_time_, state_.moves().stamps_from());
+}
+
+// The log gets the reply, so no other replica executes the read, and no write depends on what it would
+// answer there. A reply that is not kept leaves no record, and so breaks its chain.
+void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key,
+                                      BatchWriter& log) {
+  const std::uint64_t seed = seed_of_next(head, log);
+  if (broken(Bug::kKeptReadRepeated) && state_.records().has(command.stamp)) command.stamp = {};
+  if (!run(head, command, seed, ahead_.get(), {.is_kept_read = true})) return log.add(command);
+  const std::string_view reply = ahead_->reply();
+  const ShardLoader& loader = state_.loader();
+  const bool takes_writes =
+      !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
+  if (!takes_writes || reply.size() > limits::kKeptReadBytesMax ||
+      state_.records().bytes() + reply.size() > limits::kReplyRecordsBytesMax / limits::kKeptReadsShare)
+    return log.add(command);
+  const ByteBuffer outcome = encode_outcome(key, reply, {});
+  command.arguments = outcome.view();
+  run(head, command, seed, nullptr, {});
   log.add(command);
 }
 

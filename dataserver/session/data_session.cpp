@@ -74,9 +74,14 @@ bool DataSession::must_wait(const CommandRow& row) {
   // These have to show what this client has written before.
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
     return true;
-  if (row.routing == Routing::kScatter && is_forwarding && !nothing_to_overtake()) return true;
+  if (is_forwarding &&
+      (cluster_.must_wait(row) || (row.routing == Routing::kScatter && !nothing_to_overtake())))
+    return true;
   if (!row.is_for_shards()) return false;
-  if (submitted_ > 0 && may_be_forwarded(row)) return true;
+  if (submitted_ > 0 && may_be_forwarded(row)) {
+    has_held_message_ = row.id == CommandId::kSendMessage;
+    return true;
+  }
   if (!row.is_read_only() || shard_.may_read(fresh_time())) return false;
   if (allows_stale_reads_ && shard_.is_current(fresh_time())) return false;
   return !read_gate_.open(shard_, fresh_time(), position(), received());
@@ -99,6 +104,8 @@ void DataSession::execute(const CommandRow& row, Args args) {
       return channels_.answer_share(row, args, writer);
     }
     forwarder_.reach_itself();
+    // Each further message would wait for another commit. In the pipeline, later writes pass them.
+    if (std::exchange(has_held_message_, false)) own_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return execute_on_keys(row, args);

@@ -47,6 +47,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   UnixMs key_time() override { return shard_.log_time(); }
   Upstream& upstream() override { return cluster_; }
   bool overloaded() const override { return cluster_.overloaded(); }
+  bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
   void prepare(std::span<const Args> requests) override;
   void on_gone() override;
@@ -82,6 +83,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   const bool allows_stale_reads_;  // --reads local
   ForwardingClient cluster_;
   bool own_in_pipeline_ = false;      // a forwarded command in flight may concern this server's slots
+  bool has_held_message_ = false;     // the next command is a message that has waited for the replica
   TopologyVersion pipeline_version_;  // the topology when the first of those in flight was forwarded
   std::size_t submitted_ = 0;         // commands that the replica has not answered yet
   // Commands that another leader must execute. They are sent when the replica has answered all others.

@@ -26,6 +26,17 @@ Stamp stamp_of(const CommandMessage& message) {
   return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
 }
 
+bool fits_into_chain(const CommandRow& row, const Stamp& stamp) {
+  return stamp.session != 0 && (row.routing == Routing::kKeys || row.routing == Routing::kSplit) &&
+         (row.flags & (kBlocking | kPubSub)) == 0;
+}
+
+// For a command that was not executed now.
+ReplyStatus status_of(CommandEnd end) {
+  if (end == CommandEnd::kChainBroken) return ReplyStatus::kChainBroken;
+  return end == CommandEnd::kTooLate ? ReplyStatus::kTooLate : ReplyStatus::kNotLeader;
+}
+
 // Whether the store has exactly the slots that this topology gives the shard. An entry of the log drops or
 // adopts keys a moment before its topology is in use.
 bool has_keys_of(LocalShard& shard, TopologyVersion version) {
@@ -279,6 +290,8 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
     if (const std::string_view why = shard_.why_not_of(message.tenant, call.database); !why.empty())
       return refuse(why);
   }
+  if (is_in_chain(message.sharing) && !fits_into_chain(row, *call.stamp))
+    return refuse("ERR this command cannot be part of a chain");
   if (message.role < row.role)
     return refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
   if (const Result<void> keys = dispatcher_.find_keys(call); !keys) return refuse(keys.error().message);
@@ -350,7 +363,7 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
   if (peer_.is_closing) return;
   const CommandRow& row = *command.row;
   if (end != CommandEnd::kDone) {
-    write_reply(request, end == CommandEnd::kTooLate ? ReplyStatus::kTooLate : ReplyStatus::kNotLeader);
+    write_reply(request, status_of(end));
   } else if (row.routing == Routing::kScatter && row.is_read_only() && !command.version.is_none() &&
              !has_keys_of(shard_, command.version)) {
     write_reply(request, ReplyStatus::kNotOwner);

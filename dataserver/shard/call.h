@@ -36,6 +36,7 @@ struct Call {
 inline ReleaseLevel level_of(const Call& call) {
   const ReleaseLevel own = level_of(*call.row, call.args);
   ReleaseLevel level = call.database.is_whole() ? std::max(own, kLevelOfDatabases) : own;
+  if (is_in_chain(call.stamp->sharing)) level = std::max(level, kLevelOfBounds);
   if (!is_transaction(*call.row)) return level;
   TransactArguments arguments(call.args);
   for (std::span<const std::string_view> args; arguments.next(args);) {

@@ -1,0 +1,24 @@
+// The limits of the way into the cluster, with the reasons for their values.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+#include "common/base/limits.h"
+
+namespace ringhold::limits {
+
+// Clients with commands in flight that share one link to a data server before the next link is used. Measured
+// with 50 clients: all on one link cost the proxy and the servers a third less CPU than spread over ten,
+// because their commands share writes and reads.
+inline constinit Knob kBusyClientsPerLink = 64;
+// After a chain has broken, the next one has only a read and a write. Each that holds doubles the length.
+inline constexpr std::size_t kChainCommandsMin = 2;
+// A client whose pipeline has needed a chain is expected to need one again, for this many waves.
+inline constexpr int kGatheredWaves = 4;
+// The replies of wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
+// worker acknowledges its reply with its next wake-up before that, at no cost.
+inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
+inline constinit Knob kUnacknowledgedBytesMax = kMiB;
+
+}  // namespace ringhold::limits
