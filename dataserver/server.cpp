@@ -184,6 +184,7 @@ class DataServer::Impl final : private AcceptHandler,
   void report_waits() {
     process_.pause.report_waits(waits_, world_.clock.turn_time());
     users_.report_waits(waits_);
+    forwarder_.router().report_waits(waits_);
     shard_.work().report_waits(waits_);
     authority_.report_waits(waits_);
     if (backups_ != nullptr) backups_->report_waits(waits_);

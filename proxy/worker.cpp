@@ -69,6 +69,7 @@ void Worker::sample() {
 
 void Worker::report_waits() {
   host_.pause().report_waits(waits_, world_.clock.turn_time());
+  router_.report_waits(waits_);
   host_.wait_watch().update(place_.index, world_.clock.turn_time(), waits_.take());
 }
 

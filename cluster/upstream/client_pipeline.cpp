@@ -241,6 +241,7 @@ void ClientPipeline::end_wait(std::uint64_t tag) {
 }
 
 std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
+  on_sent_ = nullptr;
   std::vector<std::uint64_t> tags;
   if (requests_ != waits_.size() || !stand_ins_.empty()) return tags;
   for (const auto& [tag, request] : waits_) {
@@ -401,11 +402,12 @@ bool ClientPipeline::may_release() const {
 // further wave.
 void ClientPipeline::release() {
   releases_soon_ = false;
-  if (routing_) return;
+  if (routing_ || !may_release()) return;
   do {
     releases_again_ = false;
-    if (may_release()) send_wave();
-  } while (releases_again_);
+    send_wave();
+  } while (releases_again_ && may_release());
+  if (on_sent_ && !has_unsent()) on_sent_();
 }
 
 void ClientPipeline::send_wave() {
@@ -430,9 +432,12 @@ void ClientPipeline::send_wave() {
   wave_ = nullptr;
   if (wave.has_chain()) {
     has_sent_chain_ = true;
-    gathered_waves_ = limits::kGatheredWaves;
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::kInFlightCommandsMax);
-  } else if (!has_sent_chain_ && gathered_waves_ > 0) {
+  }
+  // Waiting for a single read costs no more than keeping it.
+  if (wave.kept_reads() > 1) {
+    gathered_waves_ = limits::kGatheredWaves;
+  } else if (wave.has_sent_keys() && gathered_waves_ > 0) {
     --gathered_waves_;
   }
 }

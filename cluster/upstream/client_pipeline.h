@@ -15,6 +15,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <unordered_map>
@@ -72,6 +73,8 @@ class ClientPipeline {
 
   // The tenant of the commands that are submitted from now on.
   void set_tenant(TenantId tenant) { tenant_ = tenant; }
+  // `on_sent` is called when a wave has left no command unsent. It may submit further ones.
+  void set_on_sent(std::function<void()> on_sent) { on_sent_ = std::move(on_sent); }
   ClientPipeline(const ClientPipeline&) = delete;
   ClientPipeline& operator=(const ClientPipeline&) = delete;
 
@@ -227,6 +230,7 @@ class ClientPipeline {
   // first reads can be kept, too.
   int gathered_waves_ = 0;
   std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
+  std::function<void()> on_sent_;
   Wave* wave_ = nullptr;  // that is being sent
   bool is_ordered_ = true;
   // By shard: the highest order of a command that may have taken effect there. Shards may share a place.

@@ -36,6 +36,11 @@ std::optional<std::string_view> loaded_script(std::string_view reply, std::strin
 
 }  // namespace
 
+void ClusterClient::make_pipeline() {
+  pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
+  pipeline_->set_on_sent([this] { replies_.resume(); });
+}
+
 void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket) {
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;

@@ -27,7 +27,7 @@ class ClusterClient : public Upstream, private ReplySink {
 
   // Created on first use.
   ClientPipeline& pipeline() {
-    if (pipeline_ == nullptr) pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
+    if (pipeline_ == nullptr) make_pipeline();
     pipeline_->set_tenant(client_.tenant_id);
     return *pipeline_;
   }
@@ -72,6 +72,7 @@ class ClusterClient : public Upstream, private ReplySink {
     return row.group == CommandGroup::kTransactions || row.id == CommandId::kPing ||
            row.id == CommandId::kEcho || row.id == CommandId::kSelect;
   }
+  void make_pipeline();
   // Called before WAIT or a feed uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);

@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/reactor/wait_report.h"
 
 namespace ringhold {
 
@@ -170,6 +171,22 @@ UpstreamReport Router::report() const {
     }
   }
   return report;
+}
+
+const UpstreamRequest* Router::longest_held() const {
+  const UpstreamRequest* request = longest_held_.request;
+  const bool is_held = request != nullptr && request->id == longest_held_.id &&
+                       request->state == UpstreamRequest::State::kHeld;
+  return is_held ? request : nullptr;
+}
+
+void Router::report_waits(WaitReport& waits) const {
+  for (const auto& [key, upstream] : upstreams_) upstream->report_waits(waits);
+  for (const auto& upstream : retired_) upstream->report_waits(waits);
+  if (const UpstreamRequest* held = longest_held()) {
+    waits.add(WaitName("client-order"), longest_held_.at, "a command of client {} waits for its earlier ones",
+              held->client);
+  }
 }
 
 ShardHealth Router::health(const Shard& shard) const {

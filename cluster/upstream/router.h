@@ -65,6 +65,7 @@ class Router final : private ShardUpstreamHandler {
   // connection may be in progress.
   bool is_looking_for_leaders() const;
   UpstreamReport report() const;
+  void report_waits(WaitReport& waits) const;
   std::chrono::milliseconds deadline() const { return options_.deadline; }
   TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
@@ -175,6 +176,8 @@ class Router final : private ShardUpstreamHandler {
     std::uint64_t id;
   };
   std::deque<Deadline>::iterator first_deadline_after(MonoTime at);
+  // Null if the request in longest_held_ is held no more.
+  const UpstreamRequest* longest_held() const;
 
   World world_;
   RouterOptions options_;
@@ -193,6 +196,7 @@ class Router final : private ShardUpstreamHandler {
   std::vector<UpstreamRequest*> free_;
   std::deque<UpstreamRequest*> unrouted_;  // waiting for the first topology
   std::deque<Deadline> deadlines_;         // ascending
+  Deadline longest_held_{};  // the first request that was still held at its deadline, and when it came
   std::unique_ptr<Timer> deadline_timer_;
   MonoTime looks_at_deadlines_at_;  // when the timer is due
   std::unique_ptr<Timer> release_timer_;

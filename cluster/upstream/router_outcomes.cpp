@@ -350,6 +350,8 @@ bool Router::postpone(UpstreamRequest& request) {
 }
 
 void Router::expire(UpstreamRequest& request) {
+  if (request.state == UpstreamRequest::State::kHeld && !request.may_wait() && longest_held() == nullptr)
+    longest_held_ = {request.began_at, &request, request.id};
   const bool may_have_taken = request.state == UpstreamRequest::State::kInFlight && request.row->is_write();
   const bool has_nothing = request.is_ending && !request.may_have_run && !may_have_taken;
   if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;

@@ -11,6 +11,7 @@
 #include "common/base/text.h"
 #include "common/base/tracking_flags.h"
 #include "common/command/script_names.h"
+#include "common/reactor/wait_report.h"
 
 namespace ringhold {
 
@@ -114,6 +115,28 @@ ShardLinkFigures ShardUpstream::figures() const {
   }
   figures.in_flight += pending_ - figures.parked;
   return figures;
+}
+
+void ShardUpstream::report_waits(WaitReport& waits) const {
+  if (pending_ == 0) return;
+  for (const Lane& lane : lanes_) {
+    const auto oldest = std::find_if(lane.in_flight.begin(), lane.in_flight.end(),
+                                     [](const UpstreamRequest* request) { return request != nullptr; });
+    if (oldest != lane.in_flight.end())
+      waits.add(WaitName("shard-reply"), (*oldest)->sent_at, "shard '{}' has not answered a command",
+                shard_.name);
+    if (lane.parked.empty()) continue;
+    // A command that waits for an element may have begun long before it was parked.
+    const UpstreamRequest& parked = *lane.parked.front();
+    if (!is_open(lane)) {
+      waits.add(WaitName("shard-link"), std::max(parked.began_at, lane.closed_since),
+                "commands wait for shard '{}', which cannot be reached: {}", shard_.name,
+                closed_reason(lane));
+    } else if (!parked.may_wait()) {
+      waits.add(WaitName("shard-link"), parked.began_at, "commands wait for shard '{}' to take earlier ones",
+                shard_.name);
+    }
+  }
 }
 
 ShardUpstream::Lane* ShardUpstream::lane_of(const PeerLink& link) {

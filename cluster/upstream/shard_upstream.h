@@ -34,6 +34,7 @@ namespace ringhold {
 
 class ScriptTexts;
 class ShardUpstream;
+class WaitReport;
 
 // What a shard refuses at the moment: see PongMessage.
 struct Refusals {
@@ -163,6 +164,7 @@ class ShardUpstream final : private PeerLinkHandler {
   // Commands in flight or parked.
   std::size_t pending() const { return pending_; }
   ShardLinkFigures figures() const;
+  void report_waits(WaitReport& waits) const;
   ShardHealth health() const;
   // Whether no leader is known, but an election or a first connection may still be in progress.
   bool is_looking_for_leader() const;

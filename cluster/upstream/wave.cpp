@@ -143,10 +143,15 @@ void Wave::send_one(UpstreamRequest& request, bool is_chained) {
   const bool is_read = request.row->is_read_only();
   if (request.row->is_write() && !broken(Bug::kMessagePassesHeldWrite))
     oldest_write_ = std::min(oldest_write_, request.order);
+  has_sent_keys_ = has_sent_keys_ || !request.is_message();
   request.joins_chain = is_chained;
   if (is_chained) {
     ++chained_;
-    if (!is_read) chained_writes_.add(request);
+    if (is_read) {
+      ++kept_reads_;
+    } else {
+      chained_writes_.add(request);
+    }
   } else {
     request.chain = StampSharing::kNone;
     if (is_read && router_.retries_writes()) unkept_reads_.add(request);

@@ -29,6 +29,9 @@ class Wave {
   // cannot follow that chain's last command, it is held again, the wave ends, and the result is false.
   bool link(UpstreamRequest& request, ShardUpstream& upstream);
   bool has_chain() const { return !chain_ends_.empty(); }
+  std::size_t kept_reads() const { return kept_reads_; }
+  // Whether it has sent other commands than messages.
+  bool has_sent_keys() const { return has_sent_keys_; }
 
  private:
   // Slots of different databases may share a bit, which at worst keeps a read or holds a write needlessly.
@@ -70,6 +73,8 @@ class Wave {
   SlotMask chained_writes_;  // of this wave
   std::vector<ChainEnd> chain_ends_;
   std::size_t chained_ = 0;
+  std::size_t kept_reads_ = 0;
+  bool has_sent_keys_ = false;
   bool has_message_aside_ = false;
   bool has_ended_ = false;
 };

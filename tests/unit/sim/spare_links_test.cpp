@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "common/base/limits.h"
+#include "cluster/upstream/limits.h"
 #include "tests/unit/sim/upstream_fixture.h"
 
 namespace ringhold::sim {
@@ -48,8 +48,9 @@ TEST_CASE("spare links: a request does not wait for the turn of its lane, nor fa
   AfterFailover w;
   w.pass(milliseconds(300));
   REQUIRE(w.links_to_new_leader() == 1);
-  std::vector<std::unique_ptr<ClientPipeline>> more(limits::kClientsPerLink);
+  std::vector<std::unique_ptr<ClientPipeline>> more(limits::kBusyClientsPerLink + 1);
   for (auto& client : more) client = w.new_client();
+  for (std::size_t i = 0; i < limits::kBusyClientsPerLink; ++i) w.submit(*more[i], {"GET", "k"}, 100 + i);
   w.submit(*more.back(), {"GET", "on the second lane"}, 2);
   w.pass(kMoment);
   REQUIRE(w.links_to_new_leader() == 2);

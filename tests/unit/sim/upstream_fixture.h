@@ -35,6 +35,7 @@ class ScriptedPeer final : public StreamHandler {
     std::uint64_t session = 0;  // of its stamp
     std::uint64_t sequence = 0;
     std::uint64_t acknowledged_below = 0;
+    StampSharing sharing = StampSharing::kNone;
   };
 
   ScriptedPeer(SimLoop& loop, std::unique_ptr<Stream> accepted, Topology topology, LeaderMessage leadership)
@@ -81,6 +82,7 @@ class ScriptedPeer final : public StreamHandler {
     } else if (type == PeerMessage::kPing && answers_pings) {
       PongMessage pong{topology_.version, loop_.wall_ms(), 0, 0, 0};
       pong.is_busy = is_busy;
+      pong.log_level = level;
       write_message(stream->output(), pong);
     } else if (type == PeerMessage::kCommand || type == PeerMessage::kRun) {
       ++command_frames;
@@ -96,7 +98,7 @@ class ScriptedPeer final : public StreamHandler {
       REQUIRE(!command.args.empty());
       commands.push_back({message.request, message.role, message.deadline - loop_.wall_ms(),
                           std::string(command.args.back()), message.session, message.sequence,
-                          message.acknowledged_below});
+                          message.acknowledged_below, message.sharing});
       frame.remove_prefix(command.bytes);
     }
   }
