@@ -26,6 +26,9 @@ SMALL_BYTES = 300
 LARGE_BYTES = 1 << 20
 ANSWER_SECONDS_MAX = 60
 TICK_SECONDS = 0.005
+# Linux shares the cores among sessions, and each server of cluster/up has one: in a common one, the programs would wait for the
+# processor rather than for the cluster. No signal to our group reaches them there, so they are told when we die.
+OWN_SESSION = ("setsid", "setpriv", "--pdeathsig", "TERM")
 OUTCOME = re.compile(r"(\d+|-) (?:ok|error (.*))")
 
 
@@ -93,7 +96,7 @@ class Program:
         try:
             with open(self.log_path, "ab") as log:
                 for command in self.kind.commands:
-                    words = [str(word) for word in (*command, *self.arguments)]
+                    words = [str(word) for word in (*OWN_SESSION, *command, *self.arguments)]
                     self._processes.append(subprocess.Popen(words, stdin=subprocess.PIPE, stdout=writing, stderr=log, bufsize=0, env=environment))
             self._thread.start()
         except BaseException:

@@ -33,9 +33,9 @@ def groups():
         ),
         "get_set": ("half GET and half SET, Zipf 0.99", skewed(0.99, 0.5, DEPTH), 0),
     }
-    durable = [deep_row(f"mixed.durable.{name}", DURABLE, *row) for name, row in deep.items()]
-    publish = deep_row("mixed.cache.set_publish", CACHED, *deep["set_publish"], about_cpu=True)
-    made = [group(REPLICATED, durable, **SLOW_SYNCS), group(CACHES, [publish])]
+    durable = [deep_row(f"mixed.durable.{name}", *row) for name, row in deep.items()]
+    publish = [publish_row(deep["set_publish"][1], clients) for clients in (1, 50)]
+    made = [group(REPLICATED, durable, **SLOW_SYNCS), group(CACHES, publish)]
     made += [group(CACHES, skewed_rows(shards), shards=shards) for shards in (1, 3, 12)]
     return [*made, Group(beside_redis(CACHES), open_crowded, [idle_row(depth) for depth in (1, 16)])]
 
@@ -92,12 +92,17 @@ def sample(bench, replay, traffic, clients, database=0):
     return replay.measure(traffic(bench.counts.keys), clients or bench.connections, 0.1 if bench.quick else SECONDS, database)
 
 
-def deep_row(name, where, what, traffic, database, about_cpu=False):
+def deep_row(name, what, traffic, database):
     def measure(bench, replay):
         seen = sample(bench, replay, traffic, 1, database)
-        return seen if about_cpu else {"pipelines_per_s": seen.pop("ops_per_s") / DEPTH, **seen}
+        return {"pipelines_per_s": seen.pop("ops_per_s") / DEPTH, **seen}
 
-    return Row(name, f"one client's pipelines of {DEPTH}: {what}; {where}", measure)
+    return Row(name, f"one client's pipelines of {DEPTH}: {what}; {DURABLE}", measure)
+
+
+def publish_row(traffic, clients):
+    what = f"{clients} × pipelines of {DEPTH}: SET and PUBLISH; {CACHED}"
+    return Row(f"mixed.cache.set_publish.c{clients}", what, functools.partial(sample, traffic=traffic, clients=clients))
 
 
 def skewed_rows(shards):

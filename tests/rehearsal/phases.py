@@ -8,8 +8,8 @@ from processes import Failed
 from program_driver import Tally
 
 WAIT_SECONDS_MAX = 2
-# Libraries load a script on NOSCRIPT; `backup --follow` learns from NOSHARD that a shard has left.
-HARMLESS_ERRORS = ("NOSCRIPT", "NOSHARD")
+# Libraries load a script on NOSCRIPT. Only `backup --follow` gets the others, when a shard has left or changes its leader.
+HARMLESS_ERRORS = ("NOSCRIPT", "NOSHARD", "TRYAGAIN")
 HEADING = f"{'phase':18} {'seconds':>7} {'operation':>9} {'requests/s':>10} {'p99 ms':>8} {'longest ms':>10}  {'of':8} {'errors':>6}"
 
 
