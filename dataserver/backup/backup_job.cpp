@@ -279,7 +279,7 @@ void BackupJob::walk_some() {
   for (int slices = 0; is_walking_; ++slices) {
     if (!piled_.empty() || slices >= kSlicesMax) {
       // Writes must not come to wait for the room that this takes.
-      if (!has_time(began) || piled_bytes_ >= set_aside_bytes_max() / 4) break;
+      if (!has_time(began) || piled_bytes_ >= set_aside_bytes_max() / 2) break;
       is_piled_by_grant_ = true;
     }
     if (!large_.empty()) {
@@ -375,7 +375,7 @@ void BackupJob::read_back_some() {
   for (int steps = 0; steps < steps_max || has_time(began); ++steps) {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
-      const std::size_t bytes = granted_.count() > 0 ? set_aside_bytes_max() / 4 : limits::kBackupReadBytes;
+      const std::size_t bytes = granted_.count() > 0 ? set_aside_bytes_max() / 2 : limits::kBackupReadBytes;
       spend_time(began);
       return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(), bytes,
                                     guarded(&BackupJob::on_read));

@@ -656,6 +656,16 @@ def a_replica_that_is_down_is_at_the_top():
 
 
 @case(timeout=120)
+def a_long_wait_is_shown():
+    with Cluster(1) as cluster, Browser(cluster.certs) as page, cluster["a"].connect("admin") as admin:
+        page.open(page_of(cluster))
+        assert admin.command("CLIENT", "PAUSE", 60_000, "WRITE") == "OK"
+        page.wait("document.querySelector('#alerts').innerText.includes('CLIENT PAUSE holds writes')", "the wait is shown with its reason")
+        assert admin.command("CLIENT", "UNPAUSE") == "OK"
+        page.wait("!document.querySelector('.alert')", "it has ended")
+
+
+@case(timeout=120)
 def real_cluster_in_trouble():
     with Cluster(3) as cluster, Browser(cluster.certs) as page:
         page.open(page_of(cluster))
