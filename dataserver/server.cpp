@@ -187,6 +187,8 @@ class DataServer::Impl final : private AcceptHandler,
     forwarder_.router().report_waits(waits_);
     shard_.work().report_waits(waits_);
     authority_.report_waits(waits_);
+    backpressure_.report_waits(waits_);
+    migrator_.report_waits(waits_);
     if (backups_ != nullptr) backups_->report_waits(waits_);
     if (joiner_ != nullptr) joiner_->report_waits(waits_);
     if (replica() != nullptr) replica()->report_waits(waits_);

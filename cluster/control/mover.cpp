@@ -33,12 +33,11 @@ MoveStep Mover::next(const MoveFacts& facts) {
   if (!set_) return MoveStep::kNone;
   if (!set_->is_open) return MoveStep::kOpen;
   if (!facts.fence) {
-    if (facts.left == MoveFacts::Left::kMuch) return MoveStep::kCopy;
+    if (!facts.is_little_left) return MoveStep::kCopy;
     // The slots are not served until the authority has answered.
     return facts.authority_answers ? MoveStep::kFence : MoveStep::kNone;
   }
-  if (facts.left != MoveFacts::Left::kNothing) return MoveStep::kCopy;
-  return set_->is_whole ? MoveStep::kCommit : MoveStep::kEnd;
+  return set_->is_whole ? MoveStep::kCommit : MoveStep::kCopy;
 }
 
 bool Mover::is_current(const MoveFacts& facts) const {

@@ -24,9 +24,8 @@ struct MoveFacts {
     TopologyVersion number;
   };
   std::optional<Fence> fence;
-  // How much of the current set still has to be copied.
-  enum class Left : std::uint8_t { kNothing, kLittle, kMuch };
-  Left left = Left::kMuch;
+  // What is left to send of the current set is small enough to go behind a fence.
+  bool is_little_left = false;
   bool authority_answers = false;
   SlotSet pinned;  // by a load: these units stay until it has ended
   std::function<std::uint64_t(std::uint32_t unit)> bytes_of;  // see slot.h
@@ -37,7 +36,7 @@ enum class MoveStep : std::uint8_t {
   kOpen,      // tell the target shard which slots will come
   kCopy,      // send it more keys
   kFence,     // stop serving the slots, by a log entry
-  kEnd,       // tell the target shard that all keys were sent
+  kEnd,       // the kCopy behind the fence that takes the rest, and says so
   kCommit,    // ask the authority to make the target the owner
   kTakeBack,  // ask the authority to settle the fence's hand-over, whatever its state
 };

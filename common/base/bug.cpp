@@ -255,6 +255,16 @@ constexpr std::array kBugs = {
            "a client takes another lane while it has a command in flight"},
     BugRow{Bug::kWakeupNotAcknowledged, "wakeup-not-acknowledged",
            "a proxy does not acknowledge the replies of wake-ups"},
+    BugRow{Bug::kFenceLeftWaiting, "fence-left-waiting",
+           "a fence that has waited behind a script is forgotten, and has no deadline"},
+    BugRow{Bug::kEntriesPassScript, "entries-pass-script",
+           "arriving keys pass a batch that waits to run ahead"},
+    BugRow{Bug::kRepliesHoldWrites, "replies-hold-writes", "all writes wait while many replies are kept"},
+    BugRow{Bug::kOneRoomForReplies, "one-room-for-replies",
+           "the replies of all kinds of sessions share one bound"},
+    BugRow{Bug::kRepliesBehindFence, "replies-behind-fence", "all kept replies are sent behind the fence"},
+    BugRow{Bug::kRepliesAheadDropped, "replies-ahead-dropped",
+           "replies that come ahead of the fence are dropped"},
 };
 }  // namespace
 

@@ -171,6 +171,13 @@ enum class Bug {
   kMessagePassesHeldWrite,  // a message waits only for the writes that were in flight before its wave
   kLaneChangedInFlight,     // a client takes another lane while it has a command in flight
   kWakeupNotAcknowledged,   // a proxy does not acknowledge the replies of wake-ups
+  // shards that stop
+  kFenceLeftWaiting,     // a fence that has waited behind a script is forgotten, and has no deadline
+  kEntriesPassScript,    // arriving keys pass a batch that waits to run ahead
+  kRepliesHoldWrites,    // all writes wait while many replies are kept
+  kOneRoomForReplies,    // the replies of all kinds of sessions share one bound
+  kRepliesBehindFence,   // all kept replies are sent behind the fence
+  kRepliesAheadDropped,  // replies that come ahead of the fence are dropped
 };
 
 struct BugRow {

@@ -90,7 +90,7 @@ void ArchiveCommands::acknowledge(std::string_view encoded, const Done& done) {
     if (ack.kind == ArchiveAck::Kind::kRelease || claims.has(ack.archive, ack.token)) return reply_ok(done);
     reply_error(done, fmt::format("{} another process has taken over this backup", kArchiveDisplaced));
   };
-  if (durable_ != nullptr) return shard_.propose(encode_payload(*ack), /*is_behind=*/false, report);
+  if (durable_ != nullptr) return shard_.propose(encode_payload(*ack), /*is_barrier=*/false, report);
   shard_.state().claims().apply(*ack);
   report(true);
 }

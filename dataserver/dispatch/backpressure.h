@@ -1,11 +1,12 @@
 // Backpressure: makes a connection wait, with its command and all later ones, while the shard cannot take
-// that command: a script runs, or the disk, eviction or the log has to catch up. One per server.
+// that command: a script runs, or the disk, eviction, the log or a migration has to catch up. One per server.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <utility>
 
+#include "common/reactor/wait_report.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
@@ -23,10 +24,11 @@ class Backpressure final : public ShardObserver {
   // After a script has run for too long, commands wait no longer: they are refused.
   bool must_wait(const CommandRow& row, Database database) {
     const LongWork& work = shard_.work();
-    return record((waits_for_script(work, row) && !work.is_long()) || shard_.stalls(row, database));
+    return record((waits_for_script(work, row) && !work.is_long()) ||
+                  (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
   }
   // Whether must_wait() can be true for any command. A cheap check before a command is decoded.
-  bool is_possible() { return shard_.work().is_busy() || shard_.may_stall(); }
+  bool is_possible() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
   // Whether a write on all keys must wait because slots are being handed over.
   bool awaits_hand_over() { return record(shard_.placement().is_handing_over()); }
 
@@ -49,12 +51,23 @@ class Backpressure final : public ShardObserver {
     const LongWork& work = shard_.work();
     if (!somebody_waits_ || (work.is_busy() && !work.is_long()) || !shard_.has_caught_up()) return;
     somebody_waits_ = false;
-    resume_();
+    resume();
   }
-  void on_log_capacity() override { resume_(); }
-  void on_leader_changed() override { resume_(); }
+  void on_log_capacity() override { resume(); }
+  void on_leader_changed() override { resume(); }
+
+  // Scripts and fences are reported by their owners.
+  void report_waits(WaitReport& waits) const {
+    const std::string_view why = somebody_waits_ ? shard_.why_stalled() : "";
+    if (!why.empty())
+      waits.add_ongoing(WaitName("back-pressure"), resumes_, "connections are not read: {}", why);
+  }
 
  private:
+  void resume() {
+    ++resumes_;
+    resume_();
+  }
   bool record(bool waits) {
     if (waits) somebody_waits_ = true;
     return waits;
@@ -62,6 +75,7 @@ class Backpressure final : public ShardObserver {
 
   LocalShard& shard_;
   std::function<void()> resume_;
+  std::uint64_t resumes_ = 0;
   bool somebody_waits_ = false;
 };
 

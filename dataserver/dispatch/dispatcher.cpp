@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/commands/functions.h"
+#include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/shared_stamps.h"
 
 namespace ringhold {
@@ -20,6 +21,10 @@ struct ScriptJob {
   std::vector<std::string_view> args;
   ByteBuffer reply;
 };
+
+bool has_client_stamp(const Call& call) {
+  return call.stamp->sharing == StampSharing::kSame && call.stamp->session != 0 && !call.row->is_read_only();
+}
 
 }  // namespace
 
@@ -57,6 +62,11 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   facts.has_directory = !shard_.has_lost_directory() || is_repeated();
   facts.has_voters = !shard_.lacks_voters() || is_repeated();
   Verdict verdict = ringhold::admit(call, facts);
+  // Such a log does not say whose stamp it is, so the replies of commands in flight are not counted.
+  if (facts.level < kLevelOfSessionKinds && verdict.action == Action::kLog && has_client_stamp(call)) {
+    const std::string_view why = why_stamp_is_refused(state.records(), *call.stamp, shard_.log_time());
+    if (!why.empty()) return {Action::kRefuse, std::string(why)};
+  }
   const bool adds_functions = row.id == CommandId::kFunctionLoad || row.id == CommandId::kFunctionRestore;
   if (adds_functions && verdict.action == Action::kLog && !is_repeated()) {
     // Lua checks the code here. Only the log knows which libraries there will be: it refuses a name in use.
@@ -83,6 +93,10 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
       runs_scripts(row) || is_chained,
       growth(call),
       call.noloop_client};
+  if (has_client_stamp(call) && shard_.log_level() >= kLevelOfSessionKinds) {
+    command.command.session_kind = SessionKind::kClient;
+    if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;
+  }
   // The log has a shared stamp only where that matters, and all replicas support it.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
     const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
@@ -102,11 +116,12 @@ bool Dispatcher::may_run_now(const Call& call) {
 }
 
 void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag) {
-  const ReplicaCommand command{{call.resp, *call.stamp, encode(call), call.database},
+  const SessionKind kind = call.stamp->session != 0 ? SessionKind::kWakeup : SessionKind::kProxy;
+  const ReplicaCommand command{{call.resp, *call.stamp, encode(call), call.database, kind},
                                call.sender,
                                call.slot,
                                /*is_followed=*/false,
-                               /*runs_scripts=*/false,
+                               /*runs_ahead=*/false,
                                growth(call)};
   shard_.submit(command, nullptr, client, tag);
 }

@@ -141,12 +141,16 @@ void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
 }
 
 bool SlotCopy::is_nearly_done() const {
-  if (!is_walked() || !packer_.empty() || changed_.size() > limits::kMoveChangedMax) return false;
-  std::uint64_t bytes = followed_.bytes();
+  return is_walked() && packer_.empty() && changed_.size() <= limits::kMoveChangedMax &&
+         changed_bytes() <= limits::kMoveChangedBytesMax;
+}
+
+std::size_t SlotCopy::changed_bytes() const {
+  std::size_t bytes = followed_.bytes();
   for (const NamedKey& key : changed_) {
     if (const Entry* entry = peek(key); entry != nullptr) bytes += entry->bytes();
   }
-  return bytes <= limits::kMoveChangedBytesMax;
+  return bytes;
 }
 
 std::optional<std::size_t> SlotCopy::pieces_to_catch_up() const {

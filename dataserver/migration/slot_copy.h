@@ -46,6 +46,8 @@ class SlotCopy final : private KeyObserver {
   bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
   // The rest can be sent in a moment.
   bool is_nearly_done() const;
+  // The memory of the keys and edits that have to be sent again. It looks at each such key.
+  std::size_t changed_bytes() const;
   // A value is partly sent, and what is sent of it will count: its end is worth waiting for.
   bool is_within_value() const { return in_parts_ && followed_.follows(*in_parts_); }
   // The last piece could not take all edits that were ready.

@@ -94,7 +94,7 @@ void SlotImporter::handle(const EditMessage& request, const Done& done) {
   step.from = arrival->from;
   step.attempt = arrival->attempt;
   step.place = arrival->place;
-  shard_.propose(std::move(entry), /*is_behind=*/false,
+  shard_.propose(std::move(entry), /*is_barrier=*/false,
                  [&moves = shard_.state().moves(), answer, step](bool is_applied) {
                    if (!is_applied) return answer(EditStatus::kNotReady, "its shard has changed its leader");
                    const bool has_it = moves.has(step);

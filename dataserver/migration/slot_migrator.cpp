@@ -8,8 +8,8 @@
 
 #include "cluster/upstream/leader_client.h"
 #include "common/base/bug.h"
-#include "common/base/limits.h"
 #include "common/base/log.h"
+#include "dataserver/migration/limits.h"
 
 namespace ringhold {
 
@@ -34,6 +34,7 @@ SlotMigrator::SlotMigrator(const World& world, LocalShard& shard, Authority& aut
       moves_(shard.state().moves()),
       authority_(authority),
       load_(load),
+      brake_(world.scheduler, shard, [this] { return attempt_.shipment->bytes_left(); }),
       topology_timer_(world.scheduler.make_timer([this] {
         for (const auto& [id, leader] : leaders_) leader->show_topology();
       })),
@@ -61,13 +62,9 @@ MoveFacts SlotMigrator::facts() const {
     for_each_slot_of(unit, [&](Slot slot) { bytes += shard_.store().slot_bytes(slot); });
     return bytes;
   };
-  if (copy_ != nullptr) {
-    const bool is_late = walked_at_ && world_.clock.turn_time() - *walked_at_ >= limits::kMovePatience &&
-                         !copy_->is_within_value();
-    facts.left = copy_->is_done()                     ? MoveFacts::Left::kNothing
-                 : copy_->is_nearly_done() || is_late ? MoveFacts::Left::kLittle
-                                                      : MoveFacts::Left::kMuch;
-  }
+  // Only the choice of the next step before the fence needs this, and it takes some time.
+  const bool is_needed = attempt_.shipment != nullptr && !is_in_step_ && !is_paused_ && !facts.fence;
+  facts.is_little_left = is_needed && attempt_.shipment->is_nearly_done();
   if (facts.topology == nullptr) return facts;
   const Shard& authority = *facts.topology->find_shard(facts.topology->authority);
   const auto leader = leaders_.find(authority.id);
@@ -85,6 +82,23 @@ std::string SlotMigrator::why_waiting() const {
   const auto leader = leaders_.find(asked_);
   const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
   return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();
+}
+
+void SlotMigrator::report_waits(WaitReport& waits) const {
+  const auto leader = leaders_.find(asked_);
+  const std::string why = leader != leaders_.end() ? leader->second->why_unanswered()
+                          : fencing_since_         ? "the fence is not committed"
+                                                   : "the authority's decision is not in this shard's log";
+  if (placement_.is_handing_over() && shard_.serving_term() != 0) {
+    const MoveAttempt attempt = moves_.fence() ? moves_.fence()->attempt : attempt_.id;
+    waits.add_ongoing(WaitName("fence"), attempt.count, "slots that are being handed over are not served: {}",
+                      why);
+  } else if (leader != leaders_.end()) {
+    waits.add(WaitName("migration"), asked_since_, "slots cannot move: {}", why);
+  }
+  if (brake_.is_on())
+    waits.add_ongoing(WaitName("write-brake"), attempt_.id.count,
+                      "writes are slowed down until a migration has caught up with them");
 }
 
 // --- steps ---
@@ -117,20 +131,37 @@ void SlotMigrator::confirm_topology() {
 void SlotMigrator::tick() {
   confirm_topology();
   is_paused_ = false;
-  const bool asks_target = !asked_.is_none() && !asks_authority_;
-  if (asks_target && placement_.is_handing_over() &&
-      world_.clock.turn_time() - asked_since_ >= limits::kFencePatience) {
-    log::warn("migration aborted; this shard serves the slots again: {}",
-              leaders_.at(asked_)->why_unanswered());
-    mover_.on_refused();
-    leaders_.erase(asked_);
-    end_step();
-  }
+  end_overdue_step();
   reconcile();
 }
 
+// A fence that enters the log after all is taken back, like that of an earlier leader.
+void SlotMigrator::end_overdue_step() {
+  const MonoTime now = world_.clock.turn_time();
+  // No command could be served during a script anyway, and the fence goes before the next one.
+  if (fencing_since_ && shard_.work().is_busy()) fencing_since_ = now;
+  const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
+  const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
+  const bool is_target_late =
+      !asked_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
+  if (is_target_late) brake_.stop();
+  std::string why;
+  if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken(Bug::kFenceLeftWaiting)) {
+    why = "its replicas have not stored the fence in time";
+  } else if (is_target_late && placement_.is_handing_over()) {
+    why = leaders_.at(asked_)->why_unanswered();
+    leaders_.erase(asked_);
+  } else {
+    return;
+  }
+  log::warn("migration aborted; this shard serves the slots again: {}", why);
+  mover_.on_refused();
+  end_step();
+}
+
 void SlotMigrator::reconcile() {
-  const MoveFacts now = facts();
+  MoveFacts now = facts();
+  if (!mover_.is_current(now) || !now.authority_answers) brake_.stop();
   // The topology must be in the log first, because the log's topology decides what is handed over.
   if (now.topology != nullptr && now.topology->version != placement_.topology().version()) return;
   if (is_request_obsolete(now)) {
@@ -138,15 +169,26 @@ void SlotMigrator::reconcile() {
     if (!asks_authority_) mover_.on_refused();
     leaders_.erase(asked_);
     end_step();
+    now = facts();
   }
   if (is_in_step_ || is_paused_) return;
   const MoveStep step = mover_.next(now);
   sync_leader_clients();
-  if (mover_.set() == nullptr || mover_.set()->attempt != copied_) {
-    copy_.reset();
+  if (mover_.set() == nullptr || mover_.set()->attempt != attempt_.id) {
+    brake_.stop();
+    attempt_ = {};
     placement_.close_slots({});
   }
+  if (step == MoveStep::kCopy) brake_if_behind(now);
   if (step != MoveStep::kNone) carry_out(step);
+}
+
+// What goes behind the fence must be small, however fast clients write.
+void SlotMigrator::brake_if_behind(const MoveFacts& now) {
+  if (now.fence || !now.authority_answers || !attempt_.walked_at) return;
+  const bool is_late = world_.clock.turn_time() - *attempt_.walked_at >= limits::kMovePatience &&
+                       !attempt_.shipment->keys().is_within_value();
+  if (is_late || attempt_.shipment->rounds() >= limits::kMoveRoundsMax) brake_.start();
 }
 
 bool SlotMigrator::is_request_obsolete(const MoveFacts& now) const {
@@ -162,6 +204,7 @@ void SlotMigrator::end_step() {
   is_in_step_ = false;
   ++steps_;
   asked_ = {};
+  fencing_since_.reset();
 }
 
 // Keeps clients for the authority and the present target, and for a past target until it has the topology.
@@ -196,37 +239,14 @@ void SlotMigrator::sync_leader_clients() {
 void SlotMigrator::carry_out(MoveStep step) {
   is_in_step_ = true;
   ++steps_;
-  const control::MoveSet* set = mover_.set();
   switch (step) {
-    case MoveStep::kOpen: {
-      const Shard& to = *placement_.topology().current()->find_shard(set->to);
-      log::info("{} slots move to shard '{}'", set->slots.count(), to.name);
-      copied_ = set->attempt;
-      next_place_ = 0;
-      walked_at_.reset();
-      copy_ = std::make_unique<SlotCopy>(shard_.store(), set->slots);
-      return send(step, [this, set = *set](Arrival& open) {
-        open.number = set.number;
-        open.slots = set.slots;
-        for_each_unit(set.slots, [&](std::uint32_t unit) {
-          open.seeds.push_back(shard_.store().seed(first_slot_of(unit)));
-        });
-        return encode_payload(open);
-      });
-    }
-    case MoveStep::kCopy: {
-      if (target_level_ < kLevelOfFieldDeadlines && shard_.store().timed_hashes() > 0) {
-        give_up_attempt("the other shard does not know deadlines on hash fields yet: upgrade its servers");
-        return end_step();
-      }
-      SlotCopy::Piece piece = copy_->next(shard_.log_time());
-      if (copy_->is_walked() && !walked_at_) walked_at_ = world_.clock.turn_time();
-      return send_keys(std::move(piece), placement_.is_handing_over() && copy_->is_done());
-    }
+    case MoveStep::kOpen:
+      return open();
+    case MoveStep::kCopy:
+    case MoveStep::kEnd:
+      return send_more();
     case MoveStep::kFence:
       return fence();
-    case MoveStep::kEnd:
-      return send_keys({}, /*is_last=*/true);
     case MoveStep::kCommit:
     case MoveStep::kTakeBack:
       return request_hand_over(step);
@@ -235,39 +255,38 @@ void SlotMigrator::carry_out(MoveStep step) {
   }
 }
 
-namespace {
-
-// The scripts that clients of these units may name.
-std::vector<ScriptText> scripts_for(LocalShard& shard, const SlotSet& units) {
-  std::vector<ScriptText> all = shard.scripts().texts(limits::kMoveScriptBytesMax);
-  for (const Tenant& tenant : shard.store().tenants().all()) {
-    if ((units_of(tenant.all_databases()) & units).none()) continue;
-    for (ScriptText& text : shard.scripts().of(tenant.id).texts(limits::kMoveScriptBytesMax))
-      all.push_back(std::move(text));
-  }
-  return all;
+void SlotMigrator::open() {
+  const control::MoveSet& set = *mover_.set();
+  const Shard& to = *placement_.topology().current()->find_shard(set.to);
+  log::info("{} slots move to shard '{}'", set.slots.count(), to.name);
+  attempt_ = {.id = set.attempt};
+  send(MoveStep::kOpen, [this, set](Arrival& open) {
+    open.number = set.number;
+    open.slots = set.slots;
+    for_each_unit(set.slots, [&](std::uint32_t unit) {
+      open.seeds.push_back(shard_.store().seed(first_slot_of(unit)));
+    });
+    return encode_payload(open);
+  });
 }
 
-}  // namespace
-
-void SlotMigrator::send_keys(SlotCopy::Piece piece, bool is_last) {
-  if (is_last) leaders_.at(mover_.set()->to)->send_scripts(scripts_for(shard_, mover_.set()->slots));
-  send(is_last ? MoveStep::kEnd : MoveStep::kCopy, [this, piece = std::move(piece), is_last](Arrival& keys) {
-    ByteBuffer replies;
-    ByteBuffer functions;
-    if (is_last) {
-      WireWriter writer(replies);
-      shard_.state().records().write(writer);
-      WireWriter functions_writer(functions);
-      if (!shard_.state().functions().all().empty()) shard_.state().functions().write(functions_writer);
-    }
-    keys.step = is_last ? Arrival::Step::kEnd : Arrival::Step::kKeys;
-    keys.replies = replies.view();
-    keys.functions = functions.view();
-    if (is_last && target_level_ >= kLevelOfArchives && !broken(Bug::kHandOverWithoutTime))
-      keys.archive_time = std::max(keys.log_time, shard_.archive_time());
-    piece.put_into(keys);
-    return encode_payload(keys);
+void SlotMigrator::send_more() {
+  if (attempt_.target_level < kLevelOfFieldDeadlines && shard_.store().timed_hashes() > 0 &&
+      !attempt_.shipment->keys().is_done()) {
+    give_up_attempt("the other shard does not know deadlines on hash fields yet: upgrade its servers");
+    return end_step();
+  }
+  Shipment::Step step = attempt_.shipment->next(placement_.is_handing_over());
+  if (attempt_.shipment->keys().is_walked() && !attempt_.walked_at)
+    attempt_.walked_at = world_.clock.turn_time();
+  leaders_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
+  const MoveStep kind = step.is_last ? MoveStep::kEnd : MoveStep::kCopy;
+  // Shared by the copies of the function, which is called for each attempt to send it.
+  send(kind, [this, shared = std::make_shared<const Shipment::Step>(std::move(step))](Arrival& arrival) {
+    shared->put_into(arrival);
+    if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken(Bug::kHandOverWithoutTime))
+      arrival.archive_time = std::max(arrival.log_time, shard_.archive_time());
+    return encode_payload(arrival);
   });
 }
 
@@ -278,7 +297,7 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
   common.from = shard_.served_shard();
   common.version = topology.version;
   common.attempt = set.attempt;
-  common.place = next_place_++;
+  common.place = attempt_.next_place++;
   const auto payload = [this, encode, common] {
     Arrival arrival = common;
     arrival.log_time = shard_.clock().fresh();
@@ -286,22 +305,27 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
   };
   ask(*topology.find_shard(set.to), EditAsk::kArrival, payload,
       [this, step](const EditResultMessage& result) {
-        if (result.status == EditStatus::kApplied) {
-          mover_.on_taken(step);
-          target_level_ = result.level;
-          if (step == MoveStep::kOpen && copy_ != nullptr) copy_->set_target_level(result.level);
-          if (step == MoveStep::kCopy) pause_for_clients();
-        } else {
-          give_up_attempt(result.message);
-        }
+        result.status == EditStatus::kApplied ? on_taken(step, result.level)
+                                              : give_up_attempt(result.message);
         end_step();
         reconcile();
       });
 }
 
+void SlotMigrator::on_taken(MoveStep step, ReleaseLevel target_level) {
+  mover_.on_taken(step);
+  attempt_.target_level = target_level;
+  if (step == MoveStep::kOpen)
+    attempt_.shipment = std::make_unique<Shipment>(shard_, mover_.set()->slots, target_level);
+  if (step != MoveStep::kCopy) return;
+  attempt_.shipment->on_taken(world_.clock.turn_time() - asked_since_);
+  pause_for_clients();
+}
+
 void SlotMigrator::give_up_attempt(std::string_view why) {
   log::warn("migration refused; this shard will try again: {}", why);
   mover_.on_refused();
+  brake_.stop();
   is_paused_ = true;
 }
 
@@ -310,32 +334,38 @@ void SlotMigrator::give_up_attempt(std::string_view why) {
 void SlotMigrator::pause_for_clients() {
   const std::uint64_t commands = load_.client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
-  if (!has_clients || placement_.is_handing_over() || copy_ == nullptr || copy_->is_behind_edits()) return;
+  if (!has_clients || placement_.is_handing_over() || brake_.is_on() ||
+      attempt_.shipment->keys().is_behind_edits())
+    return;
   const auto took = world_.clock.turn_time() - asked_since_;
   const auto pause = 2 * static_cast<std::int64_t>(mover_.set()->givers) * took;
-  if (walked_at_ && !catches_up(took + pause)) return;
+  if (attempt_.walked_at && !catches_up(took + pause)) return;
   is_paused_ = true;
   pause_timer_->start(pause);
 }
 
 // Changed keys have to be sent faster than clients change them, and well within limits::kMovePatience.
 bool SlotMigrator::catches_up(std::chrono::microseconds per_piece) const {
-  const auto pieces = static_cast<std::int64_t>(copy_->pieces_to_catch_up().value_or(0));
+  const auto pieces = static_cast<std::int64_t>(attempt_.shipment->keys().pieces_to_catch_up().value_or(0));
   const MonoTime done_at = world_.clock.turn_time() + pieces * per_piece;
-  return pieces > 0 && done_at - *walked_at_ <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
+  return pieces > 0 &&
+         done_at - *attempt_.walked_at <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
 }
 
 void SlotMigrator::fence() {
   const control::MoveSet& set = *mover_.set();
   placement_.close_slots(set.slots);
-  const auto resume = guard_.wrap([this, step = steps_](bool /*is_applied*/) {
+  brake_.stop();
+  fencing_since_ = world_.clock.turn_time();
+  const auto resume = guard_.wrap([this, step = steps_](bool is_applied) {
     if (step != steps_) return;
+    if (!is_applied) mover_.on_refused();
     end_step();
     reconcile();
   });
   if (broken(Bug::kFenceNotLogged)) return world_.scheduler.defer([resume] { resume(true); });
   const Fence fence{set.attempt, set.number, set.slots};
-  shard_.propose(encode_payload(fence), /*is_behind=*/true, resume);
+  shard_.propose(encode_payload(fence), /*is_barrier=*/true, resume);
 }
 
 void SlotMigrator::request_hand_over(MoveStep step) {

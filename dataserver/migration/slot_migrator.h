@@ -12,8 +12,10 @@
 
 #include "cluster/control/mover.h"
 #include "common/base/guard.h"
+#include "common/reactor/wait_report.h"
 #include "dataserver/membership/authority.h"
-#include "dataserver/migration/slot_copy.h"
+#include "dataserver/migration/shipment.h"
+#include "dataserver/migration/write_brake.h"
 #include "dataserver/shard/load_gauge.h"
 
 namespace ringhold {
@@ -32,18 +34,25 @@ class SlotMigrator final : public ShardObserver {
   void tick();
   // Why the migration is stuck; empty if it is not, or there is none.
   std::string why_waiting() const;
+  // Those of the target, too: its answers say why it is not ready.
+  void report_waits(WaitReport& waits) const;
 
  private:
   control::MoveFacts facts() const;
+  void brake_if_behind(const control::MoveFacts& now);
   void reconcile();
   void carry_out(control::MoveStep step);
-  // The last piece also carries the scripts, functions and kept replies.
-  void send_keys(SlotCopy::Piece piece, bool is_last);
+  void open();
+  void send_more();
   // `encode` adds to the fields that all steps have in common.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& encode);
+  void on_taken(control::MoveStep step, ReleaseLevel target_level);
+  // Clients wait no longer for a fence or a target that takes too long.
+  void end_overdue_step();
   void give_up_attempt(std::string_view why);
   void pause_for_clients();
-  // Whether changed keys are left, and can be sent in time at this pace. Precondition: walked_at_
+  // Whether changed keys are left, and can be sent in time at this pace. Precondition: all were
+  // sent once.
   bool catches_up(std::chrono::microseconds per_piece) const;
   void fence();
   void request_hand_over(control::MoveStep step);
@@ -64,11 +73,17 @@ class SlotMigrator final : public ShardObserver {
   Authority& authority_;
   const LoadGauge& load_;
   control::Mover mover_;
-  std::unique_ptr<SlotCopy> copy_;  // of mover_.set()
-  MoveAttempt copied_;              // the attempt that copy_ belongs to
-  ReleaseLevel target_level_ = kFirstLevel;
-  std::uint64_t next_place_ = 0;       // the number of that attempt's next step
-  std::optional<MonoTime> walked_at_;  // when every key had been sent once
+  // The attempt of mover_.set(), from its first step on.
+  struct Attempt {
+    MoveAttempt id;
+    std::uint64_t next_place = 0;        // the number of its next step
+    std::unique_ptr<Shipment> shipment;  // null until the target has answered
+    ReleaseLevel target_level = kFirstLevel;
+    std::optional<MonoTime> walked_at;  // when every key had been sent once
+  };
+  Attempt attempt_;
+  WriteBrake brake_;
+  std::optional<MonoTime> fencing_since_;  // the fence is on its way into the log
   bool is_in_step_ = false;
   std::uint64_t steps_ = 0;  // begun or ended so far; late answers to earlier steps are ignored
   Id128 asked_;              // the shard that the step's question is for; none: no question

@@ -29,7 +29,7 @@ class BatchAhead final : public OutcomeTaker {
   }
   void take_back(const BatchCommand& command) override {
     outcomes_.push_back(
-        {{}, /*is_back=*/true, std::string(command.arguments), command.stamp, command.database});
+        {{}, /*is_back=*/true, std::string(command.arguments), command.stamp_as_sent(), command.database});
   }
   void take_messages(const std::vector<SentMessage>& messages) override {
     held_bytes_ += messages.back().bytes_so_far;

@@ -25,12 +25,9 @@ bool suits_a_reader_per_batch(const Entry& entry) {
 }  // namespace
 
 void BatchUndo::begin(UnixMs log_time) {
-  // Kept replies are copied for each batch, so there must be few. Earlier levels have more state:
-  // LaggingWatches.
-  constexpr std::size_t kShareOfReplies = 16;
   end();
-  is_complete_ =
-      state_.level() >= kLevelOfBounds && state_.records().bytes() <= limits::kUndoBytesMax / kShareOfReplies;
+  // Earlier levels have more state: LaggingWatches.
+  is_complete_ = state_.level() >= kLevelOfBounds;
   if (!is_complete_) return;
   log_time_ = log_time;
   functions_version_ = state_.functions().version();

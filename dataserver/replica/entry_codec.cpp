@@ -16,6 +16,7 @@ constexpr std::uint8_t kClustered = 1;
 constexpr std::uint8_t kStamped = 4;
 constexpr std::uint8_t kInDatabase = 8;
 constexpr std::uint8_t kNextStamp = 16;
+constexpr unsigned kSessionKindShift = 5;
 constexpr std::uint8_t kSharesStamp = 128;
 constexpr std::size_t kLargeBytes = 64 * limits::kKiB;
 
@@ -47,9 +48,10 @@ void BatchWriter::add(const BatchCommand& command) {
   const bool is_next = stamped && level_ >= kLevelOfRuns && command.stamp == next_stamp_;
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
   const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
+  const unsigned kind = level_ >= kLevelOfSessionKinds ? static_cast<unsigned>(command.session_kind) : 0U;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |
-                                      (is_next ? kNextStamp : 0U)));
+                                      (is_next ? kNextStamp : 0U) | kind << kSessionKindShift));
   if (stamped) {
     next_stamp_ = command.stamp;
     ++next_stamp_.sequence;
@@ -117,6 +119,8 @@ bool BatchReader::next(BatchCommand& command) {
   }
   command.stamp = (head & kStamped) != 0 ? last_stamp_ : Stamp();
   command.database.number = (head & kInDatabase) != 0 ? in_.u8() : 0;
+  const unsigned kind = head >> kSessionKindShift & 3U;
+  command.session_kind = kind < kSessionKinds ? static_cast<SessionKind>(kind) : SessionKind::kProxy;
   command.arguments = in_.bytes();
   return in_.ok();
 }
@@ -167,7 +171,10 @@ void write_keys(WireWriter& writer, const Arrival& arrival) {
   }
   writer.bytes(arrival.entries);
   writer.bytes(arrival.part);
-  const bool has_edits = !arrival.edits.empty() || arrival.archive_time != 0;
+  const bool is_keys = arrival.step == Arrival::Step::kKeys;
+  const bool has_more =
+      arrival.has_functions_ahead || !arrival.earlier.empty() || (is_keys && !arrival.replies.empty());
+  const bool has_edits = !arrival.edits.empty() || arrival.archive_time != 0 || has_more;
   if (whole == 0 && arrival.functions.empty() && !has_edits) return;
   writer.varint(static_cast<std::uint64_t>(whole));
   for (const Arrival::Gone& key : arrival.gone) {
@@ -177,7 +184,14 @@ void write_keys(WireWriter& writer, const Arrival& arrival) {
   }
   if (!arrival.functions.empty() || has_edits) writer.bytes(arrival.functions);
   if (has_edits) writer.bytes(arrival.edits);
-  if (arrival.archive_time != 0) writer.varint(static_cast<std::uint64_t>(arrival.archive_time));
+  if (arrival.archive_time != 0 || has_more) writer.varint(static_cast<std::uint64_t>(arrival.archive_time));
+  if (!has_more) return;
+  writer.u8(arrival.has_functions_ahead ? 1 : 0);
+  writer.varint(arrival.earlier.size());
+  for (const std::string_view keys : arrival.earlier) writer.bytes(keys);
+  if (!is_keys) return;
+  writer.varint(static_cast<std::uint64_t>(arrival.log_time));
+  writer.bytes(arrival.replies);
 }
 
 void read_keys(WireReader& in, Arrival& arrival) {
@@ -194,6 +208,12 @@ void read_keys(WireReader& in, Arrival& arrival) {
   if (in.left() > 0) arrival.functions = in.bytes();
   if (in.left() > 0) arrival.edits = in.bytes();
   if (in.left() > 0) arrival.archive_time = static_cast<UnixMs>(in.varint());
+  if (in.left() == 0) return;
+  arrival.has_functions_ahead = in.u8() != 0;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) arrival.earlier.push_back(in.bytes());
+  if (arrival.step != Arrival::Step::kKeys) return;
+  arrival.log_time = static_cast<UnixMs>(in.varint());
+  arrival.replies = in.bytes();
 }
 
 }  // namespace

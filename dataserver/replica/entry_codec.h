@@ -19,6 +19,10 @@
 //     end      u8 3 | varint log time there | bytes: replies to writes that may be sent again
 //              | the last keys, as in that step | from kLevelOfArchives on, behind all of their fields:
 //              varint archive time there
+//              From kLevelOfRepliesAhead on, behind the archive time (0 in a step of keys):
+//              u8 1: the functions are those of an earlier step | varint count, bytes ...: arrival payloads
+//              with keys that come before this step's | in a step of keys: varint log time there, bytes:
+//              replies
 //   archived   u8 8 | varint archive time | u8 ArchiveAck::Kind | 16 bytes: the archive | u64 token
 //              | u8 1 if it follows the log | varint last entry that it has | varint time of its newest
 //              backup
@@ -26,8 +30,8 @@
 //   attempt    varint term | varint count
 //   slots      varint 2048 | a bit for each slot; or varint 2050 | ... and for each whole database
 //
-//   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database | stamp | u8 database
-//              | varint length | arguments (encode_arguments)
+//   command    u8 RESP version, + 4 if it has a stamp, + 8 if it has a database, + 32 times its SessionKind
+//              (kLevelOfSessionKinds) | stamp | u8 database | varint length | arguments (encode_arguments)
 //   stamp      u64 session | varint sequence | varint acknowledged below | varint deadline, ms of log time
 //              | u8 StampSharing, if 128 is added to the command's first byte.
 //              If 16 is added, it is left out: it is the batch's last stamp with the next sequence
@@ -75,11 +79,28 @@ struct BatchHead {
   std::uint64_t value_bytes_max = 0;
 };
 
+// Who numbers the commands of a stamp's session. The values stand in logs and snapshots.
+enum class SessionKind : std::uint8_t {
+  kProxy = 0,   // a proxy or a data server, for its clients' writes
+  kClient = 1,  // the client itself: CLIENT STAMP
+  kWakeup = 2,  // a proxy or a data server, for one client's commands that wait
+};
+inline constexpr std::size_t kSessionKinds = 3;
+inline constexpr ReleaseLevel kLevelOfSessionKinds = kLevelOfRepliesAhead;
+
 struct BatchCommand {
   RespVersion resp = RespVersion::k2;
   Stamp stamp;
   std::string_view arguments;
   Database database = {};
+  SessionKind session_kind = SessionKind::kProxy;
+
+  // For the next leader, which tells a client's own stamp by its sharing.
+  Stamp stamp_as_sent() const {
+    Stamp sent = stamp;
+    if (session_kind == SessionKind::kClient) sent.sharing = StampSharing::kSame;
+    return sent;
+  }
 };
 
 // Makes the payload of one entry.
@@ -135,7 +156,7 @@ struct Arrival {
   TopologyVersion version;
   MoveAttempt attempt;
   std::uint64_t place = 0;
-  UnixMs log_time = 0;       // of the other shard, in kOpen and kEnd
+  UnixMs log_time = 0;       // of the other shard, in all steps that need it
   UnixMs log_time_here = 0;  // of kOpen: when it came; the receiving leader fills it in
   TopologyVersion number;    // of kOpen, like the slots
   SlotSet slots;
@@ -149,9 +170,13 @@ struct Arrival {
   std::string_view entries;
   std::string_view part;
   std::string_view edits;
-  std::string_view replies;    // of kEnd
-  std::string_view functions;  // likewise, as FunctionLibraries writes them; empty: none
-  UnixMs archive_time = 0;     // likewise, of the other shard; 0: not said
+  // From kLevelOfRepliesAhead on: payloads of kKeys, of which only the keys count. They come before these.
+  std::vector<std::string_view> earlier;
+  // Of kEnd; from kLevelOfRepliesAhead on also of kKeys, and then they count from kEnd on. Empty: none.
+  std::string_view replies;          // as ReplyRecords writes them
+  std::string_view functions;        // as FunctionLibraries writes them
+  bool has_functions_ahead = false;  // of kEnd: the functions are those that came last
+  UnixMs archive_time = 0;           // of kEnd, of the other shard; 0: not said
 };
 
 // An archiver says how much of the log it has stored: dataserver/archive/README.md.

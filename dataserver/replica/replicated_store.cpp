@@ -186,7 +186,7 @@ void ReplicatedStore::apply_batch(std::string_view payload) {
   KeysAhead ahead(store_, BatchKeys(payload));
   for (BatchCommand command; batch.next(command);) {
     ahead.step();
-    run(head, command, ++seed, taker, {});
+    run_stamped(head, command, ++seed, taker, {});
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   INVARIANT(batch.ok());
@@ -295,6 +295,14 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   return true;
 }
 
+void ReplicatedStore::set_unit_of_reply(const BatchCommand& command) {
+  const TouchedSlots touched = TouchedSlots::of(command.arguments, command.database);
+  if (touched.is_all()) return;
+  const std::uint16_t unit = unit_of(touched.each().front());
+  if (std::ranges::all_of(touched.each(), [unit](Slot slot) { return unit_of(slot) == unit; }))
+    state_.records().set_unit(command.stamp, unit);
+}
+
 // Only this replica's client is concerned, so the decision may go by this replica's memory. What a command
 // has taken out of the store is always delivered: it exists nowhere else.
 void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker) {
@@ -342,7 +350,7 @@ std::string ReplicatedStore::encode_state(std::string_view about) const {
   writer.bytes(topology_);
   writer.varint(joiner_.term.value);
   writer.bytes(joiner_.parts);
-  (broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords() : state_.records()).write(writer);
+  broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords().write(writer) : state_.records().write(writer);
   if (has_moves) state_.moves().write(writer, log_time_);
   if (has_watches) state_.changed_keys().write(writer);
   if (has_functions) state_.functions().write(writer);
@@ -372,7 +380,7 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   const std::string_view topology = in.bytes();
   const raft::Term parts_term{in.varint()};
   const std::string_view parts = in.bytes();
-  ReplyRecords records;
+  ReplyRecords records(state_.records().changes());
   const bool has_moves = format >= kStateFormatWithMoves;
   const bool has_watches = format >= kStateFormatWithWatches;
   if (!records.read(in) || (!has_moves && !has_functions && !has_transfers && !in.done()))
@@ -534,7 +542,7 @@ void ReplicatedStore::drop_keys() {
     job_.reset();
     end_save_later(Error{"the state was replaced by a newer snapshot"});
   }
-  ahead_.reset();
+  end_ahead();
   undo_.end();
   is_lost_ = false;
   lagging_watches_ = {};
@@ -551,7 +559,7 @@ void ReplicatedStore::clear() {
   store_.keep_due_after(log_time_);
   state_.changed_keys().end();
   state_.functions().clear();
-  state_.records() = ReplyRecords();
+  state_.records().clear();
   state_.clear_transfers();
   brought_time_ = 0;
   joiner_ = {};

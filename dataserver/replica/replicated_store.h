@@ -129,17 +129,20 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_ahead() const { return ahead_ != nullptr; }
   // The origin of that batch; 0 if there is none.
   std::uint64_t batch_ahead() const;
-  // Whether a snapshot is waiting for a moment at which the state is not ahead.
-  bool is_snapshot_settling() const { return job_ != nullptr && job_->is_settling(); }
+  // Call it between two scripts: a snapshot may be waiting for a moment at which the state is that of the
+  // log.
+  void let_snapshot_begin() {
+    if (job_ != nullptr) job_->on_settled();
+  }
   // Whether a read of the slot (nullopt: of several) would see writes that are not in the log yet.
   bool is_ahead_at(std::optional<Slot> slot) const;
   // Call it if the batch was not committed, and never will be.
   void give_up_ahead();
   // The same, if its term is over.
   void take_back_ahead();
-  // Reports the outcomes of the batch's commands, which are valid once it is committed. Precondition:
-  // is_ahead().
-  void tell_ahead(OutcomeTaker& taker) const;
+  // Reports the outcomes of the batch's commands to the ReplyTaker. They are valid once it is committed.
+  // Precondition: is_ahead().
+  void tell_ahead() const;
   // Whether the state does not match the log: see ReplyTaker::on_state_lost.
   bool is_lost() const { return is_lost_; }
 
@@ -176,15 +179,31 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // `taker`: of an own command, or null. False if the stamp or a fence keeps it from being executed.
   bool run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed, OutcomeTaker* taker,
            const Lead& lead);
+  // The same, and tells the kept replies what they know about a command beside its stamp.
+  bool run_stamped(const BatchHead& head, const BatchCommand& command, std::uint64_t seed,
+                   OutcomeTaker* taker, const Lead& lead) {
+    ReplyRecords& records = state_.records();
+    if (command.session_kind != SessionKind::kProxy)
+      records.set_kind(command.stamp.session, command.session_kind);
+    const std::uint64_t large_replies = records.large_replies();
+    const bool is_executed = run(head, command, seed, taker, lead);
+    if (records.large_replies() != large_replies) set_unit_of_reply(command);
+    return is_executed;
+  }
+  void set_unit_of_reply(const BatchCommand& command);
   // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
   void keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key, BatchWriter& log);
   bool breaks_chain(const Stamp& stamp) const;
+  // True if the command is refused for its stamp; then the log gets nothing.
+  bool refuse_stamp(const BatchCommand& command, const CommandRow& row,
+                    std::span<const std::string_view> args);
   // For the quota of `bounded`; or, without one, for the shard's bound.
   void evict_ahead(const BatchHead& head, std::optional<Database> bounded, BatchWriter& log);
   bool take_ahead(const BatchHead& head);
+  std::unique_ptr<BatchAhead> end_ahead();
   void lose_state();
   void drop_keys();
   void apply_topology(std::string_view payload);

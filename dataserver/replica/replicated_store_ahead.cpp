@@ -1,4 +1,4 @@
-// What the leader executes ahead of the log: scripts, chains, and commands that may pass --max-memory.
+// What the leader executes ahead of the log: scripts, chains, and commands that may be refused .
 #include <utility>
 
 #include "common/base/bug.h"
@@ -9,6 +9,7 @@
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
+#include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
 #include "dataserver/scripts/long_work.h"
@@ -33,6 +34,7 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
   const BatchHead& head = batch.head();
   ahead_ = std::make_unique<BatchAhead>(head.origin, term);
   BatchAhead& ahead = *ahead_;
+  state_.records().set_ahead(true);
   undo_.begin(log_time_);
   begin_batch(head);
   const std::uint64_t own_value_bytes_max = store_.options().value_bytes_max;
@@ -74,6 +76,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(command.arguments, args));
   const CommandRow& row = *find_command(args).row;
+  if (command.session_kind == SessionKind::kClient && refuse_stamp(command, row, args)) return;
   std::vector<std::uint32_t> keys;
   const bool has_keys = key_positions(row, args, keys).ok() && !keys.empty();
   if (is_in_chain(command.stamp.sharing)) {
@@ -110,7 +113,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   // A repeated MSET gets past its stamp, since it may have slots left to write.
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
-  const bool is_executed = run(head, command, seed, ahead_.get(), lead);
+  const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
   undo_.after(row);
   if (!is_executed) return log.add(command);
   const std::string_view reply = ahead_->reply();
@@ -150,12 +153,26 @@ void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand comman
   const bool takes_writes =
       !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
   if (!takes_writes || reply.size() > limits::kKeptReadBytesMax ||
-      state_.records().bytes() + reply.size() > limits::kReplyRecordsBytesMax / limits::kKeptReadsShare)
+      state_.records().room_bytes(SessionKind::kProxy) + reply.size() >
+          limits::kReplyRecordsBytesMax / limits::kKeptReadsShare)
     return log.add(command);
   const ByteBuffer outcome = encode_outcome(key, reply, {});
   command.arguments = outcome.view();
-  run(head, command, seed, nullptr, {});
+  run_stamped(head, command, seed, nullptr, {});
   log.add(command);
+}
+
+// A command that meets a fence may have been executed by the next owner.
+bool ReplicatedStore::refuse_stamp(const BatchCommand& command, const CommandRow& row,
+                                   std::span<const std::string_view> args) {
+  const UnixMs now = std::max(log_time_, state_.moves().stamps_from());
+  const std::string_view why = why_stamp_is_refused(state_.records(), command.stamp, now);
+  if (why.empty() || (state_.moves().fence() && state_.meets_fence(row, args, command.database)))
+    return false;
+  ByteBuffer error;
+  ReplyWriter(error, command.resp).error(why);
+  ahead_->take(ReplyStatus::kDone, error.view());
+  return true;
 }
 
 // LoggedEviction would come only behind the whole batch.
@@ -195,7 +212,7 @@ std::size_t ReplicatedStore::commands_ahead() const {
 
 bool ReplicatedStore::take_ahead(const BatchHead& head) {
   if (head.origin != ahead_->origin()) return false;
-  const std::unique_ptr<BatchAhead> ahead = std::exchange(ahead_, nullptr);
+  const std::unique_ptr<BatchAhead> ahead = end_ahead();
   undo_.end();
   if (taker_.is_own(head)) ahead->tell(taker_);
   return true;
@@ -205,8 +222,8 @@ bool ReplicatedStore::is_ahead_at(std::optional<Slot> slot) const {
   return ahead_ != nullptr && ahead_->has_touched(slot) && !broken(Bug::kScriptSeenBeforeCommit);
 }
 
-void ReplicatedStore::tell_ahead(OutcomeTaker& taker) const {
-  ahead_->tell(taker);
+void ReplicatedStore::tell_ahead() const {
+  ahead_->tell(taker_);
 }
 
 void ReplicatedStore::give_up_ahead() {
@@ -220,11 +237,16 @@ void ReplicatedStore::take_back_ahead() {
   log::info(
       "this replica lost the leadership before a script's writes were committed, and has taken them back");
   log_time_ = undo_.log_time();
-  ahead_.reset();
+  end_ahead();
+}
+
+std::unique_ptr<BatchAhead> ReplicatedStore::end_ahead() {
+  state_.records().set_ahead(false);
+  return std::exchange(ahead_, nullptr);
 }
 
 void ReplicatedStore::lose_state() {
-  if (broken(Bug::kDeposedKeepsScriptWrites)) return ahead_.reset();
+  if (broken(Bug::kDeposedKeepsScriptWrites)) return void(end_ahead());
   if (!std::exchange(is_lost_, true)) taker_.on_state_lost();
 }
 

@@ -2,10 +2,13 @@
 //
 // Part of a shard's replicated state, so it depends only on the entries applied so far. A record is removed
 // when its session has acknowledged it or when its deadline has passed, after which the write is refused
-// anyway: so a record is never missing while a retry could still take effect. None is ever evicted; the
-// leader holds back new writes while bytes() is large.
+// anyway: so a record is never missing while a retry could still take effect.
+//
+// No command ever waits for room here. Each SessionKind has a room of its own; README.md says what happens
+// when one is full. Replicas may keep replies of different sizes, so no write depends on these sizes.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -33,67 +36,133 @@ class ReplyRecords {
     Verdict verdict = Verdict::kNew;
     std::string_view reply;  // valid until the next call
   };
+  // `change` and `unit` are this replica's own, and serve a copy for another shard (migration/reply_copy.h).
+  struct Record {
+    std::uint64_t sequence = 0;
+    UnixMs deadline = 0;
+    std::string reply;                  // empty: too large to be kept
+    std::uint64_t change = 0;           // changes() when it was added
+    std::optional<std::uint16_t> unit;  // of the command's keys, if its reply is large and this is known
+  };
+  struct SessionHead {
+    std::uint64_t first = 1;   // all earlier ones are acknowledged or outdated
+    UnixMs last_deadline = 0;  // the latest deadline of the session, which is kept until then
+    SessionKind kind = SessionKind::kProxy;
+  };
+  struct Session : SessionHead {
+    std::deque<Record> records;  // ascending; there are gaps for writes that have not arrived yet
+    std::size_t bytes = 0;       // of the records
+    std::uint64_t change = 0;    // changes() when it was last used
+  };
+  using Sessions = std::map<std::uint64_t, Session>;
+
+  ReplyRecords() = default;
+  // `changes`: those of the records that these replace.
+  explicit ReplyRecords(std::uint64_t changes) : changes_(changes) {}
+  // The release level whose rules apply.
+  void set_level(ReleaseLevel level) { level_ = level; }
+
   // Sets log time, and removes outdated records.
   void advance(UnixMs now);
+  // Whether advance() would remove any.
+  bool has_expired(UnixMs now) const;
+  // Call it before look_up(). A session is a proxy's until it is given another kind.
+  void set_kind(std::uint64_t session, SessionKind kind);
+  SessionKind kind_of(std::uint64_t session) const;
   // Decides about a write with this stamp, at log time `now`.
   Answer look_up(const Stamp& stamp, UnixMs now);
-  // Whether look_up would say kRepeated.
-  bool has(const Stamp& stamp) const;
+  // Whether a command with this stamp was executed, and its record is still there.
+  bool has(const Stamp& stamp) const { return find(stamp) != nullptr; }
+  // Whether look_up would say kNew.
+  bool is_new(const Stamp& stamp, UnixMs now) const;
   // Precondition: look_up(stamp) has just said kNew.
   void record(const Stamp& stamp, std::string_view reply);
-  // Of a larger reply, it keeps only that there was one; when it is full, of all but small ones.
+  // Of a larger reply, it keeps only that there was one; when its room is full, of all but small ones.
   static std::size_t reply_kept_max();
   // As record(), whatever the size.
   void keep(const Stamp& stamp, std::string_view bytes);
   // What is kept for `count` sequence numbers from the stamp's on. Valid until the next change.
   std::vector<std::string_view> kept_from(const Stamp& stamp, std::uint64_t count) const;
 
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return rooms_[0].bytes + rooms_[1].bytes + rooms_[2].bytes; }
+  // The bytes in the room that sessions of this kind share.
+  std::size_t room_bytes(SessionKind kind) const {
+    return level_ >= kLevelOfSessionKinds ? rooms_[static_cast<std::size_t>(kind)].bytes : bytes();
+  }
+  // The bytes of the stamp's session that it acknowledges, and those that are left then.
+  struct Held {
+    std::size_t acknowledged = 0;
+    std::size_t left = 0;
+  };
+  Held held_by(const Stamp& stamp) const;
   std::size_t size() const { return records_; }
+  // Whether it is as after clear().
+  bool is_unused() const { return sessions_.empty() && swept_at_ == 0; }
   void clear();
-  // Adds the records of another shard that has handed over slots, because writes to those may be sent again.
-  void add(const ReplyRecords& others);
 
-  // Between these two calls, roll_back() takes back advance(), look_up(), record() and keep(). Each session
-  // that they change is copied once.
-  void set_savepoint() { savepoint_ = {{}, bytes_, records_, swept_at_}; }
-  void release_savepoint() { savepoint_.reset(); }
+  // --- slots that move ---
+  // Adds the records of another shard that has handed over slots, because writes to those may be sent again.
+  void add(ReplyRecords others);
+  const Sessions& sessions() const { return sessions_; }
+  // Grows with each use of a session.
+  std::uint64_t changes() const { return changes_; }
+  // The same, without the changes of a batch that the leader has run ahead of its log.
+  std::uint64_t committed_changes() const { return ahead_from_.value_or(changes_); }
+  void set_ahead(bool is_ahead) { ahead_from_ = is_ahead ? std::optional(changes_) : std::nullopt; }
+  // Counts the calls of record() that have kept a large reply.
+  std::uint64_t large_replies() const { return large_replies_; }
+  // Sets Record::unit, if there is such a record.
+  void set_unit(const Stamp& stamp, std::uint16_t unit);
+
+  // Between these two calls, roll_back() takes back all changes except those of add(), clear() and read().
+  // That costs a few words for each change, however many records there are.
+  void set_savepoint();
+  void release_savepoint();
   void roll_back();
 
-  // For snapshots.
+  // For snapshots, and for another shard.
   void write(WireWriter& out) const;
   // False if the bytes are malformed.
   bool read(WireReader& in);
 
  private:
-  struct Record {
-    std::uint64_t sequence = 0;
-    UnixMs deadline = 0;
-    std::string reply;  // empty: too large to be kept
+  struct Room {
+    std::size_t bytes = 0;
+    std::size_t large_bytes = 0;  // of replies that are not small
   };
-  struct Session {
-    std::uint64_t first = 1;     // all earlier ones are acknowledged or outdated
-    std::deque<Record> records;  // ascending; there are gaps for writes that have not arrived yet
-    UnixMs last_deadline = 0;    // the latest deadline of the session, which is kept until then
-  };
-  struct Savepoint {
-    std::map<std::uint64_t, std::optional<Session>> sessions;  // as they were; nullopt: absent
-    std::size_t bytes;
-    std::size_t records;
-    UnixMs swept_at;
+  // How to take back one change.
+  struct Undo {
+    enum class Step : std::uint8_t { kEraseSession, kRestoreHead, kEraseRecord, kRestoreRecord };
+    Step step;
+    std::uint64_t session;
+    SessionHead head;
+    Record record;
   };
 
   // The position of the record of `sequence`, or where it would be inserted.
-  static std::deque<Record>::iterator place_of(Session& session, std::uint64_t sequence);
-  void drop_front(Session& session);
-  static std::size_t cost(const Record& record) { return sizeof(Record) + record.reply.size(); }
-  Session& session_of(std::uint64_t id);
+  template <typename Records>
+  static auto place_of(Records& records, std::uint64_t sequence);
+  const Record* find(const Stamp& stamp) const;
+  Room& room_of(const Session& session) { return rooms_[static_cast<std::size_t>(session.kind)]; }
+  // All changes go through these, which count the bytes and serve the savepoint.
+  Sessions::value_type& use_session(std::uint64_t id);
+  Sessions::iterator erase_session(Sessions::iterator session);
+  void change_kind(Session& session, SessionKind kind);
+  void insert(Sessions::value_type& session, Record record);
+  void erase(Sessions::value_type& session, const std::deque<Record>::iterator& place);
+  void drop_below(Sessions::value_type& session, std::uint64_t sequence);
+  void drop_oldest_wakeup_replies();
 
-  std::map<std::uint64_t, Session> sessions_;
-  std::size_t bytes_ = 0;
+  Sessions sessions_;
+  std::array<Room, kSessionKinds> rooms_{};
   std::size_t records_ = 0;
   UnixMs swept_at_ = 0;
-  std::optional<Savepoint> savepoint_;
+  ReleaseLevel level_ = kFirstLevel;
+  std::uint64_t changes_ = 0;
+  std::optional<std::uint64_t> ahead_from_;
+  std::uint64_t large_replies_ = 0;
+  std::optional<UnixMs> saved_swept_at_;  // set while there is a savepoint
+  std::vector<Undo> undo_;                // oldest first
 };
 
 }  // namespace ringhold

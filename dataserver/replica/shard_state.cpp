@@ -54,8 +54,8 @@ bool ShardState::apply_move(std::string_view payload) {
     moves_.apply_arrival(*step, records_);
     // A shard with slots is sent each change of functions itself, and may be ahead of the other one.
     const bool keeps_own = level_ >= kLevelOfSharedStamps && moves_.served().any();
-    if (level_ >= kLevelOfFunctions && step->step == Arrival::Step::kEnd && !keeps_own)
-      functions_.on_arrival(step->functions, moves_.served().any());
+    if (level_ < kLevelOfFunctions || step->step != Arrival::Step::kEnd || keeps_own) return false;
+    if (const auto theirs = moves_.functions_of(*step)) functions_.on_arrival(*theirs, moves_.served().any());
   }
   return false;
 }

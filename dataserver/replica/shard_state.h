@@ -28,7 +28,9 @@ class ShardState {
   using Args = std::span<const std::string_view>;
 
   // `store` must outlive it.
-  explicit ShardState(Store& store, ReleaseLevel level = kFirstLevel) : store_(store), level_(level) {}
+  explicit ShardState(Store& store, ReleaseLevel level = kFirstLevel) : store_(store), level_(level) {
+    records_.set_level(level);
+  }
 
   // Begins a command at log time `now`. The caller adds its own parts to the result, and calls execute().
   CommandContext begin_command(Args args, Database database, bool is_write, UnixMs now, Seed seed,
@@ -58,7 +60,11 @@ class ShardState {
 
   // The release level whose rules apply: the log's, or this release's own in a cache.
   ReleaseLevel level() const { return level_; }
-  void set_level(ReleaseLevel level) { store_.set_level(level_ = level); }
+  void set_level(ReleaseLevel level) {
+    level_ = level;
+    store_.set_level(level);
+    records_.set_level(level);
+  }
 
   Store& store() const { return store_; }
   SlotMoves& moves() { return moves_; }

@@ -28,19 +28,6 @@ constexpr UnixMs kSlotRecordGraceMs = 1000;
 static_assert(kUnitCount < 1U << kUnitBits);
 static_assert(kSlotRecordGraceMs >= 2 * limits::kClockSkewMax.count());
 
-// The stamp of the command's record that begins with unit 0.
-Stamp first_record_of(const Stamp& stamp) {
-  constexpr std::uint64_t kLow = (std::uint64_t{1} << kCommandBits) - 1;
-  const std::uint64_t command =
-      stamp.sharing == StampSharing::kNumbered ? stamp.acknowledged_below : stamp.sequence;
-  // The bits of the number that do not fit choose the session.
-  const std::uint64_t high = command >> kCommandBits;
-  const std::uint64_t acknowledged =
-      stamp.acknowledged_below >> kCommandBits == high ? stamp.acknowledged_below & kLow : 0;
-  return {stamp.session + (high + 1) * kSlotSessionOffset, ((command & kLow) << kUnitBits) + 1,
-          acknowledged << kUnitBits, stamp.deadline + kSlotRecordGraceMs};
-}
-
 // What earlier parts of a command have done.
 struct DoneSlots {
   SlotSet flushed;
@@ -64,6 +51,7 @@ void keep_slots(ReplyRecords& records, const Stamp& stamp, std::uint32_t first_u
                 const ByteBuffer& record) {
   Stamp own = first_record_of(stamp);
   own.sequence += first_unit;
+  records.set_kind(own.session, records.kind_of(stamp.session));
   records.look_up(own, 0);  // drops what is acknowledged
   records.keep(own, record.view());
 }
@@ -189,6 +177,18 @@ void flush_new_slots(const CommandRow& row, CommandContext& context, const Stamp
 }
 
 }  // namespace
+
+Stamp first_record_of(const Stamp& stamp) {
+  constexpr std::uint64_t kLow = (std::uint64_t{1} << kCommandBits) - 1;
+  const std::uint64_t command =
+      stamp.sharing == StampSharing::kNumbered ? stamp.acknowledged_below : stamp.sequence;
+  // The bits of the number that do not fit choose the session.
+  const std::uint64_t high = command >> kCommandBits;
+  const std::uint64_t acknowledged =
+      stamp.acknowledged_below >> kCommandBits == high ? stamp.acknowledged_below & kLow : 0;
+  return {stamp.session + (high + 1) * kSlotSessionOffset, ((command & kLow) << kUnitBits) + 1,
+          acknowledged << kUnitBits, stamp.deadline + kSlotRecordGraceMs};
+}
 
 bool is_recorded_by_slot(const CommandRow& row, Database database) {
   return is_flush(row) || (row.routing == Routing::kSplit && row.is_write() && !database.is_whole());

@@ -24,6 +24,9 @@ namespace ringhold {
 // Whether a shared stamp makes a difference to this write.
 bool is_recorded_by_slot(const CommandRow& row, Database database);
 
+// The stamp of the command's record that begins with unit 0.
+Stamp first_record_of(const Stamp& stamp);
+
 // ReplyRecords::look_up for a shared stamp. It is new if run_part has to decide.
 ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, UnixMs now);
 

@@ -20,6 +20,9 @@ namespace {
 // Two clocks whose difference is no more than what a message may take are as good as equal. Leaders compare
 // them by limits::kSameClockMax, but entries of earlier releases are applied by this, so it never changes.
 constexpr UnixMs kSameClockMs = 40;
+// Flags of an attempt in a snapshot.
+constexpr std::uint8_t kArrivedWhole = 1;
+constexpr std::uint8_t kArrivedAhead = 2;  // replies and functions follow; of kLevelOfRepliesAhead
 
 // Calls visit(Slot) for each slot of them.
 template <typename Visit>
@@ -162,16 +165,39 @@ void SlotMoves::apply_arrival(const Arrival& arrival, ReplyRecords& replies) {
       found->second.next != arrival.place || found->second.is_whole)
     return;
   Arriving& arriving = found->second;
+  for (const std::string_view payload : arrival.earlier) {
+    const std::optional<Arrival> keys = decode_arrival(payload);
+    if (!keys || !take_keys(*keys, arriving)) return;
+  }
   if (!take_keys(arrival, arriving)) return;
+  arriving.replies.set_level(store_.level());
+  if (!take_replies(arrival, arriving)) return;
+  if (arrival.step == Arrival::Step::kKeys && !arrival.functions.empty())
+    arriving.functions = arrival.functions;
   if (arrival.step == Arrival::Step::kEnd) {
-    ReplyRecords theirs;
-    WireReader in(arrival.replies);
-    if (!theirs.read(in)) return;
-    if (!broken(Bug::kRepliesLeftBehind)) replies.add(theirs);
+    ReplyRecords theirs = std::exchange(arriving.replies, ReplyRecords());
+    if (!broken(Bug::kRepliesLeftBehind)) replies.add(std::move(theirs));
     stamps_from_ = std::max(stamps_from_, arrival.log_time);
     arriving.is_whole = true;
   }
   ++arriving.next;
+}
+
+bool SlotMoves::take_replies(const Arrival& arrival, Arriving& arriving) {
+  const bool is_ahead = arrival.step == Arrival::Step::kKeys;
+  if (is_ahead && (arrival.replies.empty() || broken(Bug::kRepliesAheadDropped))) return true;
+  ReplyRecords piece;
+  WireReader in(arrival.replies);
+  if (!piece.read(in)) return false;
+  // The other shard does not say which have expired.
+  if (is_ahead) arriving.replies.advance(arrival.log_time);
+  arriving.replies.add(std::move(piece));
+  return true;
+}
+
+std::optional<std::string_view> SlotMoves::functions_of(const Arrival& end) const {
+  if (!end.has_functions_ahead) return end.functions;
+  return has(end) ? std::optional<std::string_view>(arriving_.at(end.from).functions) : std::nullopt;
 }
 
 void SlotMoves::open(const Arrival& arrival) {
@@ -295,7 +321,13 @@ void SlotMoves::write(WireWriter& out, UnixMs log_time) const {
     open.seeds = seeds_of(hidden_ == nullptr ? store_ : *hidden_, arriving.slots);
     out.bytes(encode_payload(open));
     out.varint(arriving.next);
-    out.u8(arriving.is_whole ? 1 : 0);
+    const bool has_ahead = !arriving.replies.is_unused() || !arriving.functions.empty();
+    out.u8(static_cast<std::uint8_t>((arriving.is_whole ? kArrivedWhole : 0U) |
+                                     (has_ahead ? kArrivedAhead : 0U)));
+    if (has_ahead) {
+      arriving.replies.write(out);
+      out.bytes(arriving.functions);
+    }
     out.u64(static_cast<std::uint64_t>(arriving.later));
     EntriesEncoder about;
     about.begin_first_part(1, arriving.part, arriving.part.key);
@@ -339,7 +371,12 @@ bool SlotMoves::read(WireReader& in, UnixMs log_time) {
     Arriving arriving{
         .attempt = open->attempt, .number = open->number, .slots = open->slots, .log_time = log_time};
     arriving.next = in.varint();
-    arriving.is_whole = in.u8() != 0;
+    const std::uint8_t flags = in.u8();
+    arriving.is_whole = (flags & kArrivedWhole) != 0;
+    if ((flags & kArrivedAhead) != 0) {
+      if (!arriving.replies.read(in)) return false;
+      arriving.functions = in.bytes();
+    }
     const auto later = static_cast<UnixMs>(in.u64());
     const auto about = decode_backup_part(in.bytes());
     if (!about) return false;

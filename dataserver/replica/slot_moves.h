@@ -50,6 +50,8 @@ class SlotMoves {
   const TopologyPtr& topology() const { return topology_; }
   // Whether the step has taken effect.
   bool has(const Arrival& step) const;
+  // The functions that a step of kEnd brings, as FunctionLibraries writes them; nullopt: they are unknown.
+  std::optional<std::string_view> functions_of(const Arrival& end) const;
   // A write with an earlier deadline had already expired at the shard that the slot came from.
   UnixMs stamps_from() const { return stamps_from_; }
   // The received keys of slots that still belong to another shard; null if there are none.
@@ -79,6 +81,10 @@ class SlotMoves {
     UnixMs later = 0;     // how much later deadlines are in this shard's log time
     UnixMs log_time = 0;  // when it began
     BackupRecord part;    // the value whose parts are arriving, without its items
+    // These have come ahead of the last step, and count from then on: an attempt may end in the middle of a
+    // command's records.
+    ReplyRecords replies;
+    std::string functions;
   };
   using ByShard = std::map<Id128, Arriving>;
 
@@ -86,6 +92,7 @@ class SlotMoves {
   void open(const Arrival& arrival);
   // False if the step is malformed.
   bool take_keys(const Arrival& arrival, Arriving& arriving);
+  static bool take_replies(const Arrival& arrival, Arriving& arriving);
   bool take_record(BackupRecord& record, bool is_first, bool is_last, const Arriving& arriving);
   bool take_edits(std::string_view edits, const Arriving& arriving);
   // Due keys stay behind a fence.

@@ -44,7 +44,7 @@ void CacheShard::submit(const ReplicaCommand& /*command*/, const Call* /*call*/,
   INVARIANT(false);  // no command needs_log()
 }
 
-void CacheShard::propose(std::string payload, bool /*is_behind*/, const Replica::ProposalDone& done) {
+void CacheShard::propose(std::string payload, bool /*is_barrier*/, const ProposalDone& done) {
   work_.when_idle([this, payload = std::move(payload), done] {
     state_.apply_move(payload);
     placement_.update_ownership();

@@ -25,13 +25,17 @@ class CacheShard final : public LocalShard {
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
   void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
               std::uint64_t tag) override;
-  void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) override;
+  void propose(std::string payload, bool is_barrier, const ProposalDone& done) override;
   bool is_paused() const override { return work_.is_busy(); }
 
   bool stalls(const CommandRow& row, Database /*database*/) override {
     return (is_disk_behind() && row.is_write()) || (memory_.is_overdrawn() && row.has(kDenyOom));
   }
   bool may_stall() override { return is_disk_behind() || memory_.is_overdrawn(); }
+  std::string_view why_stalled() override {
+    if (is_disk_behind()) return "the disk is too slow for the backup that is being written";
+    return memory_.is_overdrawn() ? "keys are being evicted" : "";
+  }
   bool has_caught_up() override { return !may_stall() && !placement_.is_handing_over(); }
   bool evict() override;
 

@@ -199,9 +199,8 @@ void DurableShard::submit(const ReplicaCommand& command, const Call* call, Repli
   if (call != nullptr && observers_.commands != nullptr) observers_.commands->on_submitted(*call);
 }
 
-void DurableShard::propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) {
-  is_behind ? replica_->propose_behind(std::move(payload), done)
-            : replica_->propose(std::move(payload), done);
+void DurableShard::propose(std::string payload, bool is_barrier, const ProposalDone& done) {
+  replica_->propose(std::move(payload), is_barrier, done);
 }
 
 // --- capacity ---
@@ -240,6 +239,15 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
 bool DurableShard::may_stall() {
   return is_overdrawn() || awaits_slots() || formation_.holds_writes() ||
          (replica_ != nullptr && (replica_->is_loaded() || replica_->coming_level() > log_level()));
+}
+
+std::string_view DurableShard::why_stalled() {
+  if (is_overdrawn()) return "keys are being evicted";
+  if (!leads()) return {};
+  if (awaits_slots()) return "the log does not say yet which slots this shard serves";
+  if (formation_.holds_writes()) return "the shard is new, and too few of its replicas can vote";
+  if (replica_->coming_level() > log_level()) return "the log's release level is being raised";
+  return replica_->why_loaded();
 }
 
 bool DurableShard::has_caught_up() {

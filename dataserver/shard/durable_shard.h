@@ -58,7 +58,7 @@ class DurableShard final : public LocalShard {
   void forget(const ReplicaClient& client) override {
     if (replica_ != nullptr) replica_->forget(client);
   }
-  void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) override;
+  void propose(std::string payload, bool is_barrier, const ProposalDone& done) override;
   std::uint64_t noloop_client() const override { return replica_ != nullptr ? replica_->noloop_client() : 0; }
   bool deduplicates() const override { return true; }
 
@@ -76,6 +76,7 @@ class DurableShard final : public LocalShard {
 
   bool stalls(const CommandRow& row, Database database) override;
   bool may_stall() override;
+  std::string_view why_stalled() override;
   bool has_caught_up() override;
   bool evict() override;
   bool is_evicting(const NamedKey& key) const override {

@@ -19,6 +19,11 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
   };
 }
 
+void LocalShard::hold_writes(bool holds) {
+  if (!std::exchange(holds_writes_, holds) || holds) return;
+  world_.scheduler.defer(guard_.wrap([this] { observers_.notify(&ShardObserver::on_log_capacity); }));
+}
+
 void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const bool has_new_role = placement_.on_topology_changed(identity());
   if (!work_.is_busy()) scripts_.keep_only(placement_.ownership().tenants());

@@ -109,8 +109,8 @@ class LocalShard {
                       std::uint64_t tag) = 0;
   // `client` is about to be destroyed: no callbacks follow.
   virtual void forget(const ReplicaClient& /*client*/) {}
-  // Records a step of a slot migration; with `is_behind`, after all commands submitted so far.
-  virtual void propose(std::string payload, bool is_behind, const Replica::ProposalDone& done) = 0;
+  // Records a step of a slot migration, or of an archive: see ProposalQueue::add.
+  virtual void propose(std::string payload, bool is_barrier, const ProposalDone& done) = 0;
   // Whether a stamped write that is sent again gets its first reply.
   virtual bool deduplicates() const { return false; }
   // Call::noloop_client of the command that is changing keys now; 0 if that is not known.
@@ -136,8 +136,13 @@ class LocalShard {
   // Whether the command must wait for the disk, eviction or the log; and whether any command may have to.
   virtual bool stalls(const CommandRow& row, Database database) = 0;
   virtual bool may_stall() = 0;
+  // The reason, for people; empty if none has to.
+  virtual std::string_view why_stalled() = 0;
   // Whether all commands that had to wait can continue.
   virtual bool has_caught_up() = 0;
+  // Whether all writes wait, so that a migration catches up with them: see WriteBrake.
+  bool holds_writes() const { return holds_writes_; }
+  void hold_writes(bool holds);
   // Evicts a slice of keys. True if there is more to do. Precondition: MemoryLimit::needs_eviction().
   virtual bool evict() = 0;
   // Whether the deletion that is being executed evicts the key.
@@ -183,6 +188,7 @@ class LocalShard {
   Placement placement_{options_, state_.moves(), observers_};
   std::uint64_t noloop_client_ = 0;
   bool has_lost_directory_ = false;
+  bool holds_writes_ = false;
   Guard guard_;
 };
 

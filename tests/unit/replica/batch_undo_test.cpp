@@ -109,6 +109,17 @@ TEST_CASE("undo: what committed batches have deleted is counted, and does not pi
   CHECK(store.freeing_bytes() > 0);
 }
 
+TEST_CASE("undo: megabytes of kept replies do not keep a batch from being taken back") {
+  TwoReplicas shard;
+  shard.stamps = true;
+  shard.apply({{"SET", "k", std::string(90'000, 'v')}});
+  shard.apply(std::vector<Words>(30, {"GETEX", "k"}));
+  shard.run_uncommitted({script("redis.call('incr', 'n')")});
+  depose(shard);
+  CHECK(!shard.leader->state.is_lost());
+  CHECK(shard.agree());
+}
+
 TEST_CASE("undo: what was not set aside has the state rebuilt") {
   TwoReplicas shard;
   shard.apply({{"SET", "k", "v"}});

@@ -37,6 +37,9 @@ class Owner final : public ReplicaOwner {
   UnixMs log_time_ = 1'000'000;
 };
 
+// Shorter than the time after which a leader whose disk hangs steps down.
+constexpr std::chrono::milliseconds kDeadline{400};
+
 class Server {
  public:
   explicit Server(ReleaseLevel level = kOwnLevel) {
@@ -45,6 +48,7 @@ class Server {
     options.driver.directory = "data/raft";
     options.driver.address = "10.0.0.1:9501";
     options.driver.level = level;
+    options.deadline = kDeadline;
     options.scripts = {nullptr, &work_, [this] { return memory; }};
     options.driver.identity = {id_of(1), id_of(2), raft::ReplicaId{id_of(3)}, "shard-a", false};
     options.driver.founders =
@@ -67,6 +71,8 @@ class Server {
     sim_.after(delay, [this, code] { run(code); });
   }
   Replica& replica() { return *replica_; }
+  sim::DiskFaults& disk() { return process_.files().faults(); }
+  void wait(std::chrono::microseconds time) { sim_.run_for(time); }
   std::uint64_t entries() const { return replica_->core()->log().last_index().value; }
   std::size_t keys() const { return store_.size(); }
 
@@ -273,4 +279,103 @@ TEST_CASE("replica: commands that a batch did not get to are executed next, once
   std::erase(pipeline.replies, ":0\r\n");
   REQUIRE(pipeline.replies.size() == 100);
   for (std::size_t i = 0; i < 100; ++i) CHECK(pipeline.replies[i] == ":" + std::to_string(i + 1) + "\r\n");
+}
+
+namespace {
+
+// Sends a command whose batch runs ahead of the log, as a script's does.
+class AheadClient final : public ReplicaClient {
+ public:
+  void send(Replica& replica, bool runs_ahead = true) {
+    ByteBuffer arguments;
+    encode_arguments(arguments, std::vector<std::string_view>{"INCR", "n"});
+    replica.submit({.command = {.arguments = arguments.view()}, .runs_ahead = runs_ahead}, *this, 0);
+  }
+  std::vector<CommandEnd> ends;
+  std::function<void()> then = [] {};
+
+ private:
+  void on_end(std::uint64_t /*tag*/, CommandEnd end, std::string_view /*text*/,
+              const Stamp& /*stamp*/) override {
+    ends.push_back(end);
+    then();
+  }
+};
+
+}  // namespace
+
+TEST_CASE("replica: scripts and other entries take turns, however many of each there are") {
+  Server server;
+  wait_for_own_level(server);
+  int entries = 0;
+  // Several of these overlap, so the log is never at rest by itself.
+  const std::function<void()> add_entries = [&] {
+    server.replica().propose(encode_payload(ArchiveAck{}), /*is_barrier=*/false, [&](bool is_applied) {
+      CHECK(is_applied);
+      if (++entries < 300) add_entries();
+    });
+  };
+  AheadClient client;
+  client.then = [&] {
+    if (entries < 300) client.send(server.replica());
+  };
+  for (int i = 0; i < 3; ++i) server.after(std::chrono::microseconds(70 * i), add_entries);
+  server.after(std::chrono::microseconds(200), client.then);
+  REQUIRE(server.until([&] { return entries >= 300; }));
+  CHECK(client.ends.size() >= 40);
+  server.wait(std::chrono::seconds(1));
+}
+
+TEST_CASE("replica: an entry behind a script that is given up goes on, or ends at its own deadline") {
+  Server server;
+  wait_for_own_level(server);
+  server.disk().hangs = true;
+  AheadClient script;
+  std::optional<bool> is_applied;
+  const auto tick_for = [&](int ticks) {
+    for (int i = 0; i < ticks; ++i) {
+      server.wait(limits::kHousekeepingInterval);
+      server.run([&] { server.replica().tick(); });
+    }
+  };
+  server.run([&] {
+    server.replica().propose(encode_payload(ArchiveAck{}), /*is_barrier=*/false, [](bool /*is_applied*/) {});
+    script.send(server.replica());
+  });
+  int fence_waits = 0;
+  SUBCASE("it goes on") {
+    tick_for(3);
+    fence_waits = 2;
+  }
+  SUBCASE("it has waited as long") {
+    fence_waits = 5;
+  }
+  server.run([&] {
+    server.replica().propose(encode_payload(Fence{}), /*is_barrier=*/true, [&](bool is) { is_applied = is; });
+  });
+  tick_for(fence_waits);
+  CHECK(script.ends == std::vector{CommandEnd::kGivenUp});
+  if (fence_waits == 5) {
+    CHECK(is_applied == false);
+    return;
+  }
+  server.disk().hangs = false;
+  server.wait(std::chrono::seconds(1));
+  CHECK(is_applied == true);
+}
+
+TEST_CASE("replica: reads still follow a write whose outcome was reported as unknown") {
+  Server server;
+  wait_for_own_level(server);
+  server.disk().hangs = true;
+  AheadClient client;
+  server.run([&] { client.send(server.replica(), /*runs_ahead=*/false); });
+  server.wait(kDeadline + limits::kHousekeepingInterval);
+  server.run([&] { server.replica().tick(); });
+  REQUIRE(server.until([&] { return client.ends == std::vector{CommandEnd::kUnknown}; }));
+  CHECK(server.replica().reads_by_log(0, slot_of("n")));
+  server.disk().hangs = false;
+  server.wait(std::chrono::seconds(1));
+  CHECK(server.keys() == 1);
+  CHECK_FALSE(server.replica().reads_by_log(0, slot_of("n")));
 }

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "tests/unit/shrunk_limit.h"
+
 namespace ringhold {
 namespace {
 
@@ -108,6 +110,76 @@ TEST_CASE("reply records: a snapshot holds them") {
     WireReader cut(bytes.view().substr(0, n));
     CHECK_FALSE((copy.read(cut) && cut.done()));
   }
+}
+
+std::string written(const ReplyRecords& records) {
+  ByteBuffer bytes;
+  WireWriter writer(bytes);
+  records.write(writer);
+  return std::string(bytes.view());
+}
+
+// 40 sessions of a kind with one reply each, where about 11 fit.
+struct FullRecords {
+  void fill(ReleaseLevel level, SessionKind kind) {
+    records.set_level(level);
+    for (std::uint64_t session = 101; session <= 140; ++session) {
+      records.set_kind(session, kind);
+      keep({session, 1, 1, kNow + static_cast<UnixMs>(session)});
+    }
+  }
+  bool keep(const Stamp& stamp) {
+    records.look_up(stamp, kNow);
+    records.record(stamp, std::string(10'000, 'x'));
+    return records.look_up(stamp, kNow).verdict == Verdict::kRepeated;
+  }
+  Verdict retry(std::uint64_t session) { return records.look_up({session, 1, 1, kNow}, kNow).verdict; }
+
+  testing::ShrunkLimit kept{limits::kReplyRecordsBytesMax, 100'000};
+  testing::ShrunkLimit command{limits::kReplicaCommandBytesMax, 10'000};
+  ReplyRecords records;
+};
+
+TEST_CASE_FIXTURE(FullRecords, "reply records: other kinds of sessions do not take the room of proxies") {
+  for (const SessionKind kind : {SessionKind::kClient, SessionKind::kWakeup}) {
+    for (const ReleaseLevel level : {kLevelOfTenants, kLevelOfSessionKinds}) {
+      records.clear();
+      fill(level, kind);
+      ReplyRecords restored;
+      const std::string snapshot = written(records);
+      WireReader in(snapshot);
+      REQUIRE(restored.read(in));
+      restored.set_level(level);
+      records = std::move(restored);
+      CHECK(keep(stamp(1)) == (level == kLevelOfSessionKinds));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(FullRecords,
+                  "reply records: the oldest replies of wake-ups give way, but are not repeated") {
+  fill(kOwnLevel, SessionKind::kWakeup);
+  CHECK(records.bytes() < 160'000);
+  CHECK(retry(101) == Verdict::kTooLate);
+  for (std::uint64_t session = 133; session <= 140; ++session) CHECK(retry(session) == Verdict::kRepeated);
+}
+
+TEST_CASE_FIXTURE(FullRecords, "reply records: a savepoint takes back every kind of change") {
+  keep(stamp(1));
+  keep(stamp(3));
+  const std::string before = written(records);
+  const std::size_t bytes = records.bytes();
+  records.set_savepoint();
+  fill(kOwnLevel, SessionKind::kWakeup);
+  keep(stamp(2));
+  records.set_kind(7, SessionKind::kClient);
+  keep(stamp(4, 2));
+  records.advance(kNow + 5000);
+  REQUIRE(records.size() == 0);
+  records.roll_back();
+  CHECK((written(records) == before));
+  CHECK(records.room_bytes(SessionKind::kProxy) == bytes);
+  CHECK(records.bytes() == bytes);
 }
 
 }  // namespace

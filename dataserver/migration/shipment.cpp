@@ -1,0 +1,158 @@
+#include "dataserver/migration/shipment.h"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "dataserver/migration/limits.h"
+
+namespace ringhold {
+
+namespace {
+
+std::uint64_t hash_of_script(const ScriptText& script) {
+  const std::uint64_t seed = std::uint64_t{script.tenant} * 2 + (script.is_loaded ? 1 : 0);
+  return XXH3_64bits_withSeed(script.text.data(), script.text.size(), seed);
+}
+
+std::size_t bytes_of_piece(const SlotCopy::Piece& piece) {
+  return piece.keys.entries.size() + piece.keys.part.size() + piece.edits.size();
+}
+
+}  // namespace
+
+void Shipment::Step::put_into(Arrival& arrival) const {
+  arrival.step = is_last ? Arrival::Step::kEnd : Arrival::Step::kKeys;
+  arrival.earlier.assign(earlier.begin(), earlier.end());
+  arrival.replies = replies;
+  arrival.functions = functions;
+  arrival.has_functions_ahead = has_functions_ahead;
+  keys.put_into(arrival);
+}
+
+Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
+    : shard_(shard),
+      slots_(slots),
+      target_(target),
+      keys_(shard.store(), slots),
+      replies_(shard.state().records(), slots, target) {
+  keys_.set_target_level(target);
+}
+
+bool Shipment::takes_replies_ahead() const {
+  return target_ >= kLevelOfRepliesAhead && !broken(Bug::kRepliesBehindFence);
+}
+
+// Replies soon expire or are acknowledged, so they wait until every key was sent once.
+Shipment::Step Shipment::next(bool is_fenced) {
+  Step step;
+  last_step_bytes_ = 0;
+  std::size_t pieces = step_size_.pieces();
+  if (is_fenced) {
+    replies_.on_fence();
+    // One step takes all that was allowed to be left, although not every piece is full.
+    const std::size_t little =
+        little_bytes(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
+    pieces = std::max(pieces, little / limits::kMovePieceBytes + 2);
+  }
+  take_keys(step, target_ >= kLevelOfRepliesAhead ? pieces : 1);
+  if (!keys_.is_walked()) {
+    rounds_ = 0;
+    return step;
+  }
+  if (takes_replies_ahead()) {
+    step.replies = replies_.next(pieces * limits::kMovePieceBytes);
+  } else if (is_fenced && keys_.is_done()) {
+    step.replies = replies_.next(std::numeric_limits<std::size_t>::max());
+  }
+  last_step_bytes_ += step.replies.size();
+  const bool takes_all = keys_.is_done() && (replies_.is_done() || !takes_replies_ahead());
+  rounds_ = takes_all ? rounds_ + 1 : 0;
+  step.is_last = is_fenced && takes_all;
+  take_functions(step);
+  if (step.is_last || has_large_scripts()) take_scripts(step);
+  return step;
+}
+
+void Shipment::on_taken(std::chrono::microseconds took) {
+  step_size_.record(last_step_bytes_, took, keys_.is_walked() ? rounds_ == 0 : keys_.is_behind_edits());
+}
+
+void Shipment::take_keys(Step& step, std::size_t pieces) {
+  const std::size_t bytes_max = pieces * limits::kMovePieceBytes;
+  for (std::size_t taken = 0; taken < pieces && last_step_bytes_ < bytes_max && !keys_.is_done(); ++taken) {
+    if (taken > 0) {
+      Arrival before;
+      before.step = Arrival::Step::kKeys;
+      step.keys.put_into(before);
+      step.earlier.push_back(encode_payload(before));
+    }
+    step.keys = keys_.next(shard_.log_time());
+    last_step_bytes_ += bytes_of_piece(step.keys);
+  }
+}
+
+bool Shipment::has_large_functions() const {
+  const FunctionLibraries& functions = shard_.state().functions();
+  return target_ >= kLevelOfRepliesAhead && functions.bytes() > little_bytes(limits::kMoveChangedBytesMax) &&
+         functions_sent_ != functions.version();
+}
+
+void Shipment::take_functions(Step& step) {
+  const FunctionLibraries& functions = shard_.state().functions();
+  step.has_functions_ahead = step.is_last && functions_sent_ == functions.version();
+  if (step.has_functions_ahead || functions.all().empty() || (!step.is_last && !has_large_functions()))
+    return;
+  ByteBuffer out;
+  WireWriter writer(out);
+  functions.write(writer);
+  step.functions = out.view();
+  last_step_bytes_ += step.functions.size();
+  functions_sent_ = functions.version();
+}
+
+// Those that clients of these units may name.
+std::vector<ScriptText> Shipment::unsent_scripts() const {
+  std::vector<ScriptText> all = shard_.scripts().texts(limits::kMoveScriptBytesMax);
+  for (const Tenant& tenant : shard_.store().tenants().all()) {
+    if ((units_of(tenant.all_databases()) & slots_).none()) continue;
+    for (ScriptText& text : shard_.scripts().of(tenant.id).texts(limits::kMoveScriptBytesMax))
+      all.push_back(std::move(text));
+  }
+  std::erase_if(all, [this](const ScriptText& one) { return scripts_sent_.contains(hash_of_script(one)); });
+  return all;
+}
+
+// Only the target's leader gets scripts, so they go as late as their size allows. They go ahead once: clients
+// may bring new ones without end.
+bool Shipment::has_large_scripts() const {
+  if (has_sent_scripts_) return false;
+  std::size_t bytes = 0;
+  for (const ScriptText& script : unsent_scripts()) bytes += script.text.size();
+  return bytes > little_bytes(limits::kMoveScriptBytesMax / 8);
+}
+
+void Shipment::take_scripts(Step& step) {
+  has_sent_scripts_ = true;
+  step.scripts = unsent_scripts();
+  for (const ScriptText& script : step.scripts) {
+    scripts_sent_.insert(hash_of_script(script));
+    last_step_bytes_ += script.text.size();
+  }
+}
+
+bool Shipment::is_nearly_done() const {
+  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.quick_bytes() &&
+         !has_large_functions() &&
+         (!takes_replies_ahead() || replies_.bytes_left() <= little_bytes(limits::kMoveRepliesBytesMax)) &&
+         !has_large_scripts();
+}
+
+std::size_t Shipment::bytes_left() const {
+  return keys_.changed_bytes() + (takes_replies_ahead() ? replies_.bytes_left() : 0);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,42 @@
+#include "dataserver/replica/client_stamps.h"
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+#include "dataserver/replica/shared_stamps.h"
+
+namespace ringhold {
+
+namespace {
+
+// Parts of limits::kReplyRecordsBytesMax, which all such sessions may keep together. One session may keep a
+// quarter. Once half is taken, the rest is for sessions that keep no more than a 1,024th.
+constexpr std::size_t kOneSessionShare = 4;
+constexpr std::size_t kCrowdedShare = 2;
+constexpr std::size_t kModestSessionShare = 1024;
+
+}  // namespace
+
+std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& stamp, UnixMs now) {
+  const std::size_t bytes_max = limits::kReplyRecordsBytesMax;
+  const std::size_t room = records.room_bytes(SessionKind::kClient);
+  if (room < bytes_max / kOneSessionShare || !records.is_new(stamp, now)) return {};
+  const ReplyRecords::Held replies = records.held_by(stamp);
+  const ReplyRecords::Held slots = records.held_by(first_record_of(stamp));
+  const std::size_t own = replies.left + slots.left;
+  const std::size_t all = room - std::min(room, replies.acknowledged + slots.acknowledged);
+  if (own >= bytes_max / (all >= bytes_max / kCrowdedShare ? kModestSessionShare : kOneSessionShare))
+    return "ERR this session has too many replies that it has not acknowledged; the command was not executed";
+  if (all >= bytes_max)
+    return "ERR this shard keeps too many replies that clients have not acknowledged; the command was not "
+           "executed";
+  return {};
+}
+
+// A session that has acknowledged all earlier commands has no others in flight.
+bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp) {
+  return stamp.sequence > stamp.acknowledged_below ||
+         records.room_bytes(SessionKind::kClient) >= limits::kReplyRecordsBytesMax / kOneSessionShare;
+}
+
+}  // namespace ringhold

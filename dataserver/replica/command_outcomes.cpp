@@ -1,0 +1,59 @@
+#include "dataserver/replica/command_outcomes.h"
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+namespace {
+// The memory for this many outcomes is kept from one round to the next.
+constexpr std::size_t kEndsKept = 16384;
+}  // namespace
+
+void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_view text,
+                          const Stamp& stamp) {
+  if (pending.counted) writes_.end(pending.sender, *pending.counted);
+  pending.counted.reset();
+  ReplicaClient* client = std::exchange(pending.client, nullptr);
+  if (client == nullptr) return;
+  ends_.push_back({client, pending.tag, end, texts_.size(), text.size()});
+  texts_.append(text);
+  if (end == CommandEnd::kMoved) moved_.push_back(stamp);
+  if (std::exchange(reports_soon_, true)) return;
+  world_.scheduler.defer(guard_.wrap([this] { report(); }));
+}
+
+// Clients may submit more commands, or be destroyed, during these callbacks.
+void CommandOutcomes::report() {
+  reports_soon_ = false;
+  reporting_.swap(ends_);
+  ByteBuffer texts = std::exchange(texts_, {});
+  const Guard::Watch life = guard_.watch();
+  for (std::size_t i = 0; i < reporting_.size(); ++i) {
+    const End& end = reporting_[i];
+    Stamp stamp;
+    if (end.end == CommandEnd::kMoved) {
+      stamp = moved_.front();
+      moved_.pop_front();
+    }
+    if (end.client == nullptr) continue;
+    const std::string_view text = texts.view().substr(end.text_at, end.text_bytes);
+    end.client->on_end(end.tag, end.end, text, stamp);
+    if (life.expired()) return;
+  }
+  // The memory serves the next ones: new memory costs more than all else that is done here.
+  reporting_.clear();
+  if (reporting_.capacity() > kEndsKept) reporting_ = std::vector<End>();
+  texts.clear();
+  if (texts_.empty() && texts.capacity() <= limits::kEntryPayloadBytes) texts_ = std::move(texts);
+  reported_();
+}
+
+void CommandOutcomes::forget(const ReplicaClient& client) {
+  for (std::vector<End>* ends : {&ends_, &reporting_}) {
+    for (End& end : *ends) {
+      if (end.client == &client) end.client = nullptr;
+    }
+  }
+}
+
+}  // namespace ringhold

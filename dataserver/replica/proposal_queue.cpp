@@ -1,0 +1,488 @@
+#include "dataserver/replica/proposal_queue.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/check.h"
+#include "common/base/limits.h"
+#include "dataserver/commands/script_runner.h"
+#include "dataserver/scripts/long_work.h"
+
+namespace ringhold {
+
+namespace {
+
+// A batch of this size waits for no other: with one more command it still fits into one entry, as a rule.
+std::size_t full_batch_bytes() {
+  return limits::kEntryPayloadBytes / 8 * 7;
+}
+// See gathers_on.
+constexpr std::chrono::milliseconds kGatherTimeMax{16};
+// As long as a write to a fast disk takes.
+constexpr std::chrono::milliseconds kPumpRetryPause{1};
+
+constexpr std::string_view kNoMajority = "no majority of the shard's replicas is answering";
+constexpr std::string_view kAwaitsMajority = "a majority of the replicas has not stored earlier entries yet";
+constexpr std::string_view kAwaitsScript = "a script is running";
+
+std::size_t cost_of_part(const raft::Payload& part) {
+  return part->size() + raft::Entry::kOverheadBytes;
+}
+
+// The command may still take effect, so later reads of its client go on following it through the log.
+void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) {
+  std::optional<TouchedSlots> counted = std::exchange(command.counted, std::nullopt);
+  outcomes.end(command, CommandEnd::kUnknown, kNoMajority);
+  command.counted = std::move(counted);
+}
+
+}  // namespace
+
+ProposalQueue::ProposalQueue(const World& world, Means means)
+    : world_(world),
+      driver_(means.driver),
+      state_(means.state),
+      outcomes_(means.outcomes),
+      scripts_(means.scripts),
+      next_log_time_(std::move(means.next_log_time)),
+      deadline_(means.deadline),
+      retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
+
+// --- into the queue ---
+
+void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
+  if (open_ == nullptr) open_ = &begin_batch(queued_.end());
+  Proposal& batch = *open_;
+  batch.writer.add(command.command);
+  batch.commands.push_back(outcomes_.begin(command, client, tag));
+  batch.runs_ahead = batch.runs_ahead || command.runs_ahead;
+  if (command.growth != Growth::kNone) {
+    batch.growth = std::max(batch.growth, command.growth);
+    batch.growing.add(command.command.database);
+  }
+  // One turn may bring many megabytes: an entry that has to be cut is copied once more.
+  if (batch.writer.bytes() >= full_batch_bytes()) pump();
+  pump_at_turn_end();
+}
+
+void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done) {
+  Proposal entry;
+  entry.done = std::move(done);
+  if (!leads()) return report(entry, /*is_applied=*/false);
+  entry.origin = world_.rng.next();
+  entry.since = world_.clock.turn_time();
+  set_parts(entry, raft::make_payload(std::move(payload)));
+  auto place = queued_.end();
+  if (is_barrier) {
+    close_open_batch();
+  } else if (broken(Bug::kEntriesPassScript)) {
+    place = std::find_if(queued_.begin(), queued_.end(),
+                         [](const Proposal& one) { return one.runs_ahead && one.payload == nullptr; });
+  }
+  queued_.insert(place, std::move(entry));
+  pump_at_turn_end();
+}
+
+void ProposalQueue::add_empty_batch() {
+  open_ = &begin_batch(queued_.end());
+}
+
+ProposalQueue::Proposal& ProposalQueue::begin_batch(Proposals::iterator before) {
+  Proposal& batch = *queued_.emplace(before);
+  batch.since = world_.clock.turn_time();
+  begin_writing(batch);
+  return batch;
+}
+
+void ProposalQueue::begin_writing(Proposal& batch) {
+  BatchHead head;
+  head.wall_ms = next_log_time_();
+  head.seed = world_.rng.next();
+  head.origin = batch.origin = world_.rng.next();
+  head.clustered = !state_.topology_version().is_none();
+  head.value_bytes_max = state_.shard().store().options().value_bytes_max;
+  batch.writer.begin(head, state_.log_level());
+}
+
+void ProposalQueue::close_open_batch() {
+  if (open_ != nullptr) bytes_ += std::exchange(open_, nullptr)->writer.bytes();
+}
+
+void ProposalQueue::pump_at_turn_end() {
+  if (std::exchange(pumps_soon_, true)) return;
+  is_gathering_ = true;
+  world_.scheduler.at_turn_end(guard_.wrap([this] {
+    pumps_soon_ = false;
+    is_gathering_ = gathers_on();
+    if (is_gathering_) world_.scheduler.post(guard_.wrap([this] { pump_at_turn_end(); }));
+    pump();
+  }));
+}
+
+// Clients that got their replies with the previous batch will send more, but not all in the same turn: the
+// first one would get its own batch, and all others would wait for it. So the batch stays open while every
+// turn brings more commands, but no longer than the previous batch took.
+bool ProposalQueue::gathers_on() {
+  const std::size_t before = std::exchange(gathered_, open_ == nullptr ? 0 : open_->commands.size());
+  return proposed_.empty() && gathered_ != before && world_.clock.turn_time() < gather_until_;
+}
+
+// --- from the queue into the log ---
+
+void ProposalQueue::pump() {
+  if (std::exchange(is_pumping_, true)) return;
+  const Guard::Watch life = guard_.watch();
+  while (!queued_.empty() && leads() && obstacle().empty()) {
+    advance_front();
+    if (life.expired()) return;
+  }
+  is_pumping_ = false;
+  // The end of a proposal, of a turn and of a script all lead here. Other obstacles end without notice.
+  const bool is_notified = !proposed_.empty() || is_gathering_ || state_.is_busy();
+  if (!queued_.empty() && leads() && !is_notified && !retry_timer_->active())
+    retry_timer_->start(kPumpRetryPause);
+}
+
+std::string_view ProposalQueue::obstacle() const {
+  const Proposal& first = queued_.front();
+  if (first.is_running) return kAwaitsScript;
+  if (core()->transferring()) return "the leadership is being transferred";
+  if (!first.parts.empty()) return proposed_bytes_ < limits::kProposedBytesMax ? "" : kAwaitsMajority;
+  // Only a batch that holds up nothing else waits for more commands.
+  const bool may_grow = &first == open_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
+  if (may_grow && is_gathering_) return "more commands are arriving";
+  if (!must_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
+  // It runs on the state behind all that is in the log.
+  if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
+  const bool is_at_rest =
+      proposed_.empty() && core()->leads_with_all() && core()->applied() == core()->log().last_index();
+  return is_at_rest ? "" : kAwaitsMajority;
+}
+
+// A batch must if a command says so, or if it may take the store beyond its bound: replicas count their
+// memory differently, so only the leader can say where it ends.
+bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
+  if (batch.runs_ahead || batch.growth == Growth::kNone) return batch.runs_ahead;
+  if (state_.log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
+  Store& store = state_.shard().store();
+  const std::uint64_t added = limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes());
+  const auto may_exceed = [&](const MemoryBound& bound, std::uint64_t most) {
+    return bound.bytes_max != 0 && (batch.growth == Growth::kAny || bound.used(store) + added > most);
+  };
+  const MemoryBound memory = scripts_.memory();
+  bool must = may_exceed(memory, memory.refuses_above());
+  (batch.growing & DatabaseSet::for_tenants()).for_each([&](Database database) {
+    const MemoryBound quota = quota_of(store, database);
+    must = must || may_exceed(quota, quota.bytes_max);
+  });
+  return must;
+}
+
+bool ProposalQueue::may_overlap() const {
+  std::size_t batches = 0;
+  const Proposal* last = nullptr;
+  for (const Proposal& one : proposed_) {
+    if (!one.is_batch()) continue;
+    ++batches;
+    last = &one;
+  }
+  // Scripts need all earlier batches applied, so those that come next would wait for one that overlaps.
+  return last == nullptr ||
+         (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
+}
+
+void ProposalQueue::advance_front() {
+  Proposal& first = queued_.front();
+  if (!first.parts.empty()) return propose_part();
+  first.runs_ahead = must_run_ahead(first);
+  seal(first);
+  first.runs_ahead ? run_ahead(first) : set_parts(first, first.payload);
+}
+
+void ProposalQueue::seal(Proposal& batch) {
+  if (&batch == open_) close_open_batch();
+  bytes_ -= batch.writer.bytes();
+  // Not the time at which it was begun: it may have waited for a disk since, and the time to live of what
+  // came last would be shorter by that.
+  if (!broken(Bug::kTimeOfFirstCommand)) batch.writer.set_time(next_log_time_());
+  batch.payload = raft::make_payload(batch.writer.take());
+  batch.sealed_at = world_.clock.turn_time();
+}
+
+void ProposalQueue::set_parts(Proposal& proposal, const raft::Payload& payload) {
+  if (payload->size() <= limits::kEntryPayloadBytes) {
+    proposal.parts.push_back(payload);
+  } else {
+    for (std::string& part : split_payload(*payload, limits::kEntryPayloadBytes))
+      proposal.parts.push_back(raft::make_payload(std::move(part)));
+  }
+  for (const raft::Payload& part : proposal.parts) bytes_ += cost_of_part(part);
+}
+
+void ProposalQueue::propose_part() {
+  Proposal& first = queued_.front();
+  raft::Payload part = std::move(first.parts[first.parts_proposed++]);
+  const std::size_t bytes = cost_of_part(part);
+  proposed_bytes_ += bytes;
+  if (first.parts_proposed == first.parts.size()) proposed_.splice(proposed_.end(), queued_, queued_.begin());
+  driver_.propose(std::move(part),
+                  [this, origin = first.origin, bytes](raft_io::ProposalEnd end, const std::string& /*why*/) {
+                    on_part_end(origin, bytes, end);
+                  });
+}
+
+// A part that is not applied is the end of all parts.
+void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
+  proposed_bytes_ -= bytes;
+  bytes_ -= bytes;
+  Proposal* proposal = find(origin);
+  if (proposal != nullptr && end != raft_io::ProposalEnd::kApplied) {
+    if (end == raft_io::ProposalEnd::kRefused && proposal->runs_ahead) state_.give_up_ahead();
+    fail(*proposal, end == raft_io::ProposalEnd::kUnknown ? CommandEnd::kUnknown : CommandEnd::kMoved);
+  } else if (proposal != nullptr && ++proposal->parts_applied == proposal->parts.size()) {
+    if (!proposal->is_batch()) {
+      Proposal entry = remove(*proposal);
+      report(entry, /*is_applied=*/true);
+    } else if (proposal == taking_) {
+      record_commit(remove(*proposal));
+    } else {
+      fail(*proposal, CommandEnd::kUnknown);  // the state was lost, and has not given its replies
+    }
+  }
+  if (queued_.empty()) return;
+  world_.scheduler.defer(guard_.wrap([this] {
+    pump_at_turn_end();
+    pump();
+  }));
+}
+
+void ProposalQueue::record_commit(const Proposal& batch) {
+  const MonoTime now = world_.clock.turn_time();
+  // A client alone need not wait for others.
+  if (batch.commands.size() > 1)
+    gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
+  gathered_ = 0;
+  pace_.record_commit(batch.sealed_at, now);
+}
+
+// --- batches that run ahead of the log: see ReplicatedStore::run_ahead ---
+
+void ProposalQueue::run_ahead(Proposal& batch) {
+  state_.let_snapshot_begin();
+  batch.is_running = true;
+  batch.term = core()->term();
+  has_ended_script_ = false;
+  const auto in_log = std::make_shared<std::string>();  // shared by the work and its end
+  const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
+    const MonoTime began = world_.clock.tick();
+    *in_log = state_.run_ahead(*payload, term);
+    driver_.count_work_ahead(world_.clock.tick() - began);
+  };
+  const auto ran = guard_.wrap([this, in_log] { on_ran_ahead(std::move(*in_log)); });
+  if (scripts_.work->run(run, ran)) ran();
+}
+
+void ProposalQueue::on_ran_ahead(std::string in_log) {
+  INVARIANT(is_running_ahead());
+  Proposal& batch = queued_.front();
+  batch.is_running = false;
+  if (!leads() || core()->term() != batch.term) {
+    state_.take_back_ahead();
+    // A script that had to be ended must not block the next leader, too.
+    fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
+    return pump_at_turn_end();
+  }
+  // The time for a majority starts after the scripts.
+  for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
+  put_back(batch, state_.commands_ahead());
+  if (broken(Bug::kScriptRepliedBeforeCommit)) {
+    taking_ = &batch;
+    taken_ = 0;
+    state_.tell_ahead();
+    taking_ = nullptr;
+  }
+  set_parts(batch, raft::make_payload(std::move(in_log)));
+  pump();
+}
+
+// The commands that were not executed become the next batch.
+void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
+  if (executed == batch.commands.size()) return;
+  Proposal& rest = begin_batch(std::next(queued_.begin()));
+  rest.runs_ahead = true;
+  BatchReader sent(*batch.payload);
+  BatchCommand command;
+  for (std::size_t index = 0; sent.next(command); ++index) {
+    if (index >= executed) rest.writer.add(command);
+  }
+  bytes_ += rest.writer.bytes();
+  const auto first = batch.commands.begin() + static_cast<std::ptrdiff_t>(executed);
+  rest.commands.assign(std::make_move_iterator(first), std::make_move_iterator(batch.commands.end()));
+  batch.commands.erase(first, batch.commands.end());
+}
+
+void ProposalQueue::end_script() {
+  scripts_.runner->end_now();
+  has_ended_script_ = true;
+}
+
+// --- replies ---
+
+bool ProposalQueue::is_own(const BatchHead& head) {
+  taking_ = find(head.origin);
+  taken_ = 0;
+  return taking_ != nullptr;
+}
+
+std::uint64_t ProposalQueue::noloop_client() const {
+  const auto client_at = [](const Proposal& batch, std::size_t index) {
+    return index < batch.commands.size() ? batch.commands[index].noloop_client : 0;
+  };
+  if (taking_ != nullptr) return client_at(*taking_, taken_);
+  const bool runs_ahead = is_running_ahead() && state_.batch_ahead() == queued_.front().origin;
+  return runs_ahead && !state_.is_evicting() ? client_at(queued_.front(), state_.commands_ahead()) : 0;
+}
+
+void ProposalQueue::forget(const ReplicaClient& client) {
+  for (Proposals* proposals : {&queued_, &proposed_}) {
+    for (Proposal& proposal : *proposals) {
+      for (PendingCommand& command : proposal.commands) {
+        if (command.client == &client) command.client = nullptr;
+      }
+    }
+  }
+}
+
+// --- other ends ---
+
+ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
+  for (Proposal& proposal : proposed_) {
+    if (proposal.origin == origin) return &proposal;
+  }
+  return !queued_.empty() && queued_.front().origin == origin ? &queued_.front() : nullptr;
+}
+
+ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
+  if (&proposal == open_) close_open_batch();
+  if (&proposal == taking_) taking_ = nullptr;
+  bytes_ -= proposal.writer.bytes();
+  for (std::size_t i = proposal.parts_proposed; i < proposal.parts.size(); ++i)
+    bytes_ -= cost_of_part(proposal.parts[i]);
+  const bool is_proposed = !proposal.parts.empty() && proposal.parts_proposed == proposal.parts.size();
+  Proposal removed = std::move(proposal);
+  (is_proposed ? proposed_ : queued_).remove_if([at = &proposal](const Proposal& one) { return &one == at; });
+  return removed;
+}
+
+// It was not applied, or that is unknown.
+void ProposalQueue::fail(Proposal& proposal, CommandEnd end) {
+  Proposal failed = remove(proposal);
+  if (!failed.is_batch()) return report(failed, /*is_applied=*/false);
+  if (failed.payload == nullptr) failed.payload = raft::make_payload(failed.writer.take());
+  BatchReader reader(*failed.payload);
+  for (PendingCommand& pending : failed.commands) {
+    BatchCommand command;
+    INVARIANT(reader.next(command));
+    outcomes_.end(pending, end,
+                  end == CommandEnd::kMoved ? command.arguments : "the shard has changed its leader",
+                  command.stamp_as_sent());
+  }
+}
+
+void ProposalQueue::report(Proposal& entry, bool is_applied) {
+  world_.scheduler.defer(guard_.wrap([done = std::move(entry.done), is_applied] { done(is_applied); }));
+}
+
+// A batch that is running is given back when it has ended.
+void ProposalQueue::give_back_unproposed() {
+  for (auto next = queued_.begin(); next != queued_.end();) {
+    Proposal& proposal = *next++;
+    if (!proposal.is_running) fail(proposal, CommandEnd::kMoved);
+  }
+}
+
+void ProposalQueue::give_up_batches() {
+  give_back_unproposed();
+  for (auto next = proposed_.begin(); next != proposed_.end();) {
+    Proposal& proposal = *next++;
+    if (proposal.is_batch()) fail(proposal, CommandEnd::kUnknown);
+  }
+}
+
+// --- deadlines ---
+
+// What is in the log stays there, and its clients are told that the outcome is unknown. What has not begun to
+// enter it is dropped.
+void ProposalQueue::end_overdue() {
+  if (was_held_up()) held_up_at_ = world_.clock.turn_time();
+  const MonoTime since = world_.clock.turn_time() - deadline_;
+  if (held_up_at_ > since) return;
+  for (Proposals* proposals : {&proposed_, &queued_}) {
+    for (auto next = proposals->begin(); next != proposals->end();) {
+      Proposal& proposal = *next++;
+      if (!proposal.is_batch()) {
+        if (proposal.parts_proposed > 0 || proposal.since > since) continue;
+        broken(Bug::kFenceLeftWaiting) ? void(remove(proposal)) : fail(proposal, CommandEnd::kGivenUp);
+      } else if (proposal.payload == nullptr) {
+        drop_overdue_commands(proposal, since);
+      } else {
+        for (PendingCommand& command : proposal.commands) {
+          if (command.since > since) break;
+          if (command.client != nullptr) report_unknown_outcome(outcomes_, command);
+        }
+      }
+    }
+  }
+}
+
+// Whether commands have had to wait for work since the last call, and not for a missing majority.
+bool ProposalQueue::was_held_up() {
+  const auto busy_time = world_.clock.busy_time();
+  const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
+  return is_running_ahead() || (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
+}
+
+// Stamped writes keep their place, because their sender repeats them, and has sent others after them.
+void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
+  const auto is_overdue = [since](const PendingCommand& command) {
+    return command.since <= since && command.client != nullptr;
+  };
+  if (std::none_of(batch.commands.begin(), batch.commands.end(), is_overdue)) return;
+  if (&batch != open_) bytes_ -= batch.writer.bytes();
+  const std::string payload = batch.writer.take();
+  begin_writing(batch);
+  BatchReader reader(payload);
+  for (PendingCommand& pending : std::exchange(batch.commands, {})) {
+    BatchCommand command;
+    INVARIANT(reader.next(command));
+    if (pending.since <= since && command.stamp.session == 0) {
+      outcomes_.end(pending, CommandEnd::kGivenUp, kNoMajority);
+      continue;
+    }
+    if (pending.since <= since) report_unknown_outcome(outcomes_, pending);
+    batch.writer.add(command);
+    batch.commands.push_back(std::move(pending));
+  }
+  if (&batch != open_) bytes_ += batch.writer.bytes();
+  if (batch.commands.empty()) remove(batch);
+}
+
+// --- state ---
+
+bool ProposalQueue::has_batch() const {
+  const auto is_batch = [](const Proposal& one) { return one.is_batch(); };
+  return std::any_of(queued_.begin(), queued_.end(), is_batch) ||
+         std::any_of(proposed_.begin(), proposed_.end(), is_batch);
+}
+
+// The driver reports what is in the log.
+void ProposalQueue::report_waits(WaitReport& waits) const {
+  if (queued_.empty() || is_running_ahead() || !leads()) return;
+  waits.add(WaitName("proposal"), queued_.front().since, "{} cannot enter the log: {}",
+            queued_.front().is_batch() ? "commands" : "an entry", obstacle());
+}
+
+}  // namespace ringhold

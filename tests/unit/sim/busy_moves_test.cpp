@@ -1,0 +1,110 @@
+// Slots that move while clients write as fast as they can, with a long way between the servers.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "tests/unit/shrunk_limit.h"
+#include "tests/unit/sim/moving_fixture.h"
+
+namespace ringhold::sim {
+namespace {
+
+struct FarShards : MovingWorld {
+  FarShards()
+      : MovingWorld(3, 1, limits::kSnapshotLogBytes), leaving(server(3).shard), key(key_of(*this, leaving)) {}
+
+  // A client that sends these commands again whenever it has all their replies.
+  void repeat(std::vector<Words> commands) { loads.push_back({&connect(), std::move(commands)}); }
+  // The second shard leaves, with 20 ms each way between all processes.
+  void move_under_load() {
+    sim.fabric().set_weather(
+        {.delay_min_us = 20'000, .delay_max_us = 20'000, .window_bytes = 2 * limits::kMiB});
+    unlist(3);
+    save(0);
+    save(1);
+    for (const MonoTime end = sim.now() + seconds(20); !has_moved() && sim.now() < end;) {
+      for (Load& load : loads) go_on(load);
+      sim.run_for(milliseconds(2));
+    }
+    CHECK(has_moved());
+    CHECK(errors == "");
+    CHECK(sim.violations().empty());
+  }
+
+  struct Load {
+    RespClient* client;
+    std::vector<Words> commands;
+    bool has_sent = false;
+  };
+  void go_on(Load& load) {
+    if (load.has_sent && load.client->replies.size() < load.commands.size()) return;
+    for (const std::string& reply : std::exchange(load.client->replies, {})) {
+      if (reply.starts_with('-') && errors.empty()) errors = reply;
+    }
+    for (const Words& command : load.commands) send(*load.client, command);
+    load.has_sent = true;
+  }
+
+  const std::string leaving;
+  const std::string key;  // of that shard
+  std::vector<Load> loads;
+  std::string errors;  // the first
+};
+
+TEST_CASE_FIXTURE(FarShards, "busy moves: kept replies of many megabytes move, and answer retries") {
+  RespClient& client = connect();
+  const std::string job(limits::kMiB, 'j');
+  const std::string deadline = std::to_string(in_a_minute());
+  const auto pop = [&](int session) {
+    return ask_all(client, {{"CLIENT", "STAMP", std::to_string(session), "1", "1", deadline}, {"LPOP", key}});
+  };
+  for (int session = 1; session <= 50; ++session) {
+    REQUIRE(ask(client, {"RPUSH", key, job + std::to_string(session)}) == ":1\r\n");
+    REQUIRE(pop(session).size() > job.size());
+  }
+  repeat({{"INCR", "{" + key + "}n"}});
+  move_under_load();
+  for (const int session : {1, 25, 50}) CHECK((pop(session) == bulk_of(job + std::to_string(session))));
+}
+
+TEST_CASE_FIXTURE(FarShards, "busy moves: a queue of large jobs moves") {
+  for (int i = 0; i < 4; ++i) {
+    repeat({{"RPUSH", key, std::string(limits::kMiB, 'j')}});
+    repeat({{"BLPOP", key, "0"}});
+  }
+  move_under_load();
+}
+
+TEST_CASE_FIXTURE(FarShards,
+                  "busy moves: clients change more in each round trip than may go behind a fence") {
+  for (int client = 0; client < 4; ++client) {
+    std::vector<Words> pipeline;
+    for (int i = 0; i < 500; ++i)
+      pipeline.push_back({"SET", fmt::format("{{{}}}{}-{}", key, client, i), std::string(2000, 'v')});
+    repeat(pipeline);
+  }
+  move_under_load();
+}
+
+TEST_CASE_FIXTURE(FarShards, "busy moves: large functions and scripts reach a shard that had no slots") {
+  const testing::ShrunkLimit little(limits::kMoveChangedBytesMax, 100);
+  move_under_load();
+  RespClient& client = connect();
+  const std::string padding = "\n--" + std::string(2 * limits::kMiB, 'x');
+  REQUIRE(ask(client, {"FUNCTION", "LOAD",
+                       "#!lua name=l\nredis.register_function('f', function() return 7 end)" + padding}) ==
+          bulk_of("l"));
+  const std::string name = ask(client, {"SCRIPT", "LOAD", "return 8" + padding}).substr(5, 40);
+  listed.push_back({leaving, 9, {server(3).address, server(4).address, server(5).address}});
+  save(0);
+  save(1);
+  REQUIRE(sim.run_until([&] { return has_moved(); }, seconds(30)));
+  RespClient& other = connect(second_proxy());
+  const std::string moved = key_of(*this, leaving);
+  CHECK(ask(other, {"FCALL", "f", "1", moved}) == ":7\r\n");
+  CHECK(ask(other, {"EVALSHA", name, "1", moved}) == ":8\r\n");
+}
+
+}  // namespace
+}  // namespace ringhold::sim
