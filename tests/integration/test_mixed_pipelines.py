@@ -27,7 +27,7 @@ def exchange(connection, commands):
 
 
 def log_syncs(server):
-    return scrape(server)["ringhold_replica_log_syncs_total"].value()
+    return scrape(server).value("ringhold_replica_log_syncs_total")
 
 
 @case(timeout=90, variants={"through_a_proxy": False, "at_the_leader": True})
