@@ -66,22 +66,31 @@ void Wave::record_in_flight(const UpstreamRequest& request) {
   }
 }
 
-// A read is kept if a write of its slot comes behind it. But no new chain begins in front of a command that
-// is sent again with its stamp: that command could not join it, and its deadline is running.
 void Wave::choose_kept_reads() {
-  SlotMask written_later;
-  bool precedes_retry = false;
-  for (std::size_t index = ready_.size(); index-- > 0;) {
-    UpstreamRequest& request = *ready_[index];
-    if (!request.may_have_run && request.stamps != nullptr) Router::forget_stamp(request);
-    precedes_retry = precedes_retry || is_in_doubt(request);
-    if (request.row->is_read_only()) {
-      is_kept_[index] = !precedes_retry && written_later.meets(request) && may_be_chained(request) &&
-                        !broken(Bug::kWriteOvertakesRead);
-    } else if (is_plain_on_keys(request)) {
-      written_later.add(request);
-    }
+  for (UpstreamRequest* request : ready_) {
+    if (!request->may_have_run && request->stamps != nullptr) Router::forget_stamp(*request);
   }
+  // A read of several slots may have to join the chain for one of them, and would then wait for the unkept
+  // reads of the others.
+  if (mark_kept_reads(/*keeps_wide_reads=*/false)) mark_kept_reads(/*keeps_wide_reads=*/true);
+}
+
+// A read is kept if a write or a kept read of its slot comes behind it. But no new chain begins in front of a
+// command that is sent again with its stamp: that command could not join it, and its deadline is running.
+bool Wave::mark_kept_reads(bool keeps_wide_reads) {
+  SlotMask later;
+  bool keeps_any = false;
+  for (std::size_t index = ready_.size(); index-- > 0 && !is_in_doubt(*ready_[index]);) {
+    const UpstreamRequest& request = *ready_[index];
+    if (request.row->is_read_only()) {
+      is_kept_[index] = (later.meets(request) || (keeps_wide_reads && request.many_slots)) &&
+                        may_be_chained(request) && !broken(Bug::kWriteOvertakesRead);
+      if (!is_kept_[index]) continue;
+      keeps_any = true;
+    }
+    if (is_plain_on_keys(request)) later.add(request);
+  }
+  return keeps_any;
 }
 
 bool Wave::may_be_chained(const UpstreamRequest& request) const {
@@ -107,21 +116,17 @@ Wave::Step Wave::judge(UpstreamRequest& request, bool is_kept) const {
   if (request.is_message()) return awaits_write || has_message_aside_ ? Step::kSetAside : Step::kSend;
   if (awaits_write || follows_chain_ || (has_message_aside_ && !may_pass_messages(request)))
     return Step::kStop;
-  if (!request.row->is_read_only() && unkept_reads_.meets(request) && !broken(Bug::kWriteOvertakesRead))
+  const bool is_read = request.row->is_read_only();
+  // A chain may break, and then its later commands are sent again. So all later writes join it, and the reads
+  // of its slots: else these would overtake them.
+  const bool is_chained =
+      is_read ? is_kept || is_in_doubt(request) || chained_slots_.meets(request) : has_chain();
+  // If an unkept read is sent again, it must not be newer than a write or a kept read behind it.
+  if ((!is_read || is_chained) && unkept_reads_.meets(request) && !broken(Bug::kWriteOvertakesRead))
     return Step::kStop;
-  return judge_chain(request, is_kept);
-}
-
-// A chain may break, and then its later commands are sent again. So all later writes join it, and the reads
-// of their slots: else these would overtake them.
-Wave::Step Wave::judge_chain(const UpstreamRequest& request, bool is_kept) const {
-  const bool is_needed = request.row->is_read_only()
-                             ? is_kept || is_in_doubt(request) || chained_writes_.meets(request)
-                             : has_chain();
-  if (!is_needed) return Step::kSend;
-  if (!has_chain()) return Step::kSendInChain;
-  return may_be_chained(request) && chained_ < pipeline_.chain_commands_max_ ? Step::kSendInChain
-                                                                             : Step::kStop;
+  if (!is_chained) return Step::kSend;
+  const bool fits = !has_chain() || (may_be_chained(request) && chained_ < pipeline_.chain_commands_max_);
+  return fits ? Step::kSendInChain : Step::kStop;
 }
 
 void Wave::send() {
@@ -147,11 +152,8 @@ void Wave::send_one(UpstreamRequest& request, bool is_chained) {
   request.joins_chain = is_chained;
   if (is_chained) {
     ++chained_;
-    if (is_read) {
-      ++kept_reads_;
-    } else {
-      chained_writes_.add(request);
-    }
+    if (is_read) ++kept_reads_;
+    chained_slots_.add(request);
   } else {
     request.chain = StampSharing::kNone;
     if (is_read && router_.retries_writes()) unkept_reads_.add(request);

@@ -55,10 +55,11 @@ class Wave {
 
   void record_in_flight(const UpstreamRequest& request);
   void choose_kept_reads();
+  // Whether there is any.
+  bool mark_kept_reads(bool keeps_wide_reads);
   bool may_be_chained(const UpstreamRequest& request) const;
   bool may_pass_messages(const UpstreamRequest& request) const;
   Step judge(UpstreamRequest& request, bool is_kept) const;
-  Step judge_chain(const UpstreamRequest& request, bool is_kept) const;
   void send_one(UpstreamRequest& request, bool is_chained);
   void hold(UpstreamRequest& request);
 
@@ -69,8 +70,8 @@ class Wave {
   const bool follows_chain_;   // a chain of an earlier wave is in flight, and may still break
   // The order of the oldest write without a reply.
   std::uint64_t oldest_write_ = std::numeric_limits<std::uint64_t>::max();
-  SlotMask unkept_reads_;    // in flight
-  SlotMask chained_writes_;  // of this wave
+  SlotMask unkept_reads_;   // in flight
+  SlotMask chained_slots_;  // of this wave
   std::vector<ChainEnd> chain_ends_;
   std::size_t chained_ = 0;
   std::size_t kept_reads_ = 0;

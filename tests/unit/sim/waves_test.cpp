@@ -88,6 +88,26 @@ TEST_CASE("waves: once a client has needed chains, its next pipeline leaves as a
   CHECK(places_in_chain(w) == "HC");
 }
 
+TEST_CASE("waves: reads of one slot keep their order if one of them is in a chain") {
+  RunWorld w(/*is_durable=*/true);
+  SUBCASE("a read behind a chained one joins the chain") {
+    w.send({{"GET", "a"}, {"INCR", "a"}, {"GET", "b"}, {"INCR", "b"}, {"MGET", "b", "y"}, {"GET", "y"}});
+    w.answer(0);
+    CHECK(places_in_chain(w) == "-sHCCC");
+  }
+  SUBCASE("a read in front of a chained one joins it, too") {
+    w.send({{"GET", "a"}, {"INCR", "a"}, {"GET", "b"}, {"GET", "y"}, {"INCR", "b"}, {"MGET", "b", "y"}});
+    w.answer(0);
+    CHECK(places_in_chain(w) == "-sHCCC");
+  }
+  SUBCASE("a kept read waits for an unkept one that is in flight") {
+    w.send({{"INCR", "a"}, {"GET", "y"}, message_of("1"), {"GET", "y"}, {"INCR", "y"}});
+    CHECK(w.received() == "ay");
+    w.answer(1);
+    CHECK(places_in_chain(w) == "ssHC");  // a read in a run has a number that it does not use
+  }
+}
+
 TEST_CASE("waves: commands over several slots wait only for reads of those slots") {
   RunWorld w(/*is_durable=*/true);
   w.send({{"MGET", "x", "a"}, {"INCR", "b"}, {"GET", "c"}, {"DEL", "y", "d"}, {"DEL", "x", "e"}});
