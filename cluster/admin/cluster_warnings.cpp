@@ -91,7 +91,10 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
 }
 
 void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
+  // Each backup of a large shard waits for a snapshot, and no client with it.
+  constexpr std::chrono::minutes kUsualSnapshotTimeMax{15};
   for (const auto& [addr, shard, wait] : waits) {
+    if (wait.name == "snapshot" && wait.waited < kUsualSnapshotTimeMax) continue;
     out.push_back(
         {"wait", fmt::format("{}{} has waited {} s ({}): {}", addr, shard.empty() ? "" : " of shard " + shard,
                              wait.waited.count() / 1000, wait.name, wait.reason)});
