@@ -179,6 +179,8 @@ void SlotMigrator::reconcile() {
     attempt_ = {};
     placement_.close_slots({});
   }
+  // While a fence that was given up is not committed, the next one would fare no better.
+  if (is_fence_pending_) return;
   if (step == MoveStep::kCopy) brake_if_behind(now);
   if (step != MoveStep::kNone) carry_out(step);
 }
@@ -357,8 +359,10 @@ void SlotMigrator::fence() {
   placement_.close_slots(set.slots);
   brake_.stop();
   fencing_since_ = world_.clock.turn_time();
+  is_fence_pending_ = true;
   const auto resume = guard_.wrap([this, step = steps_](bool is_applied) {
-    if (step != steps_) return;
+    is_fence_pending_ = false;
+    if (step != steps_) return reconcile();
     if (!is_applied) mover_.on_refused();
     end_step();
     reconcile();

@@ -84,6 +84,7 @@ class SlotMigrator final : public ShardObserver {
   Attempt attempt_;
   WriteBrake brake_;
   std::optional<MonoTime> fencing_since_;  // the fence is on its way into the log
+  bool is_fence_pending_ = false;          // likewise, also if it was given up
   bool is_in_step_ = false;
   std::uint64_t steps_ = 0;  // begun or ended so far; late answers to earlier steps are ignored
   Id128 asked_;              // the shard that the step's question is for; none: no question

@@ -1,9 +1,12 @@
 // Slots that move while clients write as fast as they can, with a long way between the servers.
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
+#include "cluster/raft/core.h"
+#include "dataserver/replica/slot_moves.h"
 #include "tests/unit/shrunk_limit.h"
 #include "tests/unit/sim/moving_fixture.h"
 
@@ -104,6 +107,34 @@ TEST_CASE_FIXTURE(FarShards, "busy moves: large functions and scripts reach a sh
   const std::string moved = key_of(*this, leaving);
   CHECK(ask(other, {"FCALL", "f", "1", moved}) == ":7\r\n");
   CHECK(ask(other, {"EVALSHA", name, "1", moved}) == ":8\r\n");
+}
+
+TEST_CASE_FIXTURE(FarShards, "busy moves: slots are served again while their fence is not committed") {
+  RespClient& client = connect();
+  REQUIRE(ask(client, {"SET", key, "v"}) == "+OK\r\n");
+  // Only the followers' disks, so that the leaders stay.
+  const auto hang = [&](bool hangs) {
+    for (std::size_t i = 3; i < 6; ++i) {
+      if (!server(i).program->replica().core->is_leader()) server(i).process->files().faults().hangs = hangs;
+    }
+  };
+  unlist(3);
+  save(0);
+  save(1);
+  const auto log_of_leader_moves = [&] {
+    return std::any_of(&server(3), &server(5) + 1, [](const SimServer& one) {
+      const auto view = one.program->replica();
+      return view.core->is_leader() && !view.moves->topology()->wanted.empty();
+    });
+  };
+  REQUIRE(sim.run_until(log_of_leader_moves, seconds(5)));
+  hang(true);
+  sim.run_for(milliseconds(1500));
+  for (int i = 0; i < 20; ++i) REQUIRE(ask(client, {"EXISTS", std::to_string(i)}) == ":0\r\n");
+  CHECK_FALSE(has_moved());
+  hang(false);
+  CHECK(sim.run_until([&] { return has_moved(); }, seconds(10)));
+  CHECK(ask(client, {"GET", key}) == bulk_of("v"));
 }
 
 }  // namespace
