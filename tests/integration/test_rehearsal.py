@@ -34,5 +34,17 @@ def lost_and_repeated_writes_are_found():
 def errors_and_long_waits_are_faults():
     tallies = {"well": Tally(waits=[0.1, 1.9]), "slow": Tally(waits=[2.1, 0.1]), "idle": Tally(), "refused": Tally(waits=[0.1], errors=["OOM"])}
     assert list(phases.long_waits("calm", tallies)) == ["calm: a request of slow took 2.1 s", "calm: idle has done nothing"]
-    found = list(phases.errors("calm", tallies, {"NOSCRIPT": 3, "UNCERTAIN": 0, "CLUSTERDOWN": 2}))
-    assert found == ["calm: refused got 1 errors, the first: OOM", "calm: the proxy answered 2 commands with CLUSTERDOWN"]
+    assert list(phases.errors("calm", tallies, {})) == ["calm: refused got 1 errors, the first: OOM"]
+
+
+@case()
+def errors_that_a_library_hides_are_faults():
+    folder = workspace.new_folder("rehearsal")
+    with LocalCluster(folder / "cluster", folder, ("--shards", 1, "--cache")) as cluster, cluster.connect() as connection:
+        before = cluster.error_replies()
+        contents.replies(connection, [("EVALSHA", "0" * 40, 1, "a"), ("ARCHIVE", "TOPOLOGY"), ("SET", "a", "b")])
+        harmless = cluster.error_replies() - before
+        assert harmless["error", "NOSCRIPT"] == harmless["group", "cluster"] == 1 and not list(phases.errors("calm", {}, harmless)), harmless
+        contents.replies(connection, [("LPOP", "a"), ("GET",)])
+        (fault,) = phases.errors("calm", {}, cluster.error_replies() - before)
+        assert "answered 2 commands" in fault and "error WRONGTYPE: 1" in fault and "group list: 1" in fault, fault

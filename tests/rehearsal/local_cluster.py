@@ -1,5 +1,6 @@
 """A cluster of cluster/up, and what an operator does to it: with the scripts and commands that the manual names."""
 
+import collections
 import contextlib
 import json
 import os
@@ -80,9 +81,12 @@ class LocalCluster:
         return json.loads(self.ask("CLUSTER", "STATUS"))
 
     def error_replies(self):
-        """How many the proxy has sent, by their first word. Libraries hide some of them from their programs."""
-        found = re.findall(r'^ringhold_error_replies_total\{error="(.*)"\} (\d+)', self.ask("METRICS"), re.MULTILINE)
-        return {word: int(count) for word, count in found}
+        """How many the proxy has sent: by their first word, and by the group of the command. Libraries hide some of them."""
+        counts = collections.Counter()
+        names = "ringhold_(?:error_replies|command_errors|commands_rejected)_total"
+        for label, value, count in re.findall(rf'^{names}\{{(\w+)="(.*)"\}} (\d+)', self.ask("METRICS"), re.MULTILINE):
+            counts[label, value] += int(count)
+        return counts
 
     def archive_age(self):
         """In seconds; None before the first backup."""

@@ -8,8 +8,6 @@ from processes import Failed
 from program_driver import Tally
 
 WAIT_SECONDS_MAX = 2
-# Libraries load a script on NOSCRIPT. Only `backup --follow` gets the others, when a shard has left or changes its leader.
-HARMLESS_ERRORS = ("NOSCRIPT", "NOSHARD", "TRYAGAIN")
 HEADING = f"{'phase':18} {'seconds':>7} {'operation':>9} {'requests/s':>10} {'p99 ms':>8} {'longest ms':>10}  {'of':8} {'errors':>6}"
 
 
@@ -23,13 +21,15 @@ def long_waits(phase, tallies):
 
 
 def errors(phase, tallies, error_replies):
-    """`error_replies`: how many the proxy has sent in this phase, by their first word."""
+    """`error_replies`: the proxy's counts of this phase, by ("error", first word) and by ("group", that of the command)."""
     for name, tally in tallies.items():
         if tally.errors:
             yield f"{phase}: {name} got {len(tally.errors)} errors, the first: {tally.errors[0]}"
-    for word, count in error_replies.items():
-        if count and word not in HARMLESS_ERRORS:
-            yield f"{phase}: the proxy answered {count} commands with {word}"
+    # Libraries load a script on NOSCRIPT. The group `cluster` is that of `backup --follow`, which is told when a leader changes.
+    of_programs = sum(count for (label, group), count in error_replies.items() if label == "group" and group != "cluster")
+    if (hidden := of_programs - error_replies.get(("error", "NOSCRIPT"), 0)) > 0:
+        counts = ", ".join(f"{label} {value}: {count}" for (label, value), count in error_replies.items())
+        yield f"{phase}: the proxy answered {hidden} commands of the programs with an error ({counts})"
 
 
 class Phases:
@@ -67,7 +67,7 @@ class Phases:
         tallies = {program.name: program.take_tally() for program in self.programs}
         before, self.error_replies = self.error_replies, self.cluster.error_replies()
         if not may_fail:
-            self.faults += errors(phase, tallies, {word: count - before.get(word, 0) for word, count in self.error_replies.items()})
+            self.faults += errors(phase, tallies, self.error_replies - before)
         return tallies
 
     @contextlib.contextmanager
