@@ -26,7 +26,7 @@ QUOTED = (
     Quoted("replicated.*", REDIS, short=True),
     Quoted("paced.*", REDIS),
     Quoted("slow.*"),
-    Quoted("mixed.*,programs.*", REDIS),
+    Quoted("mixed.*,programs.*", REDIS),  # docs/scaling.md, too
     Quoted("clients.*", VALKEY),
     Quoted("memory.*,idle.direct", (*BOTH, "memcached"), once=True),
     Quoted("idle.proxied", (Chain.name,), once=True),
