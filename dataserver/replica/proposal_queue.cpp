@@ -372,8 +372,11 @@ ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
   for (std::size_t i = proposal.parts_proposed; i < proposal.parts.size(); ++i)
     bytes_ -= cost_of_part(proposal.parts[i]);
   const bool is_proposed = !proposal.parts.empty() && proposal.parts_proposed == proposal.parts.size();
-  Proposal removed = std::move(proposal);
-  (is_proposed ? proposed_ : queued_).remove_if([at = &proposal](const Proposal& one) { return &one == at; });
+  Proposals& list = is_proposed ? proposed_ : queued_;
+  const auto place =
+      std::find_if(list.begin(), list.end(), [&](const Proposal& one) { return &one == &proposal; });
+  Proposal removed = std::move(*place);
+  list.erase(place);
   return removed;
 }
 

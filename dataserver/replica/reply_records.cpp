@@ -288,7 +288,8 @@ void ReplyRecords::clear() {
 
 void ReplyRecords::add(ReplyRecords others) {
   const bool takes_changes = level_ >= kLevelOfRepliesAhead;
-  for (auto& [id, theirs] : others.sessions_) {
+  Sessions sessions = std::move(others.sessions_);
+  for (auto& [id, theirs] : sessions) {
     set_kind(id, theirs.kind);
     auto& used = use_session(id);
     Session& session = used.second;
