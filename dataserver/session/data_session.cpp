@@ -79,7 +79,7 @@ bool DataSession::must_wait(const CommandRow& row) {
     return true;
   if (!row.is_for_shards()) return false;
   if (submitted_ > 0 && may_be_forwarded(row)) {
-    has_held_message_ = row.id == CommandId::kSendMessage;
+    has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit;
     return true;
   }
   if (!row.is_read_only() || shard_.may_read(fresh_time())) return false;
@@ -105,7 +105,7 @@ void DataSession::execute(const CommandRow& row, Args args) {
     }
     forwarder_.reach_itself();
     // Each further message would wait for another commit. In the pipeline, later writes pass them.
-    if (std::exchange(has_held_message_, false)) own_in_pipeline_ = true;
+    if (std::exchange(has_held_command_, false)) own_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return execute_on_keys(row, args);
@@ -124,11 +124,13 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 
 // A forwarded command could overtake those that the replica has not answered yet. A command may be forwarded
 // because another server leads now, because earlier ones were, or because its keys are on several shards.
+// That cannot be in a whole database, and a client that knows Redis Cluster gets an error then.
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
          (row.routing == Routing::kScatter && client().tenant != nullptr) ||
-         (row.routing == Routing::kSplit && placement_.ownership().count() < kSlotCount);
+         (row.routing == Routing::kSplit && placement_.ownership().count() < kSlotCount &&
+          !client().database.is_whole() && !client().knows_cluster);
 }
 
 void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
@@ -163,6 +165,9 @@ bool DataSession::may_answer_as_follower(const CommandRow& row) const {
 
 void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
+  // Each further command over several keys would wait for another commit. In the pipeline, none does.
+  const bool goes_by_pipeline = std::exchange(has_held_command_, false) && submitted_ == 0 &&
+                                !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
@@ -183,7 +188,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (has_shards && !call.slot && (row.routing == Routing::kKeys || (redirects && !is_owned))) {
     replies().error(kCrossSlot);
   } else if (pops_as_follower || (is_owned && !row.has(kBlocking) && nothing_to_overtake() &&
-                                  (shard_.leads() || may_answer_as_follower(row)))) {
+                                  !goes_by_pipeline && (shard_.leads() || may_answer_as_follower(row)))) {
     run_here(call);
   } else if (redirects && (!is_owned || !shard_.leads()) &&
              !(shard_.leads() && placement_.ownership().is_awaited(first))) {

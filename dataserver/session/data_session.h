@@ -83,7 +83,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   const bool allows_stale_reads_;  // --reads local
   ForwardingClient cluster_;
   bool own_in_pipeline_ = false;      // a forwarded command in flight may concern this server's slots
-  bool has_held_message_ = false;     // the next command is a message that has waited for the replica
+  bool has_held_command_ = false;     // the next one has waited for the replica: a message, or several keys
   TopologyVersion pipeline_version_;  // the topology when the first of those in flight was forwarded
   std::size_t submitted_ = 0;         // commands that the replica has not answered yet
   // Commands that another leader must execute. They are sent when the replica has answered all others.
