@@ -4,6 +4,10 @@
 
 #include <algorithm>
 
+#include "cluster/upstream/limits.h"
+#include "dataserver/migration/limits.h"
+#include "dataserver/replica/kept_read_limits.h"
+
 namespace ringhold::sim {
 
 namespace {
@@ -17,6 +21,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kBackupChunkBytes), 100, Bounds::kPiece},
     {KNOB(kBackupPartBytes), 100, Bounds::kPiece},
     {KNOB(kBackupSliceEntries), 1},
+    {KNOB(kBusyClientsPerLink), 1},
     {KNOB(kChangedKeysMax), 3},
     {KNOB(kCheckedValueBytesMax), kKiB},
     {KNOB(kDigestsKept), 16},
@@ -28,6 +33,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kHeldMessageBytesMax), 100},
     {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kInFlightCommandsMax), 2},
+    {KNOB(kKeptReadBytesMax), 16},
     {KNOB(kLoadedScriptsMax), 1},
     {KNOB(kMemberLeafBucketsMax), 32},
     {KNOB(kMemoryOverdraftBytes), 512 * kKiB, Bounds::kMemory},
@@ -37,6 +43,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kMoveEditedBytesMin), 50},
     {KNOB(kMoveEditsBytesMax), kKiB, Bounds::kMemory},
     {KNOB(kMovePieceBytes), 100, Bounds::kPiece},
+    {KNOB(kMoveRepliesBytesMax), kKiB},
     {KNOB(kMoveSlotsMax), 1000},
     {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
     {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
@@ -54,6 +61,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kTransactionBytesMax), 4 * kKiB},
     {KNOB(kTransactionCommandsMax), 4},
     {KNOB(kTransactionReplyBytesMax), 256 * kKiB, Bounds::kMemory},
+    {KNOB(kUnacknowledgedBytesMax), 100},
     {KNOB(kUndoBytesMax), 16 * kKiB, Bounds::kMemory},
 };
 #undef KNOB

@@ -193,7 +193,7 @@ void Chaos::strike() {
   if (falls_on(mix_.slow_disk)) return slow_disk();
   if (falls_on(mix_.full_disk)) return fill_disk();
   if (falls_on(mix_.failover)) return fail_over();
-  if (falls_on(mix_.hung_disks)) return hang_disks();
+  if (falls_on(mix_.hung_disks)) return hang_disks(pick_leader());
   worsen_weather();
 }
 

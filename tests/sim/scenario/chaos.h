@@ -60,9 +60,10 @@ class Chaos {
   void mend_later(std::int64_t ms_min, std::int64_t ms_max, std::function<void()> mend);
   void restart(SimProxy& proxy);
   // Faults that go by who leads: chaos_leaders.cpp
-  SimServer* pick_leader();
+  // Null if there is none.
+  SimServer* pick_leader(const std::string& but_shard = {});
   void fail_over();
-  void hang_disks();
+  void hang_disks(const SimServer* leader);
   // FaultMix::at_edits: chaos_edits.cpp
   void watch(SimServer& server);
   void on_arrival(const SimServer& leader);

@@ -3,7 +3,7 @@
 //   the first keys come to another shard ─▶ some of its replicas crash, or all, and come back with slow
 //   disks;
 //                                           or the leader of another shard does, which may have sent them;
-//                                           or its replies are lost: see below
+//                                           or its replies are lost: see below; or disks hang
 //   a shard hands slots over, which nobody serves meanwhile ─▶ its leader crashes, and the shard that decides
 //                                                              is paused: nobody knows how that has ended; or
 //                                                              all proxies lose their connections to it, and
@@ -27,6 +27,12 @@ void Chaos::watch(SimServer& server) {
   const Seen before = std::exchange(seen_[server.shard], now);
   const bool is_fence = now.is_fenced && !before.is_fenced;
   const bool is_arrival = now.gets_keys && !before.gets_keys;
+  // Where disks hang and nothing else goes wrong, no crash follows: a new leader would end what is stuck. As
+  // a rule they are those of another shard, which may have sent the keys.
+  if (mix_.hung_disks > 0 && mix_.hung_disks == mix_.total()) {
+    if (is_arrival) hang_disks(pick_leader(rng_.one_in(5) ? std::string() : server.shard));
+    return;
+  }
   if (is_fence && rng_.one_in(3)) return cut_off(server);
   if ((!is_fence && !is_arrival) || world_.now() < quiet_until_ || rng_.one_in(3)) return;
   quiet_until_ = world_.now() + milliseconds(rng_.between(200, 1500));

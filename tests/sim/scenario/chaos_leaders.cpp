@@ -11,11 +11,12 @@ constexpr auto kTimeOfFailover = std::chrono::milliseconds(2500);
 constexpr std::int64_t kLeaderAwayMsMax = 1000;
 }  // namespace
 
-SimServer* Chaos::pick_leader() {
+SimServer* Chaos::pick_leader(const std::string& but_shard) {
   std::vector<SimServer*> leaders;
   for (SimServer& server : cluster_.servers()) {
     const raft::Core* core = server.program ? server.program->replica().core : nullptr;
-    if (core != nullptr && core->is_leader() && !claimed_.contains(server.name)) leaders.push_back(&server);
+    if (core != nullptr && core->is_leader() && server.shard != but_shard && !claimed_.contains(server.name))
+      leaders.push_back(&server);
   }
   return leaders.empty() ? nullptr : rng_.pick(leaders);
 }
@@ -38,8 +39,7 @@ void Chaos::fail_over() {
 }
 
 // The leader still hears its followers, and commits nothing: often for longer than a command's deadline.
-void Chaos::hang_disks() {
-  const SimServer* leader = pick_leader();
+void Chaos::hang_disks(const SimServer* leader) {
   if (leader == nullptr) return;
   std::vector<SimServer*> followers;
   for (SimServer& server : cluster_.servers()) {
@@ -50,7 +50,7 @@ void Chaos::hang_disks() {
   for (SimServer* follower : followers) follower->process->files().faults().hangs = true;
   const std::size_t fault = log_.begin(
       world_.now(), "the disks of the followers of " + leader->name + " hang", {leader->name}, kAftermath);
-  mend_later(500, 6000, [this, fault, followers] {
+  mend_later(1000, 6000, [this, fault, followers] {
     for (SimServer* follower : followers) {
       follower->process->files().faults().hangs = false;
       claimed_.erase(follower->name);

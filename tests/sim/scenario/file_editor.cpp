@@ -154,6 +154,16 @@ void FileEditor::place_databases() {
     note(fmt::format("{} is to have the databases [{}]", spec.name, fmt::join(spec.databases, ", ")));
 }
 
+// All other shards give it slots at once.
+bool FileEditor::favour_one_shard() {
+  constexpr std::uint32_t kFavouredWeight = 20;
+  for (ShardSpec& spec : wanted_.servers) spec.weight = 1;
+  ShardSpec& favoured = wanted_.servers[rng_.below(wanted_.servers.size())];
+  favoured.weight = kFavouredWeight;
+  note(fmt::format("weight of {} becomes {}, and of all others 1", favoured.name, favoured.weight));
+  return true;
+}
+
 void FileEditor::place_tenants() {
   for (ShardSpec& spec : wanted_.servers) spec.tenants.clear();
   for (const std::string& name : plan_.moving_tenants)
@@ -169,7 +179,9 @@ bool FileEditor::change_wanted() {
   }
   const std::uint64_t kind = plan_.mixed_clients > 0 || plan_.has_traffic ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
-  if (kind == 2 || (plan_.has_applications && !plan_.has_stamped_spread)) {
+  if (kind == 3 && plan_.has_traffic) return favour_one_shard();
+  if (kind == 2 || (kind == 1 && plan_.has_traffic) ||
+      (plan_.has_applications && !plan_.has_stamped_spread)) {
     place_databases();
     return true;
   }

@@ -46,6 +46,7 @@ class FileEditor {
   bool change_replicas();
   void place_databases();
   void place_tenants();
+  bool favour_one_shard();
   bool has_keys_without(const ShardSpec& spec, const Address& leaves) const;
   // Hasty ones.
   void edit_hastily();

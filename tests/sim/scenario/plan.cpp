@@ -353,17 +353,19 @@ namespace {
 void slow_down_commits(Plan& plan, SimRng& rng) {
   if (rng.one_in(2)) {
     plan.disk_time_max = std::chrono::milliseconds(rng.between(6, 25));
+    plan.weather.delay_max_us = rng.between(60, 300);
+    plan.servers = std::max(plan.servers, 3U);
     return;
   }
-  plan.weather.delay_max_us = rng.between(3'000, 20'000);
+  plan.weather.delay_max_us = rng.between(rng.one_in(2) ? 3'000 : 15'000, 20'000);
   plan.weather.delay_min_us = plan.weather.delay_max_us * 3 / 4;
-  if (rng.one_in(2)) plan.weather.window_bytes = 32 * limits::kKiB << rng.below(3);
+  if (!rng.one_in(4)) plan.weather.window_bytes = 32 * limits::kKiB << rng.below(2);
 }
 
 FaultMix make_traffic_faults(SimRng& rng) {
-  if (rng.one_in(3)) return {.hung_disks = 1, .interval_ms = rng.between(300, 1000)};
+  if (rng.percent(40)) return {.hung_disks = 1, .interval_ms = rng.between(500, 5000), .at_edits = true};
   // It takes many cuts to hit the moments between a commit and its reply.
-  if (rng.one_in(3)) return {.cut = 1, .interval_ms = rng.between(5, 50), .at_edits = rng.one_in(2)};
+  if (rng.one_in(2)) return {.cut = 1, .interval_ms = rng.between(5, 50), .at_edits = rng.one_in(2)};
   FaultMix mix = make_faults(rng);
   mix.weather = 0;  // it would split long commands into single bytes
   mix.restart = rng.below(5);
@@ -393,21 +395,28 @@ Plan make_traffic_plan(std::uint64_t seed) {
   if (seed % 2 == 0) {
     if (!rng.one_in(3)) slow_down_commits(plan, rng);
     plan.replica_spares = plan.servers < 3 && rng.one_in(4) ? 1 : 0;
+    if (plan.servers >= 3) plan.shard_spares = 0;
   } else if (seed % 4 == 1) {
     plan.faults = {.failover = 1, .interval_ms = 300, .one_at_a_time = true};
   } else {
     plan.faults = make_traffic_faults(rng);
-    plan.duration_ms += plan.faults.hung_disks > 0 ? 3000 : 0;
+    if (plan.faults.hung_disks > 0) {
+      plan.duration_ms += 3000;
+      plan.servers = 2;
+      plan.shard_spares = 0;
+    }
     if (rng.one_in(8)) plan.first_level = kOwnLevel - 1;
   }
-  if (rng.one_in(3) && plan.first_level == kOwnLevel) {
+  const bool has_narrow_links = plan.weather.window_bytes < limits::kMiB;
+  if (rng.percent(has_narrow_links ? 70 : 25) && plan.first_level == kOwnLevel) {
     // The servers' links must be able to carry what a few clients send at once.
-    const auto most = static_cast<std::int64_t>(std::min(plan.weather.window_bytes, 200 * limits::kKiB));
+    const auto most = static_cast<std::int64_t>(std::min(plan.weather.window_bytes, 100 * limits::kKiB));
     plan.large_bytes = static_cast<std::uint64_t>(rng.between(most / 4, most));
     plan.snapshot_log_bytes *= 8;
+    plan.duration_ms += has_narrow_links ? 4000 : 0;
   } else if (plan.edit_interval_ms > 0) {
     const std::int64_t commit_us = 4 * plan.weather.delay_max_us + plan.disk_time_max.count() + 5000;
-    plan.ballast_keys = static_cast<std::uint32_t>(rng.between(0, 4'000'000) / commit_us);
+    plan.ballast_keys = static_cast<std::uint32_t>(rng.between(0, 2'000'000) * plan.servers / commit_us);
   }
   if (seed % 4 != 1 && plan.first_level == kOwnLevel && rng.one_in(10)) {
     // Caches lose nothing as long as none crashes.

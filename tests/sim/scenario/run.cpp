@@ -3,11 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -81,7 +79,8 @@ class Run {
     if (going()) probe();
     if (going()) check_what_clients_saw();
     clients_.clear();
-    if (going() && plan_.checks_drain && plan_.has_traffic) check_drain(world_, cluster_, editor_.wanted());
+    if (going() && has_calm_stretch()) run_calm_stretch();
+    if (going() && plan_.checks_drain) check_drain(world_, cluster_, editor_.wanted());
     ends_.stop();
     if (going()) cluster_.stop_all();
     return result();
@@ -213,6 +212,20 @@ class Run {
     wait_for_agreement("the last edit has not been carried out in time", kMoveBound);
     if (stops_at_once) return;
     world_.run_until([&] { return world_.now() >= calm + kCalmStretch; }, kRecoveryBound + kCalmStretch);
+    traffic_->stop();
+  }
+
+  // Caches that never move slots stand for the first release.
+  bool has_calm_stretch() const {
+    return !traffic_ && plan_.proxies > 0 && (plan_.replicas > 0 || plan_.moves_slots) && plan_.seed % 4 == 2;
+  }
+
+  // A cluster that has been through faults serves as well as a new one. This comes last, so that it changes
+  // nothing of what the seed did before.
+  void run_calm_stretch() {
+    traffic_.emplace(world_, cluster_, editor_, plan_).set_calm_from(world_.now());
+    traffic_->start();
+    world_.run_for(kCalmStretch);
     traffic_->stop();
   }
 
@@ -588,13 +601,7 @@ RunResult run_everything_seed(const RunOptions& options) {
 
 RunResult run_traffic_seed(const RunOptions& options) {
   const Plan plan = make_traffic_plan(options.seed);
-  // Either replies that are large beside the bounds, or moves of many pieces.
-  const std::array bounds = {
-      KnobRow{"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 256 * limits::kKiB},
-      KnobRow{"kReplyRecordsBytesMax", limits::kReplyRecordsBytesMax, limits::kMiB}};
-  const std::array pieces = {KnobRow{"kMovePieceBytes", limits::kMovePieceBytes, limits::kKiB}};
-  const ShrunkKnobs knobs(options.seed, plan.large_bytes > 0 ? std::span<const KnobRow>(bounds) : pieces,
-                          /*all=*/true);
+  const ShrunkKnobs knobs(options.seed, knobs_of_traffic(plan), /*all=*/true);
   RunResult result = Run(options, plan).run();
   result.plan += fmt::format("; disks take up to {} us; {} keys of ballast; large values of {} bytes; {}",
                              plan.disk_time_max.count(), plan.ballast_keys, plan.large_bytes, knobs.text());

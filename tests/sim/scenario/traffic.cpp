@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/limits.h"
 #include "common/base/slot.h"
+#include "dataserver/replica/kept_read_limits.h"
 #include "tests/sim/load/resp_client.h"
 
 namespace ringhold::sim {
@@ -24,18 +26,43 @@ Weather weather_of_traffic(const Plan& plan) {
   return plan.has_traffic ? plan.weather : Weather{};
 }
 
-microseconds round_trip_of(const Plan& plan) {
-  return microseconds(2 * (weather_of_traffic(plan).delay_max_us + kWeatherOfClients.delay_max_us));
+// Writes wait for reads at servers of an older release, and where even small replies are not kept.
+bool is_paced(const Plan& plan) {
+  return plan.checks_pace && plan.first_level == kOwnLevel && limits::kKeptReadBytesMax >= 4 * limits::kKiB;
+}
+
+// A round trip, and the mean time of an operation on a disk: a command may also wait for one that is no
+// commit, such as the beginning of a snapshot.
+microseconds tick_time_of(const Plan& plan) {
+  constexpr microseconds kUsualDiskTimeMax{5000};
+  return microseconds(2 * (weather_of_traffic(plan).delay_max_us + kWeatherOfClients.delay_max_us)) +
+         std::max(plan.disk_time_max, kUsualDiskTimeMax) / 2;
 }
 
 }  // namespace
+
+std::vector<KnobRow> knobs_of_traffic(const Plan& plan) {
+  using limits::kKiB;
+  SimRng rng(plan.seed, "knobs of traffic");
+  std::vector<KnobRow> rows = {{"kBusyClientsPerLink", limits::kBusyClientsPerLink, 1}};
+  if (plan.large_bytes == 0) {
+    rows.push_back({"kMovePieceBytes", limits::kMovePieceBytes, 500});
+    return rows;
+  }
+  if (rng.one_in(2)) rows.push_back({"kKeptReadBytesMax", limits::kKeptReadBytesMax, 4 * kKiB});
+  if (rng.one_in(3)) return rows;
+  rows.push_back({"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 128 * kKiB});
+  rows.push_back({"kReplyRecordsBytesMax", limits::kReplyRecordsBytesMax, limits::kMiB});
+  rows.push_back({"kUnacknowledgedBytesMax", limits::kUnacknowledgedBytesMax, 16 * kKiB});
+  return rows;
+}
 
 Traffic::Traffic(SimWorld& world, SimCluster& cluster, const FileEditor& editor, const Plan& plan)
     : world_(world),
       cluster_(cluster),
       plan_(plan),
       process_(world.add_process({.name = "traffic", .host = "10.0.7.1"})),
-      clock_(world.now(), round_trip_of(plan)),
+      clock_(world.now(), tick_time_of(plan)),
       referee_(clock_, {plan.has_traffic && plan.faults.one_at_a_time, weather_of_traffic(plan).window_bytes,
                         [&world](const std::string& why) {
                           if (world.violations().empty()) world.violation(why);
@@ -57,7 +84,7 @@ Traffic::Traffic(SimWorld& world, SimCluster& cluster, const FileEditor& editor,
 Traffic::~Traffic() = default;
 
 void Traffic::load_ballast() {
-  constexpr std::uint32_t kKeysAtOnce = 20;
+  constexpr std::uint32_t kKeysAtOnce = 50;
   const std::string value(limits::kMovePieceBytes, 'b');
   RespClient client;
   std::size_t sent = 0;
@@ -67,9 +94,10 @@ void Traffic::load_ballast() {
   world_.run_for(std::chrono::milliseconds(5));
   for (std::uint32_t first = 0; first < plan_.ballast_keys; first += kKeysAtOnce) {
     world_.run_on(stage_.loop, [&] {
-      // Half of them are in database 0.
+      // Most of them are in the database that most clients use.
       const std::uint32_t turn = first / kKeysAtOnce;
-      client.send({"SELECT", std::to_string(turn % 2 == 0 ? 0 : turn / 2 % Crowd::kLastDatabase + 1)});
+      client.send({"SELECT", std::to_string(turn % 4 == 3 ? turn % (Crowd::kLastDatabase + 1)
+                                                          : Crowd::favourite_of(plan_.seed).number)});
       for (std::uint32_t i = 0; i < kKeysAtOnce; ++i)
         client.send({"SET", fmt::format("b{}", first + i), value});
     });
@@ -82,11 +110,10 @@ void Traffic::load_ballast() {
 }
 
 SimProcess& Traffic::start() {
-  const CrowdOptions options{
-      .large_bytes = plan_.has_traffic ? plan_.large_bytes : 0,
-      .is_durable = plan_.replicas > 0,
-      .is_paced = plan_.checks_pace && (!plan_.has_traffic || plan_.first_level == kOwnLevel),
-      .may_have_pool = plan_.has_traffic};
+  const CrowdOptions options{.large_bytes = plan_.has_traffic ? plan_.large_bytes : 0,
+                             .is_durable = plan_.replicas > 0,
+                             .is_paced = is_paced(plan_),
+                             .sparse_percent = plan_.faults.hung_disks > 0 ? 60U : 20U};
   world_.run_on(stage_.loop, [&] { crowd_ = std::make_unique<Crowd>(stage_, options); });
   crowd_text_ = crowd_->text();
   if (plan_.has_traffic && SimRng(plan_.seed, "administrators").one_in(3)) add_administrators();
@@ -126,7 +153,7 @@ void Traffic::watch() {
   }
   if (has_changed) referee_.record_change(world_.now());
   clock_.observe(world_.now(), logs);
-  world_.after(round_trip_of(plan_) / 2, [this] { watch(); });
+  world_.after(tick_time_of(plan_) / 4, [this] { watch(); });
 }
 
 Address Traffic::leader_of(const std::string& key, Database database) const {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/everything/knobs.h"
 #include "tests/sim/scenario/administrator.h"
 #include "tests/sim/scenario/cluster.h"
 #include "tests/sim/scenario/file_editor.h"
@@ -17,6 +18,9 @@
 #include "tests/sim/traffic/crowd.h"
 
 namespace ringhold::sim {
+
+// The limits that the scenario `traffic` shrinks.
+std::vector<KnobRow> knobs_of_traffic(const Plan& plan);
 
 class Traffic {
  public:

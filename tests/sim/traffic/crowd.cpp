@@ -5,7 +5,6 @@
 #include <array>
 #include <utility>
 
-#include "common/base/limits.h"
 #include "tests/sim/traffic/stamper.h"
 #include "tests/sim/world/sim_world.h"
 
@@ -15,15 +14,16 @@ Crowd::Crowd(Stage& stage, const CrowdOptions& options)
     : stage_(stage),
       options_(options),
       rng_(stage.loop.sim().seed(), "crowd"),
-      favourite_{static_cast<std::uint8_t>(rng_.below(kLastDatabase + 1))} {
-  const bool is_sparse = rng_.one_in(4);
+      favourite_(favourite_of(stage.loop.sim().seed())) {
+  const bool is_sparse = rng_.percent(options.sparse_percent);
   const std::uint64_t hoarder_percent = is_sparse ? 0 : options.large_bytes > 0 ? 55 : 20;
-  const std::int64_t scripts = is_sparse || rng_.one_in(3) ? rng_.between(1, 2) : 0;
+  const std::int64_t scripts = is_sparse ? rng_.between(2, 3) : rng_.between(0, 2);
+  const bool are_at_leader = !rng_.one_in(4);
   const std::int64_t pipeliners = is_sparse ? rng_.between(0, 3) / 3 : rng_.between(1, 3);
   const std::int64_t queues = rng_.percent(hoarder_percent) ? rng_.between(1, 3) : 0;
   const std::int64_t stampers = rng_.percent(hoarder_percent) && options.is_durable ? rng_.between(1, 2) : 0;
-  const bool has_pool = !is_sparse && rng_.one_in(6) && options.may_have_pool;
-  for (std::int64_t i = 0; i < scripts; ++i) add_script_caller(i);
+  const bool has_pool = !is_sparse && rng_.one_in(4);
+  for (std::int64_t i = 0; i < scripts; ++i) add_script_caller(i, are_at_leader);
   for (std::int64_t i = 0; i < pipeliners; ++i) add_pipeliner(i);
   for (std::int64_t i = 0; i < queues; ++i) add_queue(i);
   for (std::int64_t i = 0; i < stampers; ++i) add_stamper(i);
@@ -32,8 +32,12 @@ Crowd::Crowd(Stage& stage, const CrowdOptions& options)
                       scripts, queues, stampers, has_pool ? "a" : "no");
 }
 
+Database Crowd::favourite_of(std::uint64_t seed) {
+  return {static_cast<std::uint8_t>(SimRng(seed, "favourite database").below(kLastDatabase + 1))};
+}
+
 Database Crowd::draw_database() {
-  return rng_.one_in(4) ? Database{static_cast<std::uint8_t>(rng_.below(kLastDatabase + 1))} : favourite_;
+  return rng_.one_in(6) ? Database{static_cast<std::uint8_t>(rng_.below(kLastDatabase + 1))} : favourite_;
 }
 
 PipelinerOptions Crowd::draw_pipeliner(std::vector<Phrase> phrases) {
@@ -66,30 +70,34 @@ void Crowd::add_pipeliner(std::int64_t number) {
   clients_.push_back(std::make_unique<Pipeliner>(stage_, fmt::format("pipeliner{}", number), options));
 }
 
-void Crowd::add_script_caller(std::int64_t number) {
+void Crowd::add_script_caller(std::int64_t number, bool is_at_leader) {
   PipelinerOptions options = draw_pipeliner({Phrase::kScript});
-  options.style.has_one_slot = true;
+  options.style.keys = 8;
   options.depth_max = rng_.below(3) + 1;
   options.think_us_max = rng_.between(5'000, 100'000);
-  options.is_at_leader = !rng_.one_in(4);
+  options.is_at_leader = is_at_leader;
   clients_.push_back(std::make_unique<Pipeliner>(stage_, fmt::format("scripts{}", number), options));
 }
 
-// More connections than share a link. About two thirds of them wake at each beat.
+// About two thirds of them wake at each beat: more than share a link, with the limit as it is shrunk.
 void Crowd::add_pool() {
-  const std::int64_t size = rng_.between(3, 5) * static_cast<std::int64_t>(limits::kClientsPerLink) *
-                            static_cast<std::int64_t>(stage_.proxies.size()) / 2;
+  const std::int64_t size = rng_.between(8, 40);
   PipelinerOptions options = draw_pipeliner({Phrase::kRead, Phrase::kWrite, Phrase::kReadAndWrite});
   options.style.keys = 1;
   options.depth_max = 4;
   options.think_us_max = rng_.between(1'000, 10'000);
-  options.beat_us = rng_.between(300'000, 900'000);
+  options.beat_us = rng_.between(100'000, 600'000);
   for (std::int64_t i = 0; i < size; ++i)
     clients_.push_back(std::make_unique<Pipeliner>(stage_, fmt::format("pooled{}", i), options));
 }
 
+// Large values cost the simulator much time, so they come at a few megabytes a second.
+std::int64_t Crowd::draw_think_us() {
+  return rng_.between(10'000, 100'000) + static_cast<std::int64_t>(options_.large_bytes / 2);
+}
+
 void Crowd::add_queue(std::int64_t number) {
-  const JobQueueOptions options{draw_database(), options_.large_bytes, rng_.between(5'000, 100'000)};
+  const JobQueueOptions options{draw_database(), options_.large_bytes, draw_think_us()};
   auto queue = std::make_unique<JobQueue>(stage_, fmt::format("jobs{}", number), options);
   queues_.push_back(queue.get());
   clients_.push_back(std::move(queue));
@@ -98,7 +106,7 @@ void Crowd::add_queue(std::int64_t number) {
 void Crowd::add_stamper(std::int64_t number) {
   const StamperOptions options{.database = draw_database(),
                                .reply_bytes = options_.large_bytes + 100,
-                               .think_us_max = rng_.between(10'000, 150'000),
+                               .think_us_max = draw_think_us(),
                                .stamp_time_ms = rng_.between(3'000, kStampTimeMaxMs),
                                .writes_per_session = rng_.one_in(3) ? rng_.below(5) + 1 : 1'000'000};
   clients_.push_back(std::make_unique<Stamper>(stage_, fmt::format("stamper{}", number), options));

@@ -17,8 +17,8 @@ namespace ringhold::sim {
 struct CrowdOptions {
   std::size_t large_bytes = 0;  // of some values and jobs; zero: none is large
   bool is_durable = true;
-  bool is_paced = true;  // see PipelinerOptions
-  bool may_have_pool = true;
+  bool is_paced = true;              // see PipelinerOptions
+  std::uint64_t sparse_percent = 0;  // how likely it has next to nothing but a few callers of scripts
 };
 
 class Crowd {
@@ -27,6 +27,9 @@ class Crowd {
   static constexpr std::int64_t kStampTimeMaxMs = 20'000;
   // It uses database 0 and the whole ones up to this.
   static constexpr std::uint8_t kLastDatabase = 2;
+
+  // The database that most clients use, so that they meet.
+  static Database favourite_of(std::uint64_t seed);
 
   // On the stage's loop, like its destructor.
   Crowd(Stage& stage, const CrowdOptions& options);
@@ -37,17 +40,18 @@ class Crowd {
 
  private:
   void add_pipeliner(std::int64_t number);
-  void add_script_caller(std::int64_t number);
+  void add_script_caller(std::int64_t number, bool is_at_leader);
   void add_pool();
   void add_queue(std::int64_t number);
   void add_stamper(std::int64_t number);
   PipelinerOptions draw_pipeliner(std::vector<Phrase> phrases);
   Database draw_database();
+  std::int64_t draw_think_us();
 
   Stage& stage_;
   CrowdOptions options_;
   SimRng rng_;
-  Database favourite_;  // most clients use it, so that they meet
+  Database favourite_;
   std::vector<std::unique_ptr<TrafficClient>> clients_;
   std::vector<const JobQueue*> queues_;
   std::string text_;

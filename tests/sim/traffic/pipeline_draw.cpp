@@ -65,8 +65,7 @@ void PipelineDraw::add_phrase(Phrase phrase) {
       add_script();
       return add_read(one);
     case Phrase::kReadOnlyScript:
-      // Its reply may differ between replicas, so it is not kept, and a write waits for it.
-      ++pipeline_.barriers;
+
       return add({"EVAL_RO", "return redis.call('GET', KEYS[1])", "1", one}, AccessKind::kGet, one);
     case Phrase::kTransaction:
       return add_transaction();
@@ -131,11 +130,9 @@ void PipelineDraw::add_notice() {
                                 .notice = values_});
 }
 
-// The session reads nothing more until EXEC is answered.
 void PipelineDraw::add_transaction() {
   const std::string one = any_key();
   const std::string value = next_value();
-  ++pipeline_.barriers;
   for (const std::vector<std::string>& words :
        {std::vector<std::string>{"MULTI"}, {"GET", one}, {"APPEND", one, value}})
     pipeline_.commands.push_back({.words = words, .reply = DrawnCommand::Reply::kSaysNothing});
