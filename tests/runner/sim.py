@@ -28,7 +28,7 @@ SCENARIOS = {
     "transfer": Seeds(per_case=20, quick=40, all=1000, sanitize=8),  # 0.4 s a seed
     **dict.fromkeys(("tenants", "tracking", "users"), Seeds(per_case=20, quick=20, all=400, sanitize=5)),
     "everything": Seeds(per_case=30, quick=60, all=3000, sanitize=15),  # 0.3 s a seed
-    "traffic": Seeds(per_case=20, quick=40, all=2000, sanitize=8),  # 0.3 s a seed
+    "traffic": Seeds(per_case=20, quick=40, all=2000, sanitize=8),  # 0.4 s a seed
     "raft": Seeds(per_case=500, quick=1500, all=25000, sanitize=20),
     "store": PLAIN,
 }
