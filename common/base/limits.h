@@ -190,10 +190,6 @@ inline constexpr std::size_t kUpstreamQueueRequestsMax = 256 * kKiB;
 // has come, and longer ones would save nothing.
 inline constinit Knob kRunCommandsMax = 128;
 inline constinit Knob kRunBytesMax = 32 * kKiB;
-// Clients that share one link to a data server before the next link is used. Measured with 50 clients: all on
-// one link costs the proxy and the servers a third less CPU than spread over ten, because their commands
-// share writes and reads.
-inline constexpr std::uint32_t kClientsPerLink = 64;
 inline constexpr auto kReconnectDelayMin = std::chrono::milliseconds(50);
 // The longest pause between two attempts to connect, so that a server is used again within 1 s of its return.
 inline constexpr auto kReconnectDelayMax = std::chrono::milliseconds(400);
