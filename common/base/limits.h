@@ -634,7 +634,7 @@ inline constinit Knob kMoveEditsBytesMax = 64 * kMiB;
 // While the last changed keys are sent, the slots are not served: this many keys take a few milliseconds.
 inline constinit Knob kMoveChangedMax = 500;
 inline constinit Knob kMoveChangedBytesMax = kMiB;
-// ... but if writes keep changing more keys than that, the copy ends this long after every key was sent once.
+// If writes keep changing more keys than that, they are slowed down this long after every key was sent once.
 inline constexpr auto kMovePatience = std::chrono::seconds(5);
 // A restarted server asks the shard that decides what has become of its slots. If there is no answer for this
 // long, it serves them as it knew them.
@@ -642,8 +642,8 @@ inline constexpr auto kNewsPatience = std::chrono::seconds(1);
 // Slots are not served while they are being handed over. If the target shard does not answer for this long,
 // the old one serves them again. Longer than the election of a leader.
 inline constexpr auto kFencePatience = std::chrono::seconds(1);
-// Replies that are kept because a write may be sent again. Beyond that, stamped writes wait until some
-// replies are acknowledged or their deadlines have passed.
+// Replies that are kept because a write may be sent again, for each kind of session. Nothing waits at this
+// limit: see dataserver/replica/README.md#kept-replies.
 inline constinit Knob kReplyRecordsBytesMax = 64 * kMiB;
 // Replies that a leader has made while it applies entries, and has not handed to their sessions yet. Beyond
 // that, large ones become errors: a pipeline can ask for the same large value a thousand times.
