@@ -176,11 +176,13 @@ void Router::on_run_replied(UpstreamRequest& request, std::size_t first,
   ClientPipeline& pipeline = *request.pipeline;
   request.run.mark_answered(first, replies.size());
   pipeline.on_passed(request.shard_index, request.run.commands()[first + replies.size() - 1].order);
-  if (request.run.unanswered() > 0) return request.sink->on_run_replies(request, first, replies);
-  pipeline.on_done(request);
+  const bool is_done = request.run.unanswered() == 0;
+  if (is_done) pipeline.on_done(request);
   request.sink->on_run_replies(request, first, replies);
-  request.upstream = nullptr;
-  free_request(request);
+  if (is_done) {
+    request.upstream = nullptr;
+    free_request(request);
+  }
   pipeline.release_if_clear();
 }
 

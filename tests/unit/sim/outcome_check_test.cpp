@@ -66,8 +66,9 @@ TEST_CASE("outcome check: a write whose slots have parted is not split before it
   SUBCASE("it was not, and never will be") {
     p.answer(0, "-ERR value is out of range, must be positive\r\n");
     CHECK_FALSE(p.w.replies.text.contains(1));
-    REQUIRE(commands.size() == 2);
+    REQUIRE(commands.size() == 3);
     CHECK(commands[1].last_argument == "1");
+    CHECK(commands[2].last_argument == "x");
     CHECK(commands[1].session == p.first.session);
     CHECK(commands[1].sequence > p.first.sequence);
   }

@@ -72,6 +72,8 @@ TEST_CASE("runs: a command that is held behind a run does not time out before it
     RunWorld w(/*is_durable=*/true, level);
     w.send({{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}});
     w.pass(seconds(3));
+    CHECK(w.replies.text.size() == 2);  // its own time has begun when it was sent
+    w.pass(seconds(2));
     return w.replies.text.at(2);
   };
   CHECK(replies_at(kLevelOfRuns) == replies_at(kLevelOfRuns - 1));
