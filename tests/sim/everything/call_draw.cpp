@@ -210,6 +210,12 @@ std::vector<Call> CallDraw::series(Inside inside, std::size_t words_max) {
 Call CallDraw::transaction() {
   Call call = frame(rng_.one_in(30) ? CommandId::kDiscard : CommandId::kExec);
   call.inner = series(Inside::kTransaction, words_of_a_command() / (rng_.one_in(10) ? 1 : 4));
+  // A few words may ask for far more than a server's memory.
+  if (options_.large_bytes > 0 && options_.bounds_replies && rng_.one_in(8)) {
+    constexpr std::size_t kWordsOfRead = 3;
+    const Call read = command(command_row(CommandId::kGet), Inside::kTransaction, kWordsOfRead);
+    call.inner.assign(rng_.below(words_of_a_command() / 4 / kWordsOfRead) + 1, read);
+  }
   return call;
 }
 

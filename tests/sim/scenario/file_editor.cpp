@@ -177,6 +177,7 @@ bool FileEditor::change_wanted() {
     place_tenants();
     return true;
   }
+  if (plan_.has_long_moves) return favour_one_shard();
   const std::uint64_t kind = plan_.mixed_clients > 0 || plan_.has_traffic ? rng_.below(4) : 0;
   if (kind == 1 && plan_.replica_spares > 0) return change_replicas();
   if (kind == 3 && plan_.has_traffic) return favour_one_shard();

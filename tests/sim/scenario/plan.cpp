@@ -362,6 +362,21 @@ void slow_down_commits(Plan& plan, SimRng& rng) {
   if (!rng.one_in(4)) plan.weather.window_bytes = 32 * limits::kKiB << rng.below(2);
 }
 
+// Several shards hand over keys for longer than a client's deadline.
+void lengthen_moves(Plan& plan, SimRng& rng) {
+  plan.has_long_moves = true;
+  plan.replicas = 1;
+  plan.servers = static_cast<std::uint32_t>(rng.between(4, 5));
+  plan.shard_spares = plan.replica_spares = plan.spares = 0;
+  plan.large_bytes = 0;
+  plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(60, 300), .window_bytes = limits::kMiB};
+  plan.disk_time_max = std::chrono::milliseconds(rng.between(15, 25));
+  plan.snapshot_log_bytes *= 8;
+  plan.ballast_keys = static_cast<std::uint32_t>(rng.between(3000, 6000));
+  plan.duration_ms = rng.between(6000, 9000);
+  plan.edit_interval_ms = rng.between(1500, 3000);
+}
+
 FaultMix make_traffic_faults(SimRng& rng) {
   if (rng.percent(40)) return {.hung_disks = 1, .interval_ms = rng.between(500, 5000), .at_edits = true};
   // It takes many cuts to hit the moments between a commit and its reply.
@@ -425,6 +440,7 @@ Plan make_traffic_plan(std::uint64_t seed) {
     plan.faults = {
         .cut = plan.faults.cut, .stall = plan.faults.stall, .interval_ms = plan.faults.interval_ms};
   }
+  if (seed % 16 == 8) lengthen_moves(plan, rng);
   return plan;
 }
 

@@ -95,6 +95,7 @@ struct Plan {
   // The scenario `traffic`: its clients, with large_bytes, and edits of all kinds.
   bool has_traffic = false;
   std::uint32_t ballast_keys = 0;
+  bool has_long_moves = false;                 // of many keys, beside few clients
   std::chrono::microseconds disk_time_max{0};  // of all data servers; zero: the usual
   bool checks_pace = true;                     // that a pipeline takes only a few commits
   bool checks_drain = true;                    // that nothing is left when clients have gone

@@ -44,6 +44,8 @@ constexpr auto kSettleBound = seconds(12);
 constexpr auto kRecoveryBound = seconds(4);
 // All hand-overs of the last edit, while clients go on.
 constexpr auto kMoveBound = seconds(40);
+// There a step takes a few keys and a slow commit, and its shard pauses for clients eight times as long.
+constexpr std::uint32_t kLongMoveKeysPerSecond = 20;
 constexpr auto kCalmStretch = milliseconds(500);
 
 std::vector<std::string> watched_keys(const KeySpace& space) {
@@ -209,7 +211,8 @@ class Run {
     const bool stops_at_once = SimRng(plan_.seed, "end of traffic").one_in(3);
     if (stops_at_once) traffic_->stop();
     insist();
-    wait_for_agreement("the last edit has not been carried out in time", kMoveBound);
+    const seconds for_keys(plan_.has_long_moves ? plan_.ballast_keys / kLongMoveKeysPerSecond : 0);
+    wait_for_agreement("the last edit has not been carried out in time", kMoveBound + for_keys);
     if (stops_at_once) return;
     world_.run_until([&] { return world_.now() >= calm + kCalmStretch; }, kRecoveryBound + kCalmStretch);
     traffic_->stop();

@@ -8,6 +8,7 @@
 #include "cluster/upstream/limits.h"
 #include "common/base/slot.h"
 #include "dataserver/replica/kept_read_limits.h"
+#include "dataserver/replica/replicated_store.h"
 #include "tests/sim/load/resp_client.h"
 
 namespace ringhold::sim {
@@ -96,8 +97,9 @@ void Traffic::load_ballast() {
     world_.run_on(stage_.loop, [&] {
       // Most of them are in the database that most clients use.
       const std::uint32_t turn = first / kKeysAtOnce;
-      client.send({"SELECT", std::to_string(turn % 4 == 3 ? turn % (Crowd::kLastDatabase + 1)
-                                                          : Crowd::favourite_of(plan_.seed).number)});
+      const std::uint32_t database =
+          turn % 4 == 3 ? turn % (Crowd::kLastDatabase + 1) : Crowd::favourite_of(plan_.seed).number;
+      client.send({"SELECT", std::to_string(plan_.has_long_moves ? 0 : database)});
       for (std::uint32_t i = 0; i < kKeysAtOnce; ++i)
         client.send({"SET", fmt::format("b{}", first + i), value});
     });
@@ -110,10 +112,11 @@ void Traffic::load_ballast() {
 }
 
 SimProcess& Traffic::start() {
-  const CrowdOptions options{.large_bytes = plan_.has_traffic ? plan_.large_bytes : 0,
-                             .is_durable = plan_.replicas > 0,
-                             .is_paced = is_paced(plan_),
-                             .sparse_percent = plan_.faults.hung_disks > 0 ? 60U : 20U};
+  const CrowdOptions options{
+      .large_bytes = plan_.has_traffic ? plan_.large_bytes : 0,
+      .is_durable = plan_.replicas > 0,
+      .is_paced = is_paced(plan_),
+      .sparse_percent = plan_.faults.hung_disks > 0 || plan_.has_long_moves ? 60U : 20U};
   world_.run_on(stage_.loop, [&] { crowd_ = std::make_unique<Crowd>(stage_, options); });
   crowd_text_ = crowd_->text();
   if (plan_.has_traffic && SimRng(plan_.seed, "administrators").one_in(3)) add_administrators();
@@ -178,6 +181,26 @@ void Traffic::stop() {
   if (const std::string name = crowd_->who_waits(); !name.empty())
     referee_.complain(name + " still waits long after the last fault");
   world_.run_on(stage_.loop, [this] { crowd_.reset(); });
+  if (plan_.has_traffic && !plan_.has_faults() && plan_.edit_interval_ms == 0) check_receipts();
+}
+
+// A proxy acknowledges what it has. Only a move leaves copies of a reply that no receipt reaches.
+void Traffic::check_receipts() {
+  const auto keeps_job = [](const SimServer& server) {
+    if (!server.program || server.program->replica().core == nullptr) return false;
+    for (const auto& [id, session] : server.program->replica().state->shard().records().sessions()) {
+      const auto is_large = [](const auto& record) { return record.reply.size() > limits::kSmallReplyBytes; };
+      if (session.kind == SessionKind::kWakeup &&
+          std::any_of(session.records.begin(), session.records.end(), is_large))
+        return true;
+    }
+    return false;
+  };
+  const auto are_acknowledged = [&] {
+    return std::none_of(cluster_.servers().begin(), cluster_.servers().end(), keeps_job);
+  };
+  if (!world_.run_until(are_acknowledged, 3 * limits::kAcknowledgeAfter))
+    referee_.complain("a shard still keeps a job that its worker got long ago");
 }
 
 std::string Traffic::describe() const {

@@ -42,6 +42,7 @@ class Traffic {
  private:
   void add_administrators();
   void watch();
+  void check_receipts();
   Address leader_of(const std::string& key, Database database) const;
 
   SimWorld& world_;
