@@ -82,9 +82,9 @@ TEST_CASE_FIXTURE(FarShards, "busy moves: a queue of large jobs moves") {
 TEST_CASE_FIXTURE(FarShards,
                   "busy moves: clients change more in each round trip than may go behind a fence") {
   for (int client = 0; client < 4; ++client) {
-    std::vector<Words> pipeline;
-    for (int i = 0; i < 500; ++i)
-      pipeline.push_back({"SET", fmt::format("{{{}}}{}-{}", key, client, i), std::string(2000, 'v')});
+    std::vector<Words> pipeline(500);
+    for (std::size_t i = 0; i < pipeline.size(); ++i)
+      pipeline[i] = {"SET", fmt::format("{{{}}}{}-{}", key, client, i), std::string(2000, 'v')};
     repeat(pipeline);
   }
   move_under_load();
