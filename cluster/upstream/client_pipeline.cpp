@@ -6,11 +6,14 @@
 #include "cluster/peer/messages.h"
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/router.h"
+#include "cluster/upstream/script_texts.h"
 #include "cluster/upstream/wave.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/base/text.h"
+#include "common/command/script_names.h"
 
 namespace ringhold {
 
@@ -28,6 +31,19 @@ void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t t
   ByteBuffer arguments;
   encode_arguments(arguments, command.args);
   sink.on_reply(tag, reply.view(), arguments.view());
+}
+
+// Whether the request names scripts, and this process has the text of none.
+bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) {
+  if (scripts == nullptr || !runs_scripts(*request.row)) return false;
+  std::size_t names = 0;
+  std::size_t unknown = 0;
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+  for_each_script_name(*request.row, args, [&](std::string_view name) {
+    ++names;
+    if (scripts->find(request.tenant, to_lower(name)) == nullptr) ++unknown;
+  });
+  return names > 0 && unknown == names;
 }
 
 }  // namespace
@@ -302,6 +318,7 @@ bool ClientPipeline::must_wait(const UpstreamRequest& request) const {
 void ClientPipeline::start(UpstreamRequest& request) {
   if (!settled() || must_wait(request)) {
     request.is_queued = is_ordered_ && (is_route_settled() || must_keep_place(request));
+    request.names_unknown_script = names_unknown_script(request, router_.scripts());
     hold(request);
     releases_again_ = true;
     if (!routing_ && !std::exchange(releases_soon_, true)) router_.release_soon(*this);

@@ -112,9 +112,10 @@ struct RequestState {
   UpstreamRequest* previous = nullptr;  // of the same pipeline
   UpstreamRequest* next = nullptr;
   int retries = 0;
-  ScriptAttempts script;                     // only if runs_scripts(*row)
-  bool may_begin_run = false;                // until it is first written to a link
-  bool joins_chain = false;                  // between its Wave's decision and its arrival at a pool
+  ScriptAttempts script;              // only if runs_scripts(*row)
+  bool may_begin_run = false;         // until it is first written to a link
+  bool names_unknown_script = false;  // when it was held; a later command of its client may bring the text
+  bool joins_chain = false;           // between its Wave's decision and its arrival at a pool
   StampSharing chain = StampSharing::kNone;  // its place in a chain when it was last sent
 };
 

@@ -228,7 +228,7 @@ UpstreamRequest& Router::take_free() {
   request.was_late = request.may_have_run = false;
   request.retries = 0;
   request.script = {};
-  request.is_ending = request.may_begin_run = request.joins_chain = false;
+  request.is_ending = request.may_begin_run = request.joins_chain = request.names_unknown_script = false;
   request.chain = StampSharing::kNone;
   return request;
 }

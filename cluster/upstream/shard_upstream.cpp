@@ -336,7 +336,9 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
 
 // The server may have been restarted since a client has sent them.
 void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) const {
-  if (options_.scripts == nullptr || lane.link->peer_level() < kLevelOfScripts) return;
+  if (options_.scripts == nullptr || request.names_unknown_script ||
+      lane.link->peer_level() < kLevelOfScripts)
+    return;
   if (const auto now = options_.scripts->generation(); std::exchange(lane.scripts_generation, now) != now)
     lane.scripts.clear();
   std::vector<std::string_view> args;

@@ -1,5 +1,6 @@
 """Pipelines whose commands depend on each other: they cost few commits, and keep their order through failovers."""
 
+import hashlib
 import threading
 
 from harness.case import case, expect_limit, note
@@ -111,6 +112,14 @@ def a_client_that_leaves_loses_no_held_write():
             connection.send(b"".join(encode(*command) for command in [("CLIENT", "REPLY", "OFF"), *step * 10]))
         eventually(lambda: other.command("STRLEN", "large") == 100_010, "all its writes are executed")
         assert other.command("GET", "n") == b"10"
+
+
+@case(timeout=60)
+def a_script_is_unknown_until_its_place_in_the_pipeline():
+    with ReplicatedCluster() as cluster, cluster.proxy.connect() as connection:
+        name = hashlib.sha1(SCRIPT.encode()).hexdigest()
+        replies = exchange(connection, [("GET", "n"), ("EVALSHA", name, 1, "n"), ("EVAL", SCRIPT, 1, "n"), ("EVALSHA", name, 1, "n")])
+        assert str(replies[1]).startswith("NOSCRIPT") and replies[2:] == [1, 2], replies
 
 
 @case(timeout=60)
