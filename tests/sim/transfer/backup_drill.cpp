@@ -80,18 +80,20 @@ class BackupDrill {
   void endure() {
     archiver_.run_until([this] { return is_kill_due_; }, milliseconds(rng_.between(1, 200)));
     if (strikes_ && rng_.one_in(15)) strike();
+    // It takes many such moments until the archiver asks a leader that is about to be deposed.
+    if (deposes_leaders(plan_.seed) && rng_.one_in(4)) strike(/*cuts_off=*/true);
     if (!std::exchange(is_kill_due_, false) && !(kills_ && rng_.one_in(60))) return;
     site_.world().run_for(std::chrono::microseconds(rng_.between(0, 3 * bucket_.delay_us_max)));
     archiver_.kill();
   }
 
   // Between two requests of the archiver.
-  void strike() {
+  void strike(bool cuts_off = false) {
     const std::int64_t turns = archiver_.turns() + rng_.between(1, 3);
     archiver_.run_until([&] { return archiver_.turns() >= turns; }, milliseconds(1000));
     archiver_.process().pause();
     site_.run_for_ms(0, 20);
-    site_.strike();
+    cuts_off ? site_.cut_off_leader() : site_.strike();
     site_.run_for_ms(0, 200);
     archiver_.process().resume();
   }

@@ -147,6 +147,7 @@ class ImportDrill {
       if (attempt > 0 || rng_.one_in(2))
         importer_.run_until([this] { return master_.has_replica_in_step(); }, std::chrono::seconds(30));
       if (finisher_.run(finish)) break;
+      site_.run_for_ms(1000, 2000);  // the source takes it to be in step before its copy is loaded
     }
     if (!finisher_.has_succeeded())
       return site_.fail("the cut-over fails without a fault: " + finisher_.error());

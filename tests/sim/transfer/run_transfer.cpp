@@ -35,11 +35,18 @@ Plan make_transfer_plan(std::uint64_t seed) {
   plan.weather = {.delay_min_us = 50, .delay_max_us = rng.between(100, 2000)};
   plan.faults.weather = 0;  // it would split objects into single bytes
   plan.faults.interval_ms = rng.between(200, 1500);
-  if (rng.one_in(2)) return plan;
+  if (deposes_leaders(seed)) {
+    plan.servers = 1;
+    plan.replicas = 3;
+    plan.faults = {};
+  } else if (rng.one_in(2)) {
+    return plan;
+  }
   plan.edit_interval_ms = 0;
   plan.spares = plan.shard_spares = 0;
   plan.faults.at_edits = false;
-  if (const Plan clocks = make_clocks_plan(seed); plan.replicas == 3 && clocks.replicas == 3 && rng.one_in(3))
+  if (const Plan clocks = make_clocks_plan(seed);
+      !deposes_leaders(seed) && plan.replicas == 3 && clocks.replicas == 3 && rng.one_in(3))
     plan.faults = clocks.faults;
   return plan;
 }

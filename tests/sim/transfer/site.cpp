@@ -132,11 +132,19 @@ void Site::strike() {
     cluster_.crash(*leader, CrashMode::kReset);
     return cluster_.start(*leader);
   }
-  // It takes entries that will never be committed.
+  cut_off(*leader);
+}
+
+// It takes entries that will never be committed.
+void Site::cut_off(const SimServer& leader) {
   const std::int64_t ms = rng_.between(400, 1200);
   for (const SimServer& other : cluster_.servers()) {
-    if (other.shard == leader->shard && &other != leader) lose(*leader->process, *other.process, ms);
+    if (other.shard == leader.shard && &other != &leader) lose(*leader.process, *other.process, ms);
   }
+}
+
+void Site::cut_off_leader() {
+  if (const SimServer* leader = pick_leader()) cut_off(*leader);
 }
 
 void Site::mislead(const SimProcess& process) {

@@ -23,6 +23,11 @@ KeyContents with_drawn_deadlines(KeyContents contents);
 // Without the keys that expire within seconds: clocks decide whether those are there.
 KeyContents lasting(KeyContents contents, UnixMs now);
 
+// In these seeds, one shard of three has no other fault than leaders that are cut off again and again.
+inline bool deposes_leaders(std::uint64_t seed) {
+  return seed % 16 == 10;
+}
+
 class Site {
  public:
   // Each server's clock is off by up to `skew_ms`. The world begins at `start`, or else at its usual time.
@@ -46,6 +51,8 @@ class Site {
   void trouble(std::vector<SimProcess*> others);
   // One short fault of a leader, now.
   void strike();
+  // Only that: what a leader sends to its followers is lost for about a second.
+  void cut_off_leader();
   // What a proxy answers to this process is lost for a moment, and perhaps what it sends to a shard.
   void mislead(const SimProcess& process);
   void calm();
@@ -67,6 +74,7 @@ class Site {
  private:
   std::string unlogged_topology() const;
   SimServer* pick_leader();
+  void cut_off(const SimServer& leader);
   // What `from` sends for that time never arrives.
   void lose(const SimProcess& from, const SimProcess& to, std::int64_t ms);
 
