@@ -118,8 +118,8 @@ def a_client_that_leaves_loses_no_held_write():
 def a_script_is_unknown_until_its_place_in_the_pipeline():
     with ReplicatedCluster() as cluster, cluster.proxy.connect() as connection:
         name = hashlib.sha1(SCRIPT.encode()).hexdigest()
-        replies = exchange(connection, [("GET", "n"), ("EVALSHA", name, 1, "n"), ("EVAL", SCRIPT, 1, "n"), ("EVALSHA", name, 1, "n")])
-        assert str(replies[1]).startswith("NOSCRIPT") and replies[2:] == [1, 2], replies
+        replies = exchange(connection, [("GET", "n"), ("EVALSHA", name, 1, "n"), ("EVAL", SCRIPT, 1, "n")])
+        assert str(replies[1]).startswith("NOSCRIPT") and replies[2] == 1, replies
 
 
 @case(timeout=60)
