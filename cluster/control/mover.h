@@ -24,7 +24,7 @@ struct MoveFacts {
     TopologyVersion number;
   };
   std::optional<Fence> fence;
-  // What is left to send of the current set is small enough to go behind a fence.
+  // Whether the unsent rest of the current set is small enough to go behind a fence.
   bool is_little_left = false;
   bool authority_answers = false;
   SlotSet pinned;  // by a load: these units stay until it has ended

@@ -30,7 +30,7 @@ class WaitWatch {
   void write_metrics(MetricsWriter& out) const;
 
  private:
-  // What is remembered of a name once it has had a long wait.
+  // The history of one wait name, kept from its first long wait on.
   struct History {
     std::optional<std::chrono::milliseconds> waited;  // nullopt: no wait of this name is long now
     bool is_logged = false;                           // the present one

@@ -79,7 +79,7 @@ struct BatchHead {
   std::uint64_t value_bytes_max = 0;
 };
 
-// Who numbers the commands of a stamp's session. The values stand in logs and snapshots.
+// The kind of sender that numbers a session's commands. The values stand in logs and snapshots.
 enum class SessionKind : std::uint8_t {
   kProxy = 0,   // a proxy or a data server, for its clients' writes
   kClient = 1,  // the client itself: CLIENT STAMP

@@ -1,4 +1,4 @@
-// What the leader executes ahead of the log: scripts, chains, and commands that may be refused .
+// What the leader executes ahead of the log: scripts, chains, and commands that may be refused.
 #include <utility>
 
 #include "common/base/bug.h"

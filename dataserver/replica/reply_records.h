@@ -77,7 +77,7 @@ class ReplyRecords {
   bool is_new(const Stamp& stamp, UnixMs now) const;
   // Precondition: look_up(stamp) has just said kNew.
   void record(const Stamp& stamp, std::string_view reply);
-  // Of a larger reply, it keeps only that there was one; when its room is full, of all but small ones.
+  // A larger reply is recorded without its bytes. In a full room, so is any reply that is not small.
   static std::size_t reply_kept_max();
   // As record(), whatever the size.
   void keep(const Stamp& stamp, std::string_view bytes);

@@ -1,6 +1,6 @@
 // Audience listens to the notices of one Pipeliner, which writes a number to a key and then publishes both.
 //
-// Whoever hears a notice can read its number, or a later one, if that write was acknowledged. No notice is
+// After a notice, its number or a later one must be readable, if that write was acknowledged. No notice is
 // heard twice, and those of one connection are heard in the order sent. A reply may come after its message,
 // so a suspicion counts once the sender has its reply.
 #pragma once
