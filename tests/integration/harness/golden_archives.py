@@ -17,12 +17,15 @@ INDIRECT = ("rest|", "load|")
 
 
 def script():
-    lines = (line for line in SCRIPT.read_text().splitlines() if line and not line.startswith("#"))
-    return [[word.replace("\\n", "\n") for word in shlex.split(line)] for line in lines]
+    """Yields each line's mark (see the head of the file) and its words."""
+    for line in SCRIPT.read_text().splitlines():
+        if line and not line.startswith("#"):
+            words = [word.replace("\\n", "\n") for word in shlex.split(line)]
+            yield (words[0], words[1:]) if words[0] in ("!", "&") else (None, words)
 
 
 def scripted_commands():
-    return {"|".join(words[:count]).lower() for words in script() for count in (1, 2)}
+    return {"|".join(words[:count]).lower() for mark, words in script() if not mark for count in (1, 2)}
 
 
 def writing_commands(server):

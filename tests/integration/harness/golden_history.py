@@ -1,0 +1,70 @@
+"""What a cluster is sent before it is recorded for tests/golden/archives and tests/golden/clusters."""
+
+import contextlib
+
+from harness import golden_archives, http
+from harness.keyspace import fill, pipelined, send
+from harness.redis_releases import RealRedis
+from harness.resp import ReplyError, encode
+from harness.transfer import done
+from harness.users import AsUser, add_tenant, ask
+from harness.wait import eventually
+
+
+def start_waiting(node, connection, words):
+    def blocked():
+        with node.redis() as client:
+            return client.info("clients")["blocked_clients"]
+
+    before = blocked()
+    connection.send(encode(*words))
+    eventually(lambda: blocked() > before, f"{words} waits")
+
+
+def run_script(node):
+    send(node, database=2)
+    with contextlib.ExitStack() as stack:
+        connection, waiters, reply = stack.enter_context(node.connect()), [], None
+        for mark, words in golden_archives.script():
+            if mark == "&":
+                waiters.append(stack.enter_context(node.connect()))
+                start_waiting(node, waiters[-1], words)
+            elif words == ["<woken>"]:
+                while waiters:
+                    assert isinstance(answer := waiters.pop().reply(), (list, bytes)), answer
+            else:
+                reply = connection.command(*(reply if word == "<reply>" else word for word in words))
+                assert isinstance(reply, ReplyError) == (mark == "!"), f"{words}: {reply}"
+    for method, key, body, status in (("PUT", "put", b"value", 201), ("PUT", "deleted", b"value", 201), ("DELETE", "deleted", None, 204)):
+        assert http.once(node, method, f"/key/{key}", body).status == status
+
+
+def send_mixed_pipelines(node):
+    """The log keeps the replies to such reads. A new connection begins with short bursts, so there are several."""
+    with node.connect() as connection:
+        for _ in range(5):
+            pipelined(connection, [("GET", "mixed"), ("INCR", "mixed"), ("PUBLISH", "news", "mixed")] * 10)
+
+
+def use_tenants(node):
+    """The second one gets the database of the first."""
+    add_tenant(node, "dropped")
+    send(AsUser(node, "dropped"), ("SET", "dropped", 1))
+    assert [ask(node, f"ACL {verb} dropped") for verb in ("DELTENANT", "DROPTENANT")] == [1, 1]
+    add_tenant(node, golden_archives.TENANT, "databases=" + ",".join(map(str, golden_archives.TENANT_DATABASES)))
+    tenant = AsUser(node, golden_archives.TENANT)
+    send(tenant, ("SET", "flushed", 1), ("FLUSHDB",), database=golden_archives.TENANT_DATABASES[-1])
+    fill(tenant, golden_archives.TENANT_DATABASES, keys=3, large=10, library=None)
+
+
+def write_history(cluster):
+    """Each command, tenants, an import, and a hand-over to shard b."""
+    use_tenants(cluster.proxy)
+    run_script(cluster.proxy)
+    send_mixed_pipelines(cluster.proxy)
+    with RealRedis() as source:
+        fill(source, (7,), keys=3, large=10)
+        done(cluster.proxy, "import", source.save())
+    cluster.write(cluster.entries("a1", "b1"))
+    cluster.wait_shards("ab")
+    send(cluster.proxy, *(("INCR", f"after the resize {number}") for number in range(8)))

@@ -1,0 +1,67 @@
+"""Today's programs start on the files that each released level left: tests/golden/clusters."""
+
+import functools
+import struct
+import subprocess
+import time
+
+from harness import golden_archives, golden_clusters, preload, workspace
+from harness.case import case
+from harness.certs import CertSet
+from harness.cluster import Cluster
+from harness.golden_clusters import STATES, GoldenCluster, stamped_reply, users_of
+from harness.keyspace import expect_same
+from harness.wait import eventually
+
+LEVELS = {path.name.partition(".")[0]: path for path in sorted(golden_clusters.FOLDER.glob("level-*.tar.xz"))}
+YEAR_2020 = 1_577_836_800
+
+
+def clock_at(seconds):
+    """The environment of a program whose wall clock goes on from that time."""
+    path = workspace.new_folder("clock") / "shift"
+    path.write_bytes(struct.pack("=q", int(seconds - time.time())))
+    return {**preload.environment("shifted_clock.c", "timed_waits.c"), "SHIFTED_CLOCK": str(path)}
+
+
+@functools.cache
+def lasting_certs():
+    """Valid at the time of every recording, and now."""
+    folder = workspace.new_folder("certs")
+    settings = [f"{name}={value}" for name, value in clock_at(YEAR_2020).items()]
+    command = ["env", *settings, workspace.ROOT / "certs" / "make-certs", "--dir", folder, "--days", "36500"]
+    subprocess.run(command, check=True, capture_output=True, stdin=subprocess.DEVNULL, timeout=60)
+    return CertSet(folder)
+
+
+def unpack(packed, name, folder):
+    subprocess.run(["tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", packed, "--directory", folder, name], check=True)
+
+
+@case(variants={f"{level}.{state}": (packed, state) for level, packed in LEVELS.items() for state in STATES})
+def opens_whole(packed_and_state):
+    packed, state = packed_and_state
+    recorded = golden_archives.recorded(packed)
+    cluster = GoldenCluster(certs=lasting_certs(), env=clock_at(recorded["time"] / 1000 + 2))
+    unpack(packed, state, cluster.folder)
+    nodes = [*cluster.servers.values(), cluster.proxy]
+    for node in nodes:
+        node.start()
+    cluster.wait_shards("ac" if state == "moving" else "ab")
+    cluster.wait_serving()
+    expect_same(golden_clusters.contents_of(cluster.proxy), recorded["keys"])
+    assert users_of(cluster.proxy) == recorded["users"]
+    stamped = recorded["stamped"]
+    for sequence, reply in enumerate(stamped["replies"], 1):
+        assert stamped_reply(cluster.proxy, stamped["key"], sequence, stamped["deadline"]) == reply
+    for node in reversed(nodes):
+        node.stop()
+
+
+@case(variants=LEVELS)
+def the_file_of_users_serves_a_new_cluster(packed):
+    folder = workspace.new_folder("users")
+    unpack(packed, f"{STATES[0]}/users.acl", folder)
+    with Cluster(1, "--acl-file", folder / "users.acl") as cluster:
+        eventually(lambda: len(users_of(cluster.proxy)) > 1, "the file is applied")
+        assert users_of(cluster.proxy) == golden_archives.recorded(packed)["users"]
