@@ -2,26 +2,33 @@
 
 import functools
 import os
+import shutil
 import subprocess
+import threading
+from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip, case, note
+from harness.cluster import proxy
+from harness.keyspace import pipelined, select
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
 # What stands for the release before, as long as there is none: the messages and files of this commit have to be understood.
 PREVIOUS = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
+# Of level 11. RINGHOLD_TEST_LAST_RELEASE names a folder with programs to take instead.
+LAST_RELEASE = "fd938d10235779e9ea8396388eab64e5c201307a"
 
 
 @functools.cache
-def previous_programs():
-    """The folder with the programs of PREVIOUS, which are built once for each build tree."""
+def previous_programs(commit=PREVIOUS):
+    """The folder with the programs of that commit, which are built once for each build tree."""
     git = ["git", "-c", f"safe.directory={workspace.ROOT}", "-C", workspace.ROOT]
-    if subprocess.run([*git, "cat-file", "-e", PREVIOUS], capture_output=True, check=False).returncode != 0:
-        raise Skip(f"needs a clone with history: commit {PREVIOUS[:7]} is not there")
-    folder = workspace.ROOT / "build" / "previous" / PREVIOUS[:7]
+    if subprocess.run([*git, "cat-file", "-e", commit], capture_output=True, check=False).returncode != 0:
+        raise Skip(f"needs a clone with history: commit {commit[:7]} is not there")
+    folder = workspace.ROOT / "build" / "previous" / commit[:7]
     folder.mkdir(parents=True, exist_ok=True)
-    archive = subprocess.run([*git, "archive", PREVIOUS], capture_output=True, check=True).stdout
+    archive = subprocess.run([*git, "archive", commit], capture_output=True, check=True).stdout
     subprocess.run(["tar", "--extract", "--directory", folder], input=archive, check=True)
     for command in (
         ["cmake", "--preset", "release"],
@@ -95,3 +102,94 @@ def users_are_refused_until_every_server_can_check_them():
         cluster["b1"].command[0] = str(workspace.DATASERVER)
         cluster["b1"].start()
         eventually(lambda: admin.command("ACL", "SETUSER", "shop", "on") == "OK", "the user is taken", 30)
+
+
+class MixedPipelines(threading.Thread):
+    """One client that knows each reply of its pipelines beforehand. Some values are too large for a kept read."""
+
+    def __init__(self, node, database, number):
+        super().__init__(daemon=True)
+        self.node, self.database, self.prefix = node, database, f"{node.name}:{number}"
+        self.rounds, self.problem, self.stopping = 0, None, threading.Event()
+
+    def steps(self, turn):
+        """Commands with their replies. Each turn leaves its keys as the next one expects them."""
+        count, text, jobs = (f"{self.prefix}:{name}" for name in ("count", "text", "jobs"))
+        value = (b"%d" % turn).ljust(100_000 if turn % 50 == 0 else 0)
+        return [
+            (("GET", count), b"%d" % (2 * turn) if turn else None),
+            (("INCR", count), 2 * turn + 1),
+            (("SET", text, value), "OK"),
+            (("PUBLISH", "news", turn), 0),
+            (("MGET", count, text), [b"%d" % (2 * turn + 1), value]),
+            (("EVAL", "return redis.call('INCR', KEYS[1])", 1, count), 2 * turn + 2),
+            (("RPUSH", jobs, turn), 1),
+            (("BLPOP", jobs, 0), [jobs.encode(), b"%d" % turn]) if turn % 10 == 0 else (("LPOP", jobs), b"%d" % turn),
+            (("GET", text), value),
+            (("DEL", text), 1),
+        ]
+
+    def run(self):
+        try:
+            with self.node.connect(timeout=60) as connection:
+                select(connection, self.database)
+                while not self.stopping.wait(0.02):
+                    steps = [step for turn in range(10 * self.rounds, 10 * self.rounds + 10) for step in self.steps(turn)]
+                    for (words, expected), reply in zip(steps, pipelined(connection, (words for words, _ in steps))):
+                        assert reply == expected, f"{words[:2]}: {reply!r:.100}, not {expected!r:.100}"
+                    self.rounds += 1
+        except Exception as error:
+            self.problem = f"{self.prefix}, database {self.database}: {error!r}"
+
+
+@case(timeout=2400, full_only=True)
+def mixed_pipelines_through_an_old_and_a_new_proxy():
+    """No client notices, while slots move between shards at every pair of levels."""
+    old = Path(os.environ.get("RINGHOLD_TEST_LAST_RELEASE") or previous_programs(LAST_RELEASE))
+    made = ReplicatedCluster(3, 2)
+    with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
+        new_proxy = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("new")), name="new", folder=cluster.folder).start()
+        clients = [MixedPipelines(node, database, number) for node in (cluster.proxy, new_proxy) for number, database in enumerate((0, 0, 0, 1, 2))]
+
+        def all_go_on(step):
+            before = [client.rounds for client in clients]
+            eventually(lambda: all(client.problem or client.rounds > rounds + 1 for client, rounds in zip(clients, before)), "clients go on", 30)
+            assert not any(client.problem for client in clients), (step, [client.problem for client in clients if client.problem])
+
+        def upgrade(*servers):
+            for server in servers:
+                server.stop()
+                with_programs(cluster, workspace.BIN, [server])
+                server.start()
+                cluster.wait_whole(lag_max=200)
+                all_go_on(f"{server.name} is upgraded")
+
+        def move_to_and_fro():
+            levels = [shard["release_level"] for shard in cluster.status()["shards"]]
+            for heavy, light in ("ba", "ab"):
+                cluster.write(cluster.entries(*cluster.listed, **{heavy: 7}))
+                cluster.wait_slots({heavy: 14336, light: 2048}, 60)
+                cluster.wait_shards("ab")
+                all_go_on(f"slots have moved to {heavy}, at the levels {levels}")
+            note(f"moves at the levels {levels}")
+
+        for client in clients:
+            client.start()
+        try:
+            all_go_on("all servers are old")
+            first, *others = [*cluster.followers("a"), cluster.leader("a")]
+            upgrade(first)
+            with cluster.proxy.connect("admin") as admin:
+                assert admin.command("MEMBER", "TRANSFER", "a", cluster.address(first.name)) == "OK"
+            move_to_and_fro()
+            upgrade(*others)
+            move_to_and_fro()
+            upgrade(*cluster.followers("b"), cluster.leader("b"))
+            move_to_and_fro()
+        finally:
+            for client in clients:
+                client.stopping.set()
+                client.join(60)
+        assert not any(client.problem for client in clients), [client.problem for client in clients]
+        note(f"{100 * sum(client.rounds for client in clients)} commands")
+        new_proxy.stop()
