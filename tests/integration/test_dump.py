@@ -37,13 +37,13 @@ def contents(client, key):
     return client.smembers(key) if kind == b"set" else client.zrange(key, 0, -1, withscores=True)
 
 
-def carry(source, target):
+def carry(source, target, same_encodings):
     keys = source.keys()
     for key in keys:
         payload = source.dump(key)
         assert target.restore(key, 0, payload), key
         assert contents(target, key) == contents(source, key), key
-        assert target.object("encoding", key) == source.object("encoding", key), key
+        assert not same_encodings or target.object("encoding", key) == source.object("encoding", key), key
     assert len(keys) > 30
 
 
@@ -51,6 +51,8 @@ def carry(source, target):
 def values_go_to_and_fro(place):
     with redis_server() as (redis, _), place() as node, getattr(node, "proxy", node).redis(decode_responses=False) as here:
         fill(redis)
-        carry(redis, here)
+        # Debian 13 has Redis 8, which names some encodings differently.
+        same_encodings = redis.info("server")["redis_version"].startswith("7.0.")
+        carry(redis, here, same_encodings)
         redis.flushall()
-        carry(here, redis)
+        carry(here, redis, same_encodings)

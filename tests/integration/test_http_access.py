@@ -26,8 +26,8 @@ def certificates_are_asked_for(place):
                            others.key("client"), url_of(node, "/healthz")])  # fmt: skip
             assert outcome.returncode in (35, 56) and outcome.stdout == "", outcome
         # curl itself refuses a server that it does not know.
-        outcome = run(["curl", "-q", "--noproxy", "*", "-sS", "--cert", node.certs.cert("client"), "--key", node.certs.key("client"),
-                       url_of(node, "/healthz")])  # fmt: skip
+        outcome = run(["curl", "-q", "--noproxy", "*", "-sS", "--cacert", certificates.foreign().cert("server"), "--cert", node.certs.cert("client"),
+                       "--key", node.certs.key("client"), url_of(node, "/healthz")])  # fmt: skip
         assert outcome.returncode == 60, outcome
         # Plain HTTP gets no HTTP.
         outcome = run(["curl", "-q", "--noproxy", "*", "-sS", url_of(node, "/healthz").replace("https", "http")])

@@ -12,7 +12,7 @@ import sys
 
 from harness import metric_names, workspace
 from harness import reference_tables as reference
-from harness.case import case
+from harness.case import Skip, case
 from harness.cluster import Cluster
 from harness.real_redis import redis_server
 from harness.resp import ReplyError
@@ -84,6 +84,8 @@ def missing_commands():
 
 def commands_of_redis():
     with redis_server() as (redis, _):
+        if not (version := redis.info("server")["redis_version"]).startswith("7.0."):
+            raise Skip(f"needs Redis 7.0.x, here is {version}")
         docs = redis.execute_command("COMMAND DOCS")
     docs = dict(zip(docs[::2], docs[1::2], strict=True))
     names = [*docs]

@@ -20,35 +20,46 @@ APT_SETTINGS = ("Acquire::Check-", "Acquire::http", "Acquire::https", "Acquire::
 CLEAN_ENVIRONMENT = ("env", "-i", "PATH=/usr/sbin:/usr/bin", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive")
 
 
-def mirror(suite):
-    """Where this machine has its packages from, if it is of that release."""
-    targets = run(["apt-get", "indextargets", "--format", "$(REPO_URI)", f"Codename: {suite}"])
+def mirror():
+    """Where this machine has Debian's packages from. A mirror has every release."""
+    targets = run(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"])
     return targets.stdout.split()[:1] if targets.returncode == 0 else []
 
 
 def bootstrap(suite, root, packages=()):
     """The smallest system of that release, with these packages added."""
     include = [f"--include={','.join(packages)}"] if packages else []
-    result = run(["debootstrap", "--variant=minbase", *include, suite, root, *mirror(suite)], 600)
+    result = run(["debootstrap", "--variant=minbase", *include, suite, root, *mirror()], 600)
     assert result.returncode == 0, f"debootstrap: {result.stdout[-2000:]}{result.stderr}"
     settings = run(["apt-config", "dump"]).stdout.splitlines()
     lines = [line for line in settings if line.startswith(APT_SETTINGS)]
     (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
 
 
+def require_root_on_debian(*programs):
+    if os.geteuid() != 0 or platform.freedesktop_os_release()["ID"] != "debian":
+        raise Skip("needs root on Debian")
+    missing = [name for name in programs if not shutil.which(name)]
+    if missing:
+        raise Skip(f"{' '.join(missing)} not installed (tests/run all installs them, as root)")
+
+
+def run_inside(root, script, timeout):
+    """Runs lines of bash in a system that is not booted, on this machine's network. Its mounts and processes end with the script."""
+    mounts = 'mount --bind "$0" "$0" && mount -t proc proc "$0/proc" && mount --rbind /dev "$0/dev" && mount --rbind /sys "$0/sys"'
+    command = ["unshare", "--mount", "--pid", "--kill-child", "sh", "-c", f'{mounts} && exec chroot "$0" "$@"', root]
+    # The last word keeps bash as process 1, which collects the servers that tests leave to it.
+    return run([*command, *CLEAN_ENVIRONMENT, "HOME=/root", "bash", "-e", "-c", f"{script}\ntrue"], timeout)
+
+
 class FreshSystem:
     """A new installation of this machine's release of Debian, with systemd and man. Its / is the folder `root`."""
 
     def __init__(self, *packages):
-        release = platform.freedesktop_os_release()
-        if os.geteuid() != 0 or release["ID"] != "debian":
-            raise Skip("needs root on Debian")
-        missing = [name for name in ("debootstrap", "systemd-nspawn") if not shutil.which(name)]
-        if missing:
-            raise Skip(f"{' '.join(missing)} not installed (tests/run all installs them, as root)")
+        require_root_on_debian("debootstrap", "systemd-nspawn")
         self.root = workspace.new_folder("debian") / "root"
         self.init = None
-        bootstrap(release["VERSION_CODENAME"], self.root, ("systemd", "man-db", *packages))
+        bootstrap(platform.freedesktop_os_release()["VERSION_CODENAME"], self.root, ("systemd", "man-db", *packages))
 
     def copy(self):
         """Precondition: it is not booted."""

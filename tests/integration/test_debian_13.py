@@ -1,0 +1,25 @@
+"""What the README promises for Debian 13: `tests/run` installs what it needs, builds and passes."""
+
+import re
+import shutil
+
+from harness import workspace
+from harness.case import case, note
+from harness.containers import clean_checkout
+from harness.debian import bootstrap, require_root_on_debian, run_inside
+
+MINUTES_MAX = 90
+
+
+@case(timeout=(MINUTES_MAX + 15) * 60, full_only=True, alone=True)
+def the_quick_suites_pass_on_a_fresh_system():
+    require_root_on_debian("debootstrap")
+    root = workspace.new_folder("debian") / "root"
+    bootstrap("trixie", root)
+    shutil.move(clean_checkout(0), root / "srv" / "ringhold")
+    result = run_inside(root, "cd /srv/ringhold; tests/run", MINUTES_MAX * 60)
+    said = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
+    assert result.returncode == 0, f"{result.stderr[-3000:]}\n{said}"
+    assert re.search(r"^[1-9]\d* passed, 0 failed\Z", said, re.MULTILINE), said
+    for line in re.findall(r"^(?:SKIP .*|.* min  .*|\d+ passed.*)", said, re.MULTILINE):
+        note(line)
