@@ -18,17 +18,25 @@ _answered = {}  # (mode, type) → names of commands
 _known = {}  # mode → names of the store's commands
 
 
-@case(timeout=TIMEOUT, variants=MODES)
+@case(timeout=TIMEOUT, variants=MODES, slow=False)
 def golden(mode):
     with connected(mode) as pair:
         compare_golden_scripts(pair, mode)
         note(f"{pair.seen.commands} commands")
 
 
-@case(timeout=TIMEOUT, variants=MODES)
+@case(timeout=TIMEOUT, variants=MODES, slow=False)
 def fixed(mode):
     with connected(mode) as pair:
         compare_fixed_scripts(pair, mode)
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants=MODES, slow=False)
+def each_type_briefly(mode):
+    with connected(mode) as pair:
+        for of_type in TYPES:
+            compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE // 10, SEED + 1)
         note(f"{pair.seen.commands} commands")
 
 
@@ -64,7 +72,7 @@ def redis8(mode_and_type):
         note(f"{pair.seen.commands} commands")
 
 
-@case(variants=MODES)
+@case(variants=MODES, slow=True)
 def coverage(mode):
     answered = [_answered[mode, of_type] for of_type in TYPES if (mode, of_type) in _answered]
     if len(answered) < len(TYPES):

@@ -109,7 +109,7 @@ def everything_comes_back(is_durable):
         assert ask(target.proxy, "FCALL", "echo_first", 1, "key", "works") == b"works"
 
 
-@case(timeout=90, variants={"cache": (), "durable": ("--data-dir", "data")})
+@case(timeout=90, variants={"cache": (), "durable": ("--data-dir", "data")}, slow=False)
 def lone_servers(flags):
     archive = new_archive()
     with standalone(*flags) as source, standalone(*flags) as target:
@@ -468,7 +468,7 @@ def for_people_and_for_scripts():
         expect_words(errors, "--replace", "--merge")
 
 
-@case()
+@case(slow=True)
 def progress_and_age_are_shown():
     archive = new_archive()
     with durable() as source, Relay(source.proxy, down=2 * MB) as relay:

@@ -55,7 +55,7 @@ def a_whole_build_runs_the_compiler_few_times():
     assert len(runs) <= 32 and sum(map(len, runs)) > 300, sorted(map(len, runs))
 
 
-@case()
+@case(slow=True)
 def an_edited_source_leaves_its_batch():
     root = configured_copy("release")
     whole = compiled_together(root)

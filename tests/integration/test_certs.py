@@ -68,7 +68,7 @@ def the_bundle_suits_every_keychain():
     assert "MAC: sha1" in said and len(ciphers) == 2 and all("3-KeyTripleDES" in line for line in ciphers), said
 
 
-@case()
+@case(slow=True)
 def what_exists_is_kept():
     folder = workspace.new_folder("kept")
     make(folder)

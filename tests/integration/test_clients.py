@@ -62,7 +62,7 @@ def redis_cli(place):
             assert len(cli("--scan", "--pattern", "p*").split()) == 1000
 
 
-@case(variants={"member": member, "proxy": through_proxy})
+@case(variants={"member": member, "proxy": through_proxy}, slow=True)
 def redis_cli_cluster_mode(place):
     """`redis-cli -c` follows redirections, if it gets any."""
     with place() as node:
@@ -145,7 +145,7 @@ def redis_py_pipelines(place):
         assert isinstance(second, redis.ResponseError) and "not an integer" in str(second)
 
 
-@case(variants=ANYWHERE)
+@case(variants=ANYWHERE, slow=True)
 def binary_and_large_values(place):
     with place() as node, node.redis(decode_responses=False) as client:
         every_byte = bytes(range(256))
@@ -218,7 +218,7 @@ def redis_py_over_many_slots():
                 assert "CROSSSLOT" in repr(error) or "same slot" in str(error), repr(error)
 
 
-@case(variants={"member": member, "proxy": through_proxy})
+@case(variants={"member": member, "proxy": through_proxy}, slow=True)
 def redis_py_cluster(place):
     with place() as node:
         options = {**node.certs.redis_py(), "decode_responses": True, "socket_timeout": 15}

@@ -149,7 +149,7 @@ def nothing_is_cut_off():
         assert min(ticks) >= 0, "the axis is cut off"
 
 
-@case()
+@case(slow=True)
 def one_figure_tells_the_lag():
     with made_up(names_of(1)) as (page, mock):
         mock.state.followers, mock.state.behind = 1, 850_000
@@ -158,7 +158,7 @@ def one_figure_tells_the_lag():
         page.wait("!document.querySelector('#shards').innerText.includes('lag')", "it has caught up")
 
 
-@case()
+@case(slow=True)
 def long_names_do_not_collide():
     names = [f"127.0.0.1:{port}" for port in range(9444, 9460)] + ["a-shard-whose-name-is-as-long-as-names-may-be-" + "x" * 18]
     with made_up(names) as (page, mock):
@@ -171,7 +171,7 @@ def long_names_do_not_collide():
             assert overflow(page) <= 0 and not page.evaluate(COLLISIONS), (size, overflow(page), page.evaluate(COLLISIONS))
 
 
-@case()
+@case(slow=True)
 def trouble_is_shown():
     with made_up(names_of(3)) as (page, mock):
         assert page.text("#alerts") == ""
@@ -211,7 +211,7 @@ def trouble_is_shown():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def a_certificate_that_expires_is_shown():
     with made_up(names_of(1)) as (page, mock):
         page.wait("/until\\s+20\\d\\d-\\d\\d-\\d\\d/.test(document.querySelector('#proxy').innerText)", "how long they last")
@@ -222,7 +222,7 @@ def a_certificate_that_expires_is_shown():
             assert "certs/server.crt" in page.text("#alerts") and "certs/ca.crt" not in page.text("#alerts"), page.text("#alerts")
 
 
-@case()
+@case(slow=True)
 def backups_and_jobs_are_shown():
     with made_up(names_of(2)) as (page, mock):
         assert "backup none" in page.text("#facts"), page.text("#facts")
@@ -240,7 +240,7 @@ def backups_and_jobs_are_shown():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def epochs_are_told():
     with made_up(names_of(3)) as (page, mock):
         with mock.state.lock:
@@ -253,7 +253,7 @@ def epochs_are_told():
         page.wait("Math.abs([...ring.angles.values()].pop()[1] - 1) < 1e-9", "the arcs have come to rest")
 
 
-@case()
+@case(slow=True)
 def names_are_text():
     names = ["<img src=x onerror=alert(1)>", '"><script>alert(2)</script>', "line\nbreak\\", "\u202eright to left", "'quoted\"", "__proto__", 'x} 5']
     with made_up(names) as (page, mock):
@@ -267,7 +267,7 @@ def names_are_text():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def metrics_are_understood():
     with made_up(names_of(1)) as (page, _):
         text = 'a_total{shard="q\\"\\\\\\n",x="1"} 3\n# HELP b\nb 1.5e3 1700000000\nc_bucket{shard="s",le="0.1"} 1\nc_bucket{shard="s",le="+Inf"} 4\n'
@@ -317,7 +317,7 @@ def figures_are_of_the_last_seconds():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def pointer_tells_what_was():
     with made_up(names_of(3)) as (page, _):
         page.wait("history.length > 5", "some samples")
@@ -333,7 +333,7 @@ def pointer_tells_what_was():
         page.wait("!document.querySelector('.plot .when')", "it is gone")
 
 
-@case()
+@case(slow=True)
 def axes_are_round():
     with made_up(names_of(1)) as (page, _):
         ticks = lambda chart, *values: page.evaluate(f"scaleOf(charts[{chart}], {list(values)}).ticks")  # noqa: E731
@@ -393,7 +393,7 @@ def charts_outlive_a_reload():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def charts_without_storage():
     with made_up(names_of(3)) as (page, mock):
         page.wait("history.length > 1", "samples")
@@ -456,7 +456,7 @@ def a_closer_look():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def what_a_client_may_not_see():
     with made_up(names_of(1)) as (page, mock):
         mock.state.failing = dict.fromkeys(("/slowlog", "/busykeys", "/clients", "/randomkey"), 403)
@@ -483,7 +483,7 @@ def proxy_lost_and_found():
         wait_live(page)
 
 
-@case()
+@case(slow=True)
 def refusals_are_told():
     with made_up(names_of(3)) as (page, mock):
         mock.state.failing = {"/metrics": 404}
@@ -526,7 +526,7 @@ def rests_while_nobody_looks():
         wait_live(page)
 
 
-@case()
+@case(slow=True)
 def keyboard_and_screen_reader():
     with made_up(names_of(3)) as (page, mock):
         wait_arcs(page, "abc")
@@ -565,7 +565,7 @@ def keyboard_and_screen_reader():
         check_clean(page, mock.url)
 
 
-@case()
+@case(slow=True)
 def motion_only_if_wished():
     with made_up(names_of(3)) as (page, _):
         assert page.evaluate("document.getAnimations().length") > 0
@@ -682,7 +682,7 @@ def real_cluster_in_trouble():
         eventually(lambda: "answers again" in page.text("#events"), "the recovery is told")
 
 
-@case()
+@case(slow=True)
 def an_idle_cluster_looks_idle():
     """What the page itself asks, and `ringhold status`, is no traffic of clients."""
     with Cluster(1) as cluster, Browser(cluster.certs) as page:
@@ -698,7 +698,7 @@ def an_idle_cluster_looks_idle():
         assert "refused" not in cluster.proxy.log(), "a browser that opens more connections than it needs was refused nothing"
 
 
-@case()
+@case(slow=True)
 def needs_a_certificate():
     with Cluster(1) as cluster, Browser(cluster.certs, who=None) as page:
         url = page_of(cluster)

@@ -55,7 +55,7 @@ def a_cut_under_load():
             bank.audit(reader, moment)
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def from_an_archive():
     """It needs no cluster."""
     archive, file = workspace.new_folder("archive"), new_file()

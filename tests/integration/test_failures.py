@@ -152,7 +152,7 @@ def deadline_is_the_operators():
         cluster["b"].resume()
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def proxy_that_stood_still():
     """As a machine does that is moved or suspended. Its servers were there all the time: nobody hears of an error."""
     with Cluster(2) as cluster, cluster.proxy.redis() as client:

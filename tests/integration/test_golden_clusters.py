@@ -38,7 +38,7 @@ def unpack(packed, name, folder):
     subprocess.run(["tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", packed, "--directory", folder, name], check=True)
 
 
-@case(variants={f"{level}.{state}": (packed, state) for level, packed in LEVELS.items() for state in STATES})
+@case(variants={f"{level}.{state}": (packed, state) for level, packed in LEVELS.items() for state in STATES}, slow=True)
 def opens_whole(packed_and_state):
     packed, state = packed_and_state
     recorded = golden_archives.recorded(packed)

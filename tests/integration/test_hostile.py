@@ -149,7 +149,7 @@ def malformed_requests(place):
         assert not bad, "\n".join(bad)
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def nothing_is_reserved_for_announced_bytes(place):
     """200 connections announce the greatest value that is allowed, 512 MB each, and send nothing of it."""
     with place() as target:
@@ -164,7 +164,7 @@ def nothing_is_reserved_for_announced_bytes(place):
             connection.close()
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def slow_senders(place):
     """Clients that send a byte now and then are served all the same, and cost nothing."""
     with place() as target:

@@ -106,7 +106,7 @@ TYPED = {
 }
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def keys_of_all_kinds(place):
     with place() as node, node.redis(decode_responses=False) as client:
         bad = []
@@ -322,7 +322,7 @@ def a_key_in_a_database(place):
 # --- Time to live ---
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def time_to_live(place):
     with place() as node, node.redis() as client, connect(node) as connection:
         assert connection.request("PUT", "/key/k?ttl=100", b"1").status == 201

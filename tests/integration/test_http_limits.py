@@ -102,7 +102,7 @@ def announced_bodies_above_the_limit(place):
             assert [answer.status for answer in connection.answers_until_closed()] == [413]
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def nothing_is_reserved_for_announced_bodies(place):
     """200 connections announce 512 MB each, and send nothing of it."""
     with place() as node:
@@ -281,7 +281,7 @@ def requests_that_never_come(place):
         assert 110 < seconds < 135 and (answer is None or answer.status == 408), ("idle", seconds, answer)
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def sudden_ends(place):
     """Connections that are cut in the middle of a body leave nothing behind."""
     with place() as node:

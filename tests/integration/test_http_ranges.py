@@ -74,7 +74,7 @@ def ranges_of_what_has_none(place):
         assert connection.request("GET", "/key/empty", fields={"Range": "bytes=-5"}).status == 200
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def parts_of_a_large_value(place):
     """They are sent in pieces, and only what was asked for comes from the shard."""
     value = b"".join(number.to_bytes(8, "big") for number in range(3 << 20))  # 24 MB
@@ -131,7 +131,7 @@ def an_upload_of_a_part_replaces_nothing(place):
             assert read(node, name) == (folder / name).read_bytes()
 
 
-@case()
+@case(slow=True)
 def a_player_jumps():
     """A media element of a browser plays a value from its middle."""
     sound = io.BytesIO()

@@ -7,7 +7,7 @@ from harness.replicas import ReplicatedCluster
 ABC = b"HYLL\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80`\xf3\x80P\xb1\x84K\xfb\x80BZ"
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def visitors_are_counted():
     with ReplicatedCluster(3, 3) as cluster, cluster.proxy.redis(decode_responses=False) as client:
         days = [f"{{visitors}}:{day}" for day in range(3)]

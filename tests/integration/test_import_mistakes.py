@@ -48,7 +48,7 @@ def a_database_in_the_url_leaves_out_the_rest():
             expect_words(printed(target, *words, source.url + "/0")[1], "other databases and all functions are left out")
 
 
-@case()
+@case(slow=True)
 def verify_finds_a_busy_key_that_nothing_imports():
     with RealRedis() as source, standalone() as target:
         send(source, ("INCR", "busy"))

@@ -34,7 +34,7 @@ def next_messages(listener, count):
     return heard
 
 
-@case(timeout=60, variants=PLACES)
+@case(timeout=60, variants=PLACES, slow=True)
 def of_keys_of_all_shards(make):
     """What is set, deleted and expires is heard once, by event and by key, in databases 0 and 3."""
     with make() as place, place.proxy.redis() as client, place.proxy.redis(db=3) as third:
@@ -134,7 +134,7 @@ def in_the_words_of_redis8():
             assert ours == theirs, (ours, theirs)
 
 
-@case(timeout=60, variants={"caches": lambda *flags: Cluster(2, *flags), "logs": PLACES["logs"]})
+@case(timeout=60, variants={"caches": lambda *flags: Cluster(2, *flags), "logs": PLACES["logs"]}, slow=True)
 def classes_are_chosen(make):
     """At a proxy, for all shards."""
     with make() as place, place.proxy.redis("admin") as client:
@@ -160,7 +160,7 @@ FULL_PLACES = {
 }
 
 
-@case(timeout=60, variants=FULL_PLACES)
+@case(timeout=60, variants=FULL_PLACES, slow=True)
 def of_evicted_keys(make):
     """Each key that goes to make room is told of once, and not as deleted."""
     with make() as place, place.proxy.redis() as client:
@@ -201,7 +201,7 @@ def after_a_failover():
         leader.start()
 
 
-@case(timeout=60, variants={"caches": lambda: Cluster(2, spare=1), "logs": lambda: ReplicatedCluster(1, 2, spare_shards=1)})
+@case(timeout=60, variants={"caches": lambda: Cluster(2, spare=1), "logs": lambda: ReplicatedCluster(1, 2, spare_shards=1)}, slow=True)
 def keys_that_move(make):
     """To another shard: nobody has set or deleted them. What becomes of them there is heard."""
     with make() as cluster, cluster.proxy.redis() as client:

@@ -60,7 +60,7 @@ def a_pause_at_a_proxy():
         expect_ended(cluster, cluster.proxy, "client-pause")
 
 
-@case()
+@case(slow=True)
 def a_shard_without_a_majority():
     with ReplicatedCluster(2) as cluster:
         cluster["a2"].kill()
@@ -69,7 +69,7 @@ def a_shard_without_a_majority():
         expect_ended(cluster, cluster["a1"], "election")
 
 
-@case()
+@case(slow=True)
 def an_edit_that_waits_for_a_server():
     with ReplicatedCluster(1, 2) as cluster:
         cluster["a1"].kill()
@@ -79,7 +79,7 @@ def an_edit_that_waits_for_a_server():
         expect_ended(cluster, cluster.proxy, "edit")
 
 
-@case()
+@case(slow=True)
 def clients_that_asked_to_wait_are_not_shown():
     with ReplicatedCluster(3) as cluster, cluster.proxy.connect() as popper, cluster.proxy.connect() as listener:
         popper.send_command("BLPOP", "jobs", 0)

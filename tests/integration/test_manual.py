@@ -59,7 +59,7 @@ def can_be_read_without_the_internet():
         assert curl(cluster.proxy, "/docs/nothing").status == 404 and curl(cluster["a"], "/docs/").status == 404
 
 
-@case()
+@case(slow=True)
 def earlier_addresses_lead_to_the_present_pages():
     with Cluster(1) as cluster, Browser(cluster.certs) as page:
         root = f"https://127.0.0.1:{cluster.proxy.port}"

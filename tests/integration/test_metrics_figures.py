@@ -343,7 +343,7 @@ def info_at_a_proxy():
         eventually(lambda: figures()[1:] == [1, 0, 0, 0], "INFO has what came since then")
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def figures_go_on_with_another_leader():
     """A rate over them shows neither a spike nor a fall when another replica takes over."""
     with ReplicatedCluster() as cluster, cluster.proxy.redis() as client:

@@ -22,26 +22,26 @@ def opened(name):
         yield server, connection.command
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def acknowledged_exec():
     """The leader executed three transactions and aborted one."""
     with opened("acknowledged-exec") as (_, say):
         assert say("GET", "balance") == b"64"
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def many_changed_keys():
     with opened("many-changed-keys") as (_, say):
         assert say("DBSIZE") == 2
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def too_many_words():
     with opened("too-many-words") as (_, say):
         assert say("GET", "n") == b"1"
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def large_exec_reply():
     """Its reply would have 2 GB."""
     with opened("large-exec-reply") as (server, say):

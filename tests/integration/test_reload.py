@@ -44,7 +44,7 @@ def certificates_are_reloaded(which):
         load.check()
 
 
-@case(variants={"dataserver": "dataserver", "proxy": "proxy"})
+@case(variants={"dataserver": "dataserver", "proxy": "proxy"}, slow=True)
 def the_end_of_a_certificate_is_told(which):
     """In the log, and as a metric that follows when it is renewed."""
     mine = certificates.make_certs(workspace.new_folder("ending"), "--days", "10")

@@ -27,7 +27,7 @@ def leader_killed_again_and_again_under_load():
         expect_limit(statistics.median(pauses) < 1.0 * SLOWER, f"writes flowed again after {pauses} s")
 
 
-@case(timeout=60 + 15 * ROUNDS)
+@case(timeout=60 + 15 * ROUNDS, slow=True)
 def pipelines_keep_their_order():
     """Of many commands on their way when the leader dies, some have taken effect: none is left out, repeated or overtaken."""
     with ReplicatedCluster() as cluster, cluster.proxy.connect(timeout=15) as connection:
@@ -72,7 +72,7 @@ def all_killed_at_once_under_load():
         note(f"{load.writes} writes; {len(load.errors)} errors meanwhile {load.errors[:1]}")
 
 
-@case(timeout=60 + 20 * ROUNDS)
+@case(timeout=60 + 20 * ROUNDS, slow=True)
 def leader_stands_still():
     """It wakes up and believes that it leads: it must neither answer from what it had, nor write."""
     with ReplicatedCluster() as cluster:

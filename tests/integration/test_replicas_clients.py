@@ -11,7 +11,7 @@ from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
 
-@case(timeout=60, variants={"lease": "lease", "quorum": "quorum"})
+@case(timeout=60, variants={"lease": "lease", "quorum": "quorum"}, slow=True)
 def followers_read_and_write(reads):
     with ReplicatedCluster(flags=["--reads", reads]) as cluster:
         for number, server in enumerate(cluster.followers()):
@@ -215,7 +215,7 @@ def aware(server):
     client.close()
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def redis_py_cluster_outlives_a_leader():
     """It writes to the masters of CLUSTER SLOTS alone, and asks again when one is gone. Debian 12's (4.3.4) cannot do that when it is
     the master of slot 0, whatever the server: it fails to copy its own settings. So another one goes."""

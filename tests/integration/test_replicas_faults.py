@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from harness import namespaces, workspace
-from harness.case import Skip, case, note
+from harness.case import Skip, case, note, only_for_slow_cases
 from harness.cluster import standalone
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
@@ -64,6 +64,7 @@ def disk_is_full(leads):
 @contextlib.contextmanager
 def disturbed_syncs(server, how):
     """strace makes fdatasync of a running server do something else, which it calls `how`. Yields what waits until it has."""
+    only_for_slow_cases("strace")
     if not shutil.which("strace"):
         raise Skip("needs strace: apt-get install --no-install-recommends strace")
     calls = server.folder / "syncs.txt"
@@ -116,7 +117,7 @@ def leaders_disk_fails_to_sync(when):
         load.check(cluster.proxy)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def disks_of_the_others_hang():
     """Their processes live, so the leader stays; who is connected to it must not wait for ever."""
     with ReplicatedCluster() as cluster:
@@ -138,7 +139,7 @@ def disks_of_the_others_hang():
         assert value == max(number for number, reply in enumerate(replies) if "was not executed" not in reply), (value, replies)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def slow_disk_cuts_no_time_to_live_short():
     """It runs from when the command is executed, whatever that has waited for: a client may count on all of it from when it asked."""
     with standalone("--data-dir", workspace.new_folder("log") / "data") as server, server.connect() as connection:

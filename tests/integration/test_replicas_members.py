@@ -102,7 +102,7 @@ def leader_taken_off_the_list():
         check_keys(cluster, pairs)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def all_replicas_replaced_leader_first():
     """One edit each: a new server takes the place of the leader, which nobody that comes can know any more."""
     with ReplicatedCluster(spare=3) as cluster:
@@ -142,7 +142,7 @@ def status_tells_who_has_not_joined():
         cluster.wait_whole()
 
 
-@case(timeout=60, variants={"alone": [], "of_another_shard": ["--name", "z"]})
+@case(timeout=60, variants={"alone": [], "of_another_shard": ["--name", "z"]}, slow=True)
 def server_with_keys_of_its_own_is_listed(flags):
     """By mistake. The shard does not take it in and carries on, the status shows it, and it keeps what it has."""
     with ReplicatedCluster(1, spare=1) as cluster:

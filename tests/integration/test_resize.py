@@ -176,7 +176,7 @@ def whole_cluster_is_killed_during_a_resize():
         load.check(cluster.proxy)
 
 
-@case(timeout=120)
+@case(timeout=120, slow=False)
 def resized_by_commands():
     """`ringhold cluster` plans, applies, waits, pauses and removes; its plan is what happens."""
     with ReplicatedCluster(1, 2, spare_shards=1) as cluster:

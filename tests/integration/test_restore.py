@@ -50,7 +50,7 @@ def nothing_is_overwritten_without_leave():
         expect_same(contents(node), expected)
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def a_completed_restore_is_not_done_twice():
     """A script that repeats its command must not undo what clients have written since."""
     archive, expected = archived()
@@ -81,7 +81,7 @@ def a_part_is_merged_while_clients_go_on(policy):
         expect_same(found, {**matching, **mine} if policy == "keep" else {**mine, **matching})
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def databases_are_chosen_and_renamed():
     archive, expected = archived()
     with Cluster(2) as target:

@@ -12,7 +12,7 @@ from harness.transfer import Transfer, done, expect_words, refused
 BACKUPS = workspace.ROOT / "tests" / "golden" / "backups"
 
 
-@case(timeout=90)
+@case(timeout=90, slow=False)
 def backups_of_each_format():
     """As a cache that starts from the file has them."""
     with ReplicatedCluster(1, 2) as target:
@@ -113,7 +113,7 @@ def directory_of_an_earlier_release():
         assert ask(target, "GET", "balance") == b"64"
 
 
-@case(timeout=90, variants={path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob("level-*.tar.xz")})
+@case(timeout=90, variants={path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob("level-*.tar.xz")}, slow=False)
 def golden_archive(packed):
     """Old logs replay as they ran. If this fails, a command has changed what it writes: see the README beside the archive."""
     folder = workspace.new_folder("golden")

@@ -1,16 +1,18 @@
 """tests/runner itself hides nothing. A copy of it runs in a checkout that has only the cases and programs made here."""
 
+import json
+import re
 import shutil
 import sys
 import textwrap
 
 from harness import workspace
-from harness.case import case
+from harness.case import Skip, case
 from harness.processes import run
 
 HEAD = """
 from pathlib import Path
-from harness.case import Skip, case, expect_limit
+from harness.case import Skip, case, expect_limit, only_for_slow_cases
 from harness.processes import Server
 from harness.wait import eventually
 
@@ -52,7 +54,7 @@ class Checkout:
         self.write("build/bin/ringhold-sim-broken", SIMULATOR).chmod(0o755)
         return self.write("tests/sim/canaries.txt", text)
 
-    def run(self, *arguments, length="quick"):
+    def run(self, *arguments, length="standard"):
         """The lines that it prints. Its exit status must agree with the last."""
         main = [sys.executable, "-B", "tests/runner/main.py", "--length", length, "--build", "build", "--preset", "release"]
         result = run([*main, *arguments], timeout=100, cwd=self.root)
@@ -65,7 +67,7 @@ def named(word, lines):
     return sorted(line.removeprefix(word).rpartition(".")[2] for line in lines if line.startswith(word))
 
 
-@case(timeout=120)
+@case()
 def only_a_missed_limit_gets_a_second_try():
     cases = """
         def ended_server(how):
@@ -108,8 +110,8 @@ def only_a_missed_limit_gets_a_second_try():
     assert lines[-2:] == ["2 needed a second try, 0 skipped", "1 passed, 6 failed"], lines
 
 
-@case(timeout=120)
-def skips_need_a_list_and_sums_add_up():
+@case()
+def skips_need_a_list():
     cases = """
         @case(variants={"allowed": "needs root", "other_reason": "needs valgrind"})
         def skipped(reason):
@@ -121,13 +123,86 @@ def skips_need_a_list_and_sums_add_up():
     """
     checkout = Checkout(some=cases)
     allowed = checkout.write("allowed", "# a comment\nintegration.some.*: needs root*\n")
-    lines = checkout.run("--allowed-skips", allowed, "--sums", "sums", "integration")
+    lines = checkout.run("--allowed-skips", allowed, "integration")
     assert named("failed: ", lines) == ["other_reason"] and lines[-1] == "1 passed, 1 failed", lines
-    lines = checkout.run("--sums", "sums", "integration")
-    assert lines[-2:] == ["0 needed a second try, 3 skipped", "2 passed, 1 failed"], lines
+    assert checkout.run("integration")[-2:] == ["0 needed a second try, 2 skipped", "1 passed, 0 failed"]
 
 
-@case(timeout=120)
+def passed(lines):
+    return sorted(line.split()[1] for line in lines if line.startswith("ok "))
+
+
+@case()
+def each_case_is_either_quick_or_slow():
+    declarations = {"plain": "", "promoted": "timeout=61, slow=False", "long": "timeout=61", "alone": "alone=True", "marked": "slow=True"}
+    checkout = Checkout(some="".join(f"@case({options})\ndef {name}():\n    pass\n" for name, options in declarations.items()))
+    quick, slow, standard = (passed(checkout.run("integration", length=length)) for length in ("quick", "slow", "standard"))
+    assert quick == ["integration.some.plain", "integration.some.promoted"], quick
+    assert sorted(quick + slow) == standard and len(standard) == len(declarations), (slow, standard)
+    times = (checkout.root / "build/times/quick.tsv").read_text().splitlines()
+    assert sorted(line.split("\t")[1] for line in times) == ["[all suites]", "[integration]", *quick], times
+
+
+@case()
+def each_seed_is_either_quick_or_slow():
+    checkout = Checkout()
+    checkout.write("build/bin/ringhold-sim", "#!/bin/sh\n").chmod(0o755)
+
+    def seeds(length):
+        ranges = (re.fullmatch(r"sim.raft.(\d+)-(\d+)", name) for name in passed(checkout.run("--only", "sim.raft.*", "sim", length=length)))
+        return sorted(seed for found in ranges for seed in range(int(found[1]), int(found[2]) + 1))
+
+    assert (quick := seeds("quick")) and quick + seeds("slow") == seeds("standard")
+
+
+@case()
+def a_quick_case_cannot_use_what_is_installed_for_slow_ones():
+    checkout = Checkout(some='@case()\ndef a():\n    only_for_slow_cases("x")\n@case(slow=True)\ndef b():\n    only_for_slow_cases("x")\n')
+    lines = checkout.run("integration")
+    assert named("failed: ", lines) == ["a"] and lines[-1] == "1 passed, 1 failed", lines
+
+
+# Stands in for tests/run. The build of the part BROKEN fails.
+TESTS_RUN = """#!/bin/bash
+[[ $1 != "$BROKEN" ]] || exit 1
+exec /usr/bin/python3 -B tests/runner/main.py --length "${1/sanitize/standard}" --build build --took build 90 "${@:2}" integration
+"""
+
+
+@case()
+def ci_has_one_last_line_and_fails_with_any_part():
+    checkout = Checkout(some="@case()\ndef fine():\n    pass\n@case(slow=True)\ndef shaky():\n    assert not Path('wrong').exists()\n")
+    shutil.copytree(workspace.ROOT / ".ci", checkout.root / ".ci")
+    checkout.write("tests/run", TESTS_RUN).chmod(0o755)
+
+    def ci(*parts, broken=""):
+        result = run(["bash", ".ci/run", *parts], env={"BROKEN": broken}, cwd=checkout.root)
+        last = result.stdout.splitlines()[-1]
+        assert re.findall(r"\d+ passed.*", result.stdout) == [last] and "  1.5 min  slow: build\n" in result.stdout, result
+        return result.returncode, last
+
+    assert ci("quick", "slow") == (0, "2 passed, 0 failed")
+    assert ci("quick", "slow", broken="quick") == (1, "1 passed, 1 failed")
+    checkout.write("wrong", "")
+    assert ci("slow", "quick") == (1, "1 passed, 1 failed")
+
+
+@case()
+def the_linter_reports_on_a_new_folder():
+    checkout = Checkout()
+    shutil.copy(workspace.ROOT / ".clang-tidy", checkout.root)
+    checkout.write("novel/thing.h", "#pragma once\nint InHeader();\n")
+    source = checkout.write("novel/thing.cpp", '#include "thing.h"\nint InSource() { return 0; }\n').resolve()
+    entry = {"directory": str(checkout.root / "build"), "file": str(source), "command": f"c++ -o novel.dir/thing.o -c {source}"}
+    checkout.write("build/compile_commands.json", json.dumps([entry]))
+    arguments = ["--length", "all", "--build", "build", "--preset", "release", "--only", "style.clang_tidy.*", "style"]
+    result = run([sys.executable, "-B", "tests/runner/main.py", *arguments], cwd=checkout.root)
+    if skipped := re.search(r"^SKIP \S+: (.*)", result.stdout, re.MULTILINE):
+        raise Skip(skipped[1])
+    assert result.returncode == 1 and "'InHeader'" in result.stdout and "'InSource'" in result.stdout, result
+
+
+@case()
 def a_canary_counts_only_if_its_seed_passes_without_the_bug():
     checkout = Checkout()
     checkout.with_canaries("shy 3 raft\nplain 4 raft\nblind 9 raft\n")
@@ -135,7 +210,7 @@ def a_canary_counts_only_if_its_seed_passes_without_the_bug():
     assert named("failed: ", lines) == ["blind", "shy"] and lines[-1] == "1 passed, 2 failed", lines
 
 
-@case(timeout=120)
+@case()
 def lost_seeds_are_found_anew():
     checkout = Checkout()
     path = checkout.with_canaries("# kept\nshy 0 raft\nplain 5 raft\nblind 9 raft\n")
@@ -144,7 +219,7 @@ def lost_seeds_are_found_anew():
     assert "failed: sim.raft.3" in lines and lines[-1] == "2 passed, 1 failed", lines
 
 
-@case(timeout=120)
+@case()
 def a_run_of_some_minutes_goes_on_where_the_last_stopped():
     names = [f"file{number}" for number in range(3)]
     checkout = Checkout(**dict.fromkeys(names, "@case()\ndef fine():\n    pass\n"))

@@ -180,7 +180,7 @@ def keys_of_scripts_on_several_shards():
         assert sorted(whole.eval("return redis.call('KEYS', '*')", 0)) == ["a", "b"]
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def others_wait_for_a_script_behind_a_proxy():
     """For longer than the proxy's --deadline: the server says that it is busy. TIME goes on in the script. The read and the
     increment are concurrent and may run in either order, so each has a key of its own."""

@@ -126,7 +126,7 @@ def increment(pipe, name):
     pipe.set(name, value + 1)
 
 
-@case(timeout=120)
+@case(timeout=120, slow=False)
 def databases_stay_and_move_whole():
     """A shard more takes no database; when a shard goes, its databases move, and their clients notice nothing."""
     made = ReplicatedCluster(1, 2, spare_shards=1)

@@ -221,7 +221,7 @@ def who_has_gone_takes_nothing(make):
             assert pusher.blpop("list") == ("list", str(turn))
 
 
-@case(timeout=60, variants=PLACES)
+@case(timeout=60, variants=PLACES, slow=True)
 def gone_right_before_the_push(make):
     """The server has answered the goodbye, and gets the element by another connection a moment later."""
     with make() as place, door(place).redis() as pusher:
@@ -266,7 +266,7 @@ WAITING = {
 }
 
 
-@case(timeout=60, variants=PLACES)
+@case(timeout=60, variants=PLACES, slow=True)
 def they_wait_as_long_as_they_say(make):
     with make() as place, door(place).redis() as client:
         for name, wait in WAITING.items():
@@ -297,7 +297,7 @@ def stopped_proxy_sends_them_away():
             assert client.rpush("list", "later") == 1 and client.llen("list") == 1
 
 
-@case(variants=PLACES, timeout=60)
+@case(variants=PLACES, timeout=60, slow=True)
 def pushed_in_the_moment_of_leaving(make):
     """An element that is on its way to a client by then is put back."""
     with make() as place:

@@ -1,8 +1,8 @@
-"""The libFuzzer targets: each first over its seeds, then for a while on what libFuzzer makes of them."""
+"""The libFuzzer targets: each first over its seeds, then, as a slow case, for a while on what libFuzzer makes of them."""
 
 from process import run, run_side_by_side
 
-QUICK_SECONDS = 5
+STANDARD_SECONDS = 5
 FULL_SECONDS = 180
 # libFuzzer's own time limit for one input, and its memory limit.
 LIMITS = ["-timeout=20", "-rss_limit_mb=2048"]
@@ -16,8 +16,9 @@ def run_suite(plan, report):
         if not program.exists():
             report.failed(f"fuzz.{name}.built", 0, f"{program} was not built: is there a tests/fuzz/{name}.cmake?")
             continue
-        replay_seeds(plan, report, name, program)
-        if report.wants(f"fuzz.{name}.explore"):
+        if plan.includes(is_slow=False):
+            replay_seeds(plan, report, name, program)
+        if plan.includes(is_slow=True) and report.wants(f"fuzz.{name}.explore"):
             explorers[f"fuzz.{name}.explore"] = explore(plan, name, program, build)
     for case, outcome in zip(explorers, run_side_by_side(list(explorers.values()), seconds(plan) + 120, cwd=plan.root)):
         finish(report, case, outcome)
@@ -32,7 +33,7 @@ def parts(plan):
 
 
 def seconds(plan):
-    return FULL_SECONDS if plan.full else QUICK_SECONDS
+    return FULL_SECONDS if plan.full else STANDARD_SECONDS
 
 
 def seeds(plan, name):

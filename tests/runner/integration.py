@@ -105,6 +105,7 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         **os.environ,
         "RINGHOLD_TEST_LANE": lane,
         "RINGHOLD_TEST_BIN": str(plan.bin),
+        "RINGHOLD_TEST_LENGTH": plan.length,
         "RINGHOLD_TEST_FULL": "1" if plan.full else "",
         "RINGHOLD_TEST_SANITIZED": "1" if plan.sanitized else "",
         "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",

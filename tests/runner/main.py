@@ -5,6 +5,7 @@ import os
 import signal
 import sys
 import tempfile
+import time
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -19,7 +20,7 @@ import rehearsal
 import rotation
 import sim
 import style
-from report import Report, Sums, read_allowed_skips
+from report import Report, read_allowed_skips
 
 # For each suite, the function that runs it and the one that lists its parts (see rotation.py).
 SUITES = {
@@ -34,6 +35,7 @@ SUITES = {
     "rehearsal": (rehearsal.run_suite, rehearsal.parts),
     "analyzer": (style.run_analyzer, style.analyzer_parts),
 }
+LENGTHS = ("quick", "slow", "standard", "all", "sanitize")
 FIND_SEEDS_MINUTES = 10
 
 
@@ -42,13 +44,17 @@ class Plan:
     root: Path  # the checkout
     build: Path  # the build tree of the preset
     preset: str
-    length: str  # quick, all or sanitize
+    length: str  # one of LENGTHS
     background: bool = False  # the suite runs beside another, which goes first
     scale: float = 1  # of the rehearsal
 
     @property
     def full(self):
         return self.length == "all"
+
+    def includes(self, is_slow):
+        """The lengths quick and slow share out the cases of the length standard. Every other length has both kinds."""
+        return self.length != ("quick" if is_slow else "slow")
 
     @property
     def bin(self):
@@ -61,7 +67,12 @@ class Plan:
 
 def run_integration_and_sim(plan, report):
     """Integration cases leave a fifth of the processor idle while they wait, and no delay changes a simulator's result."""
-    integration.run_suite(plan, report, meanwhile=lambda: sim.run_suite(replace(plan, background=True), report))
+
+    def simulate():
+        with report.timing("sim, beside integration"):
+            sim.run_suite(replace(plan, background=True), report)
+
+    integration.run_suite(plan, report, meanwhile=simulate)
 
 
 def run_suites(plan, report, names):
@@ -69,8 +80,9 @@ def run_suites(plan, report, names):
     if {"sim", "integration"} <= suites.keys():
         del suites["sim"]
         suites["integration"] = run_integration_and_sim
-    for run_suite in suites.values():
-        run_suite(plan, report)
+    for name, run_suite in suites.items():
+        with report.timing(name):
+            run_suite(plan, report)
 
 
 def run_for(plan, report, names, minutes):
@@ -80,7 +92,7 @@ def run_for(plan, report, names, minutes):
 
 def parse_arguments():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--length", choices=("quick", "all", "sanitize"), required=True)
+    parser.add_argument("--length", choices=LENGTHS, required=True)
     parser.add_argument("--build", type=Path, required=True)
     parser.add_argument("--preset", required=True)
     parser.add_argument("--only", action="append", default=[])
@@ -89,6 +101,7 @@ def parse_arguments():
     parser.add_argument("--find-seeds", action="store_true")
     parser.add_argument("--allowed-skips", type=Path)
     parser.add_argument("--sums", type=Path)
+    parser.add_argument("--took", nargs=2, action="append", default=[], metavar=("STEP", "SECONDS"))
     parser.add_argument("suites", nargs="+", choices=SUITES)
     return parser.parse_args()
 
@@ -98,10 +111,12 @@ def main():
     plan = Plan(Path(__file__).resolve().parents[2], arguments.build.resolve(), arguments.preset, arguments.length, scale=arguments.scale)
     report = Report(
         arguments.only,
-        sums=arguments.sums and Sums.load(arguments.sums),
         allowed_skips=arguments.allowed_skips and read_allowed_skips(arguments.allowed_skips),
         label=f" [{plan.preset}]" if plan.sanitized else "",
     )
+    report.sums.steps += [(step, float(seconds)) for step, seconds in arguments.took]
+    preparation = sum(seconds for _, seconds in report.sums.steps)
+    started = time.monotonic()
     # A sanitizer's finding ends the program; nothing else may hide it.
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
     os.environ.setdefault("TSAN_OPTIONS", "halt_on_error=1")
@@ -115,9 +130,14 @@ def main():
             run_for(plan, report, arguments.suites, arguments.minutes)
         else:
             run_suites(plan, report, arguments.suites)
+    report.sums.steps.append(("all suites", time.monotonic() - started))
+    report.sums.seconds = preparation + time.monotonic() - started
+    report.save_times(plan.build / "times" / f"{plan.length}.tsv")
     if arguments.sums:
         report.sums.save(arguments.sums)
-    return report.finish()
+    else:
+        report.sums.show()
+    return report.sums.status
 
 
 if __name__ == "__main__":

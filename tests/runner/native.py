@@ -1,4 +1,4 @@
-"""The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one."""
+"""The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one, and none is slow."""
 
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
@@ -25,6 +25,8 @@ def parts(kind, plan):
 
 
 def run_programs(plan, report, kind):
+    if not plan.includes(is_slow=False):
+        return
     is_for_threads = plan.length == "sanitize" and plan.preset == "tsan"
     programs = sorted(plan.bin.glob(THREADED_PROGRAM if is_for_threads else kind + "-*"))
     # A suite that lost its programs must not look like one that passed.

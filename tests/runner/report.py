@@ -1,27 +1,50 @@
-"""What tests/run prints: one line per case, the output of those that failed, and the sums."""
+"""What tests/run prints: one line per case, the output of those that failed, the minutes of each step, and the sums."""
 
+import contextlib
 import fnmatch
 import json
 import sys
 import threading
+import time
 from dataclasses import asdict, dataclass, field
 
 
 @dataclass
 class Sums:
-    """The results so far. Several runs share one last line by passing them on in a file."""
+    """The results of a run. Several runs share one last line by saving theirs for total.py."""
 
     passed: int = 0
     skipped: int = 0
     failures: list = field(default_factory=list)
     second_tries: list = field(default_factory=list)
+    steps: list = field(default_factory=list)  # (name, seconds) of each build and suite; some overlap
+    seconds: float = 0  # of the whole run
 
     @classmethod
     def load(cls, path):
-        return cls(**json.loads(path.read_text() or "{}")) if path.exists() else cls()
+        return cls(**json.loads(path.read_text()))
 
     def save(self, path):
         path.write_text(json.dumps(asdict(self)))
+
+    @property
+    def status(self):
+        """For the exit. A run without any case has failed."""
+        return 0 if self.passed and not self.failures else 1
+
+    def show(self):
+        print()
+        for name, seconds in [*self.steps, ("in all", self.seconds)]:
+            print(f"{seconds / 60:5.1f} min  {name}")
+        print()
+        for name in self.second_tries:
+            print(f"second try: {name}")
+        for name in self.failures:
+            print(f"failed: {name}")
+        print(f"{len(self.second_tries)} needed a second try, {self.skipped} skipped", flush=True)
+        if not self.passed and not self.failures:
+            print("tests/run: no case was run", file=sys.stderr)
+        print(f"{self.passed} passed, {len(self.failures)} failed", flush=True)
 
 
 def read_allowed_skips(path):
@@ -33,11 +56,12 @@ def read_allowed_skips(path):
 class Report:
     """Several threads may report cases."""
 
-    def __init__(self, only, sums=None, allowed_skips=None, label=""):
+    def __init__(self, only, allowed_skips=None, label=""):
         self.only = only  # patterns; empty: every case
-        self.sums = sums or Sums()
+        self.sums = Sums()
         self.allowed_skips = allowed_skips  # None: every case may be skipped
         self.label = label  # follows each name, where the same cases also run in another build
+        self._times = []  # (seconds, case)
         self._lock = threading.Lock()
 
     def wants(self, name):
@@ -84,20 +108,17 @@ class Report:
                 self.sums.skipped += 1
                 print(f"SKIP {name}{self.label}: {reason}", flush=True)
 
-    def finish(self):
-        """Prints the sums; returns the exit status."""
-        sums = self.sums
-        print()
-        for name in sums.second_tries:
-            print(f"second try: {name}")
-        for name in sums.failures:
-            print(f"failed: {name}")
-        print(f"{len(sums.second_tries)} needed a second try, {sums.skipped} skipped", flush=True)
-        nothing = sums.passed == 0 and not sums.failures
-        if nothing:
-            print("tests/run: no case was run", file=sys.stderr)
-        print(f"{sums.passed} passed, {len(sums.failures)} failed", flush=True)
-        return 1 if sums.failures or nothing else 0
+    @contextlib.contextmanager
+    def timing(self, step):
+        started = time.monotonic()
+        yield
+        self.sums.steps.append((step, time.monotonic() - started))
+
+    def save_times(self, path):
+        """Lines of seconds and name: the builds and suites in brackets, then the cases, the longest first."""
+        steps = [(seconds, f"[{name}]") for name, seconds in self.sums.steps]
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("".join(f"{seconds:.2f}\t{name}\n" for seconds, name in [*steps, *sorted(self._times, reverse=True)]))
 
     def _may_skip(self, name, reason):
         return self.allowed_skips is None or any(
@@ -105,6 +126,7 @@ class Report:
         )
 
     def _line(self, word, name, seconds):
+        self._times.append((seconds, name))
         print(f"{word:4} {name}{self.label} ({seconds:.2f} s)", flush=True)
 
 

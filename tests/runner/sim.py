@@ -7,31 +7,37 @@ from process import run_side_by_side
 
 
 class Seeds(NamedTuple):
-    """How many seeds of a scenario make one case, and how many run at each length."""
+    """How many seeds of a scenario make one case, and how many run at each length. A fifth of `standard` are quick."""
 
     per_case: int
-    quick: int
+    standard: int
     all: int
     sanitize: int
 
+    def at(self, length):
+        quick = max(1, self.standard // 5)
+        first, last = {"quick": (1, quick), "slow": (quick + 1, self.standard)}.get(length) or (1, getattr(self, length))
+        return range(first, last + 1)
 
-PLAIN = Seeds(per_case=100, quick=400, all=5000, sanitize=10)
+
+PLAIN = Seeds(per_case=100, standard=400, all=5000, sanitize=10)
 # Clients at the replicas themselves, replicas that come and go while their shard is in trouble, and shards that are founded by
 # hand: a seed takes nine times as long as a plain one.
-HASTY = Seeds(per_case=40, quick=40, all=320, sanitize=3)
+HASTY = Seeds(per_case=40, standard=40, all=320, sanitize=3)
 # The slowest first, so that no core waits at the end.
 SCENARIOS = {
-    "replicas": Seeds(per_case=100, quick=100, all=1500, sanitize=4),
+    "replicas": Seeds(per_case=100, standard=100, all=1500, sanitize=4),
     "cluster": PLAIN,
     **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding"), HASTY),
-    "applications": Seeds(per_case=25, quick=25, all=300, sanitize=3),  # 0.4 s a seed
-    "transfer": Seeds(per_case=20, quick=40, all=1000, sanitize=8),  # 0.4 s a seed
-    **dict.fromkeys(("tenants", "tracking", "users"), Seeds(per_case=20, quick=20, all=400, sanitize=5)),
-    "everything": Seeds(per_case=30, quick=60, all=3000, sanitize=15),  # 0.3 s a seed
-    "traffic": Seeds(per_case=20, quick=40, all=2000, sanitize=8),  # 0.4 s a seed
-    "raft": Seeds(per_case=500, quick=1500, all=25000, sanitize=20),
+    "applications": Seeds(per_case=25, standard=25, all=300, sanitize=3),  # 0.4 s a seed
+    "transfer": Seeds(per_case=20, standard=40, all=1000, sanitize=8),  # 0.4 s a seed
+    **dict.fromkeys(("tenants", "tracking", "users"), Seeds(per_case=20, standard=20, all=400, sanitize=5)),
+    "everything": Seeds(per_case=30, standard=60, all=3000, sanitize=15),  # 0.3 s a seed
+    "traffic": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
+    "raft": Seeds(per_case=500, standard=1500, all=25000, sanitize=20),
     "store": PLAIN,
 }
+# The first is quick.
 REPLAYED_SEEDS = (1, 7, 42)
 # Edits of large clusters: a few seconds, and a few minutes with 6 GB of memory.
 LARGE_QUICK_SHARDS = 20
@@ -49,7 +55,7 @@ def run_suite(plan, report):
     run_replays(plan, report, program)
     if plan.full:
         run_large(plan, report, program)
-    if report.wants_any_of("sim.canary.") or any(report.wants(name) for name in canaries.parts(plan)):
+    if plan.includes(is_slow=True) and (report.wants_any_of("sim.canary.") or any(map(report.wants, canaries.parts(plan)))):
         canaries.run_cases(plan, report)
 
 
@@ -65,9 +71,9 @@ def seed_ranges(plan):
     """The simulator's arguments for each case, by its name."""
     ranges = {}
     for scenario, seeds in SCENARIOS.items():
-        count = getattr(seeds, plan.length)
-        for first in range(1, count + 1, seeds.per_case):
-            last = min(count, first + seeds.per_case - 1)
+        wanted = seeds.at(plan.length)
+        for first in wanted[:: seeds.per_case]:
+            last = min(wanted[-1], first + seeds.per_case - 1)
             ranges[f"sim.{scenario}.{first}-{last}"] = ["--scenario", scenario, "--seeds", f"{first}..{last}"]
     return ranges
 
@@ -97,8 +103,10 @@ def run_large(plan, report, program):
 
 
 def run_replays(plan, report, program):
-    replays = {f"sim.replay.{seed}": [program, "--seed", str(seed)] for seed in REPLAYED_SEEDS}
-    replays["sim.replay.large"] = large_command(program, LARGE_QUICK_SHARDS)
+    seeds = [seed for seed in REPLAYED_SEEDS if plan.includes(is_slow=seed != REPLAYED_SEEDS[0])]
+    replays = {f"sim.replay.{seed}": [program, "--seed", str(seed)] for seed in seeds}
+    if plan.includes(is_slow=False):
+        replays["sim.replay.large"] = large_command(program, LARGE_QUICK_SHARDS)
     replays = {name: command for name, command in replays.items() if report.wants(name)}
     outcomes = simulate(plan, [command for command in replays.values() for _ in range(2)], timeout=240)
     for name in replays:

@@ -10,13 +10,10 @@ from process import run
 
 # clang-format's and clang-tidy's opinions change with their version; this one is the project's.
 CLANG_VERSION = 14
-SCRIPTS = (
-    "certs/make-certs", "cluster/up", "cluster/down", "cluster/start", "containers/prepare", "tests/run", ".ci/run", "cmake/uninstall",
-    "scripts/package", "packaging/make-certs", "packaging/setup", "containers/make-secrets", "tests/kubernetes/boot-node",
-)  # fmt: skip
 # E203 and W503 contradict the form that the scripts have; E731: a lambda may have a name.
 FLAKE8_OPTIONS = ("--max-line-length=160", "--extend-ignore=E203,W503,E731")
 PYTHON_SCRIPT = re.compile(rb"#!.*\bpython")
+SHELL_SCRIPT = re.compile(rb"#!.*\b(ba)?sh\b")
 PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----")
 # A path of the machine it was written on.
 ABSOLUTE_PATH = re.compile(rb"(?<![\w.$}/])/(?:work|home|root|Users)/[\w.-]+")
@@ -24,11 +21,12 @@ ABSOLUTE_PATH = re.compile(rb"(?<![\w.$}/])/(?:work|home|root|Users)/[\w.-]+")
 
 def run_suite(plan, report):
     files = tracked_files(plan.root)
-    for name, find_offenders in searches(plan, files).items():
-        check(report, name, find_offenders)
-    for name, check_with_tool in TOOLS.items():
-        if report.wants(name):
-            check_with_tool(plan, report, name, files)
+    if plan.includes(is_slow=False):
+        for name, find_offenders in searches(plan, files).items():
+            check(report, name, find_offenders)
+        for name, check_with_tool in TOOLS.items():
+            if report.wants(name):
+                check_with_tool(plan, report, name, files)
     run_tidy(plan, report, tidy.LINT)
 
 
@@ -215,12 +213,11 @@ def check_types(plan, report, name, files):
     check(report, name, find_offenders)
 
 
-def check_scripts(plan, report, name, _files):
-    scripts = [plan.root / script for script in SCRIPTS]
-    libraries = sorted((plan.root / "scripts").glob("*.sh"))
+def check_scripts(plan, report, name, files):
+    scripts = [path for path in files if path.suffix == ".sh" or SHELL_SCRIPT.match(path.read_bytes()[:80])]
     # A sourced file's variables are set and used in others.
     outcome = run(
-        ["shellcheck", "--shell=bash", "--exclude=SC1091,SC2034,SC2154,SC2191", *scripts, *libraries],
+        ["shellcheck", "--shell=bash", "--exclude=SC1091,SC2034,SC2154,SC2191", *scripts],
         timeout=60,
         cwd=plan.root,
     )

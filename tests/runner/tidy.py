@@ -19,7 +19,8 @@ from process import CORES, run
 COMMITS = 100
 SOURCES_MAX = 40
 SOURCES_AT_ONCE = 12
-HEADER_FILTER = r"--header-filter=(client|cluster|common|dataserver|proxy|tests)/.*\.(h|cpp)$"
+# The batches with the latest changes are quick, the others slow.
+QUICK_BATCHES = 2
 # The two uses of clang-tidy, as the names of their cases begin.
 LINT = "style.clang_tidy"
 ANALYZER = "analyzer"
@@ -40,11 +41,20 @@ def cases(plan, suite, sources):
     """The entry of the compilation database for each batch, by the name of its case."""
     commands = compile_commands(plan.build)
     paths = {str(source) for source in sources} & commands.keys()
-    if not plan.full:
+    if plan.full:
+        paths = sorted(paths)
+    else:
         paths = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in paths][:SOURCES_MAX]
     folder = folder_of(plan, suite)
     (folder / "clean").mkdir(parents=True, exist_ok=True)
-    return {f"{folder.name}.{name}": entry for name, entry in write_batches(folder, paths, commands).items()}
+    batches = enumerate(write_batches(folder, paths, commands).items())
+    return {f"{folder.name}.{name}": entry for place, (name, entry) in batches if plan.includes(is_slow=place >= QUICK_BATCHES)}
+
+
+def header_filter(root, files):
+    """Every folder of the tree. A batch includes its sources, so clang-tidy takes them for headers, too."""
+    names = sorted({path.relative_to(root).parts[0] for path in files})
+    return f"--header-filter=^{re.escape(str(root))}/({'|'.join(map(re.escape, names))})"
 
 
 def check(plan, report, program, suite, sources):
@@ -52,8 +62,8 @@ def check(plan, report, program, suite, sources):
     wanted = {case: entry for case, entry in cases(plan, suite, sources).items() if report.wants(case)}
     folder = folder_of(plan, suite)
     clean = folder / "clean"
-    options = ["--quiet", f"-p={folder}", f"--checks={checks_of(plan, suite)}", HEADER_FILTER]
-    settings = (plan.root / ".clang-tidy").read_bytes() + run([program, "--version"], timeout=10).output.encode()
+    options = ["--quiet", f"-p={folder}", f"--checks={checks_of(plan, suite)}", header_filter(plan.root, sources)]
+    settings = (plan.root / ".clang-tidy").read_bytes() + run([program, "--version"], timeout=10).output.encode() + " ".join(options).encode()
 
     def tidy(entry):
         started = time.monotonic()
@@ -74,13 +84,16 @@ def check(plan, report, program, suite, sources):
 
 
 def write_batches(folder, paths, commands):
-    """Sources that include others, and a compilation database for them. Returns its entries by the batches' names."""
+    """Sources that include others, and a compilation database for them. Returns its entries by the batches' names, with the
+    targets in the order in which `paths` first has them."""
     by_target = {}  # target -> [(source, command)]
-    for path, (target, entry) in commands.items():
-        if path in paths:
-            by_target.setdefault(target, []).append((path, entry))
+    for path in paths:
+        target, entry = commands[path]
+        by_target.setdefault(target, []).append((path, entry))
+    built_order = list(commands)
     batches = {}
-    for target, found in sorted(by_target.items()):
+    for target, found in by_target.items():
+        found.sort(key=lambda source: built_order.index(source[0]))
         for first in range(0, len(found), SOURCES_AT_ONCE):
             together = found[first : first + SOURCES_AT_ONCE]
             name = f"{target}-{first // SOURCES_AT_ONCE + 1}"

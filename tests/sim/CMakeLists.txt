@@ -65,6 +65,6 @@ target_link_libraries(ringhold-sim PRIVATE rh_sim_clients rh_sim_transfer rh_sim
 ringhold_fast_build(ringhold-sim)
 
 # The same with the canaries of common/base/bug.h in it.
-add_executable(ringhold-sim-broken main.cpp)
+add_executable(ringhold-sim-broken EXCLUDE_FROM_ALL main.cpp)
 target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(ringhold-sim-broken)

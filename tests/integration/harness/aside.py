@@ -6,12 +6,13 @@ import shutil
 import subprocess
 
 from harness import workspace
-from harness.case import Skip
+from harness.case import Skip, only_for_slow_cases
 
 
 @functools.cache
 def program(name, package):
     """The path of program `name`: installed, or unpacked from `package` into build/aside, where it is kept."""
+    only_for_slow_cases(name)
     found = shutil.which(name)
     if found:
         return found
@@ -38,6 +39,7 @@ def unpack(package, folder):
 
 def from_conda(name, *packages):
     """The folder with the programs of these packages of conda-forge, in build/aside/NAME, where they are kept."""
+    only_for_slow_cases("conda-forge")
     folder = workspace.ROOT / "build" / "aside" / name
     if not (folder / "complete").exists():
         if not shutil.which("micromamba"):

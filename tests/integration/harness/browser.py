@@ -14,7 +14,7 @@ import subprocess
 import time
 
 from harness import workspace
-from harness.case import SANITIZED, MissedLimit, Skip, expect_limit
+from harness.case import SANITIZED, MissedLimit, Skip, expect_limit, only_for_slow_cases
 
 TIMEOUT = 60 if SANITIZED else 20
 NEEDED = {"chromium": "chromium", "certutil": "libnss3-tools", "pk12util": "libnss3-tools"}
@@ -28,6 +28,7 @@ FLAGS = (
 
 
 def require():
+    only_for_slow_cases("a browser")
     missing = sorted({package for command, package in NEEDED.items() if not shutil.which(command)})
     if missing:
         raise Skip(f"needs a browser: apt-get install --no-install-recommends {' '.join(missing)}")

@@ -8,6 +8,9 @@ import redis
 
 FULL = bool(os.environ.get("RINGHOLD_TEST_FULL"))
 SANITIZED = bool(os.environ.get("RINGHOLD_TEST_SANITIZED"))
+LENGTH = os.environ.get("RINGHOLD_TEST_LENGTH")
+# The default time limit of a case. One that asks for more is slow.
+QUICK_TIMEOUT = 60
 
 CASES = []
 
@@ -39,6 +42,21 @@ class Case:
     name: str
     timeout: int
     alone: bool
+    slow: bool
+
+
+_running = None
+
+
+def run_function(one):
+    global _running
+    _running = one
+    one.function()
+
+
+def only_for_slow_cases(tool):
+    """For what uses a tool that `tests/run quick` does not install. It fails even where the tool happens to be there."""
+    assert _running is None or _running.slow, f"a quick case must not need {tool}: declare it with slow=True"
 
 
 class Notes(list):
@@ -55,20 +73,25 @@ def note(text):
     NOTES.add(text)
 
 
-def case(timeout=60, full_only=False, variants=None, alone=False):
+def case(timeout=QUICK_TIMEOUT, full_only=False, variants=None, alone=False, slow=None):
     """Declares a case. `variants`: a dict name → argument makes one case of each; a full_only case runs in `all` alone.
 
-    Files run side by side; an `alone` case, which measures time or costs, runs when all others have ended."""
+    Files run side by side; an `alone` case, which measures time or costs, runs when all others have ended.
+
+    A slow case is left out of `tests/run quick`. Unless `slow` says otherwise, a case is slow if it is `alone` or has a longer
+    timeout than the default. Say slow=True if it takes more than about 5 s with all its variants."""
+    if slow is None:
+        slow = full_only or alone or timeout > QUICK_TIMEOUT
 
     def declare(function):
-        if not full_only or FULL:
+        if (FULL or not full_only) and LENGTH != ("quick" if slow else "slow"):
             limit = timeout * (3 if SANITIZED else 1)
             if variants is None:
-                CASES.append(Case(function, function.__name__, limit, alone))
+                CASES.append(Case(function, function.__name__, limit, alone, slow))
             else:
                 for name, argument in variants.items():
                     bound = lambda argument=argument: function(argument)  # noqa: E731
-                    CASES.append(Case(bound, f"{function.__name__}.{name}", limit, alone))
+                    CASES.append(Case(bound, f"{function.__name__}.{name}", limit, alone, slow))
         return function
 
     return declare

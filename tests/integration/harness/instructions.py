@@ -5,6 +5,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from harness.case import only_for_slow_cases
 from harness.resp import ReplyError, encode
 
 VALGRIND = shutil.which("valgrind")
@@ -36,6 +37,7 @@ class Counted:
     """A server under callgrind; it is started by whoever made it."""
 
     def __init__(self, server):
+        only_for_slow_cases("valgrind")
         self.server = server
         self.program = Path(server.command[0]).name
         self.out = server.folder / f"callgrind.{server.name}"

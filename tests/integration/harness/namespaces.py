@@ -8,7 +8,7 @@ import os
 import subprocess
 
 from harness import certs as certificates
-from harness.case import Skip
+from harness.case import Skip, only_for_slow_cases
 from harness.replicas import ReplicatedCluster
 from harness.workspace import new_folder
 
@@ -20,6 +20,7 @@ NOBODY = "02:00:00:00:00:99"
 
 def leave(kind, what):
     """For the calling thread, and for all that it starts from now on."""
+    only_for_slow_cases(f"{what} of its own")
     libc = ctypes.CDLL(None, use_errno=True)
     if libc.unshare(kind) != 0:
         raise Skip(f"needs {what} of its own (as root): {os.strerror(ctypes.get_errno())}")

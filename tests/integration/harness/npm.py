@@ -4,13 +4,14 @@ import functools
 import shutil
 
 from harness import workspace
-from harness.case import Skip
+from harness.case import Skip, only_for_slow_cases
 from harness.processes import run
 
 
 @functools.cache
 def modules(folder):
     """The node_modules that `folder`/package-lock.json says, installed once per build tree."""
+    only_for_slow_cases("Node.js")
     target = workspace.ROOT / "build" / folder.name
     stamp = target / "installed.json"
     lock = (folder / "package-lock.json").read_text()

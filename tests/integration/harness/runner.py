@@ -15,7 +15,7 @@ import traceback
 from pathlib import Path
 
 from harness import processes, workspace
-from harness.case import CASES, LIMIT_ERRORS, NOTES, CaseTimeout, Skip
+from harness.case import CASES, LIMIT_ERRORS, NOTES, CaseTimeout, Skip, run_function
 
 
 def main():
@@ -53,7 +53,7 @@ def run_case(case, name, channel):
     try:
         signal.alarm(case.timeout)
         try:
-            case.function()
+            run_function(case)
         finally:
             signal.alarm(0)
         outcome = {"event": "pass", "notes": list(NOTES)}
