@@ -30,24 +30,31 @@ Address address_of(const sockaddr_storage& socket_address) {
   return {text.data(), ntohs(v6.sin6_port)};
 }
 
+struct TcpConnect::Attempt {
+  TcpConnect* owner = nullptr;  // null once it is abandoned
+  uv_tcp_t* socket = nullptr;
+  uv_connect_t request{};
+};
+
 TcpConnect::TcpConnect(Loop& loop, Address address, Done done)
-    : loop_(loop), address_(std::move(address)), done_(std::move(done)) {
-  connecting_.data = this;
+    : loop_(loop), address_(std::move(address)), done_(std::move(done)) {}
+
+TcpConnect::~TcpConnect() {
+  for (Attempt* attempt : attempts_) {
+    attempt->owner = nullptr;
+    close_and_free(attempt->socket);  // its callback follows, with UV_ECANCELED
+  }
 }
 
 TcpConnect* TcpConnect::start(Resolver& resolver, const Address& address, Done done) {
-  auto* attempt = new TcpConnect(resolver.loop(), address, std::move(done));
-  attempt->resolve(resolver);
-  return attempt;
+  auto* connect = new TcpConnect(resolver.loop(), address, std::move(done));
+  connect->resolve(resolver);
+  return connect;
 }
 
 void TcpConnect::cancel() {
   done_ = nullptr;
-  if (socket_ != nullptr) {
-    close_and_free(std::exchange(socket_, nullptr));  // on_connected follows, with UV_ECANCELED
-  } else if (question_) {
-    delete this;
-  }  // else give_up has deferred the end
+  if (!has_given_up_) delete this;  // else give_up has deferred the end
 }
 
 void TcpConnect::resolve(Resolver& resolver) {
@@ -72,51 +79,52 @@ void TcpConnect::on_resolved(const Result<Resolver::Addresses>& found) {
       reinterpret_cast<sockaddr_in6&>(candidate).sin6_port = htons(address_.port);
     }
   }
+  if (candidates_.size() > 1) delay_ = loop_.make_timer([this] { try_next(); });
   try_next();
 }
 
 void TcpConnect::try_next() {
   const auto connected = [](uv_connect_t* request, int status) {
-    auto* self = static_cast<TcpConnect*>(request->data);
-    const CallbackScope scope(self->loop_);
-    self->on_connected(status);
+    const std::unique_ptr<Attempt> attempt(static_cast<Attempt*>(request->data));
+    if (attempt->owner == nullptr) return;
+    const CallbackScope scope(attempt->owner->loop_);
+    attempt->owner->on_connected(*attempt, status);
   };
-  int code = 0;
   while (next_ < candidates_.size()) {
-    socket_ = new uv_tcp_t;
-    uv_tcp_init(loop_.uv(), socket_);
+    auto attempt = std::make_unique<Attempt>(Attempt{this, new uv_tcp_t});
+    uv_tcp_init(loop_.uv(), attempt->socket);
+    attempt->request.data = attempt.get();
     const auto* to = reinterpret_cast<const sockaddr*>(&candidates_[next_++]);
-    code = uv_tcp_connect(&connecting_, socket_, to, connected);
-    if (code == 0) return;
-    close_and_free(std::exchange(socket_, nullptr));
+    last_error_ = uv_tcp_connect(&attempt->request, attempt->socket, to, connected);
+    if (last_error_ == 0) {
+      attempts_.push_back(attempt.release());
+      if (next_ < candidates_.size()) delay_->start(limits::kConnectAttemptDelay);
+      return;
+    }
+    close_and_free(attempt->socket);
   }
-  give_up(uv_strerror(code));
+  if (attempts_.empty()) give_up(uv_strerror(last_error_));
 }
 
-void TcpConnect::on_connected(int status) {
-  if (!done_) {
-    delete this;
-    return;
-  }
+void TcpConnect::on_connected(Attempt& attempt, int status) {
+  std::erase(attempts_, &attempt);
   if (status == 0) {
     const auto done = std::move(done_);
-    uv_tcp_t* socket = socket_;
     delete this;
-    done(socket);
+    done(attempt.socket);
     return;
   }
-  close_and_free(std::exchange(socket_, nullptr));
-  if (next_ < candidates_.size()) {
-    try_next();
-  } else {
-    give_up(uv_strerror(status));
-  }
+  close_and_free(attempt.socket);
+  last_error_ = status;
+  try_next();
 }
 
 void TcpConnect::give_up(const std::string& why) {
+  has_given_up_ = true;
+  if (delay_) delay_->stop();
   // Deferred, because start() may be on the stack; cancel() may still come in between. Shared, because the
   // loop may end instead of running the task.
-  const std::shared_ptr<TcpConnect> self(this, [](TcpConnect* attempt) { delete attempt; });
+  const std::shared_ptr<TcpConnect> self(this, [](TcpConnect* connect) { delete connect; });
   loop_.defer([self, why] {
     const auto done = std::move(self->done_);
     if (done) done(Error{fmt::format("cannot connect to {}: {}", self->address_.text(), why)});

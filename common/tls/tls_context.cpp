@@ -29,6 +29,8 @@ namespace {
 
 // Real chains are a few kilobytes; a file beyond this is not a certificate.
 constexpr std::size_t kPemBytesMax = limits::kMiB;
+// A bundle of all public CAs has about 200 KiB.
+constexpr std::size_t kForeignPemBytesMax = 4 * limits::kMiB;
 // The 128-bit cipher comes first: it is the fastest where there is AES in hardware. Clients without it put
 // ChaCha20 first and are heard (SSL_OP_PRIORITIZE_CHACHA).
 constexpr const char* kCiphers13 =
@@ -43,8 +45,41 @@ struct Identity {
   KeyPtr key;
 };
 
+// Whose CA has issued the certificates. The advice to create new ones is right only for Ringhold's.
+enum class Issuer { kRinghold, kForeign };
+
+Error with_advice(Issuer issuer, const std::string& problem, const std::string& advice) {
+  return Error{issuer == Issuer::kRinghold ? problem + "; " + advice : problem};
+}
+
+Result<TlsMaterial> read_pem_files(const TlsOptions& options, Issuer issuer) {
+  TlsMaterial material;
+  const std::array<std::pair<const std::string*, std::string*>, 3> files = {
+      {{&options.cert_file, &material.cert},
+       {&options.key_file, &material.key},
+       {&options.ca_file, &material.ca}}};
+  for (const auto& [path, content] : files) {
+    if (path->empty()) continue;
+    auto read = read_whole_file(*path, issuer == Issuer::kRinghold ? kPemBytesMax : kForeignPemBytesMax);
+    if (!read) {
+      return with_advice(
+          issuer, read.error().message,
+          fmt::format("create certificates with {}, and pass their paths by --cert, --key and --ca",
+                      make_certs_command()));
+    }
+    if (is_binary_form(*read)) {
+      return Error{fmt::format(
+          "{} is in binary form (DER, .p12, .pfx); write it as PEM: openssl x509 -inform der -in FILE for a "
+          "certificate, openssl pkey -inform der -in FILE for a key, openssl pkcs12 -nodes -in FILE for both",
+          *path)};
+    }
+    *content = as_plain_pem(std::move(*read));
+  }
+  return material;
+}
+
 // Without a certificate: an empty chain.
-Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& material) {
+Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& material, Issuer issuer) {
   Identity identity;
   if (options.cert_file.empty()) return identity;
   auto chain = parse_certificates(material.cert, options.cert_file);
@@ -53,16 +88,16 @@ Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& ma
   if (!key) return key.error();
   if (X509_check_private_key(chain->front().get(), key->get()) != 1) {
     ERR_clear_error();
-    return Error{
-        fmt::format("the key in {} does not belong to the certificate in {}; delete both, and create new "
-                    "ones with {}",
-                    options.key_file, options.cert_file, make_certs_command())};
+    return with_advice(issuer,
+                       fmt::format("the key in {} does not belong to the certificate in {}", options.key_file,
+                                   options.cert_file),
+                       "delete both, and create new ones with " + make_certs_command());
   }
   if (const std::string why = invalid_now(chain->front().get()); !why.empty()) {
-    return Error{
-        fmt::format("the certificate in {} {}; delete it and {}, and create new ones with {} "
-                    "(with the same --host as before)",
-                    options.cert_file, why, options.key_file, make_certs_command())};
+    return with_advice(
+        issuer, fmt::format("the certificate in {} {}", options.cert_file, why),
+        fmt::format("delete it and {}, and create new ones with {} (with the same --host as before)",
+                    options.key_file, make_certs_command()));
   }
   identity.chain = std::move(*chain);
   identity.key = std::move(*key);
@@ -162,29 +197,28 @@ std::string make_certs_command(const std::string& program) {
   return "ringhold-make-certs";
 }
 
+Result<SslContextPtr> make_foreign_context(const TlsOptions& options) {
+  if (options.cert_file.empty() != options.key_file.empty())
+    return Error{"a client certificate and its key are needed together; give both files, or neither"};
+  const Result<TlsMaterial> material = read_pem_files(options, Issuer::kForeign);
+  if (!material) return material.error();
+  const auto authorities =
+      options.ca_file.empty() ? std::vector<X509Ptr>() : parse_certificates(material->ca, options.ca_file);
+  if (!authorities) return authorities.error();
+  const Result<Identity> identity = parse_identity(options, *material, Issuer::kForeign);
+  if (!identity) return identity.error();
+  Result<SslContextPtr> context = make_context(TLS_client_method(), options, *identity, *authorities);
+  if (!context) return context;
+  // Another's server may know none of the ciphers that Ringhold prefers.
+  INVARIANT(SSL_CTX_set_cipher_list(context->get(), OSSL_default_cipher_list()) == 1);
+  SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER, nullptr);
+  if (options.ca_file.empty() && SSL_CTX_set_default_verify_paths(context->get()) != 1)
+    return Error{fmt::format("the system's CAs cannot be loaded: {}", take_openssl_errors())};
+  return context;
+}
+
 Result<TlsMaterial> TlsContext::read_material(const TlsOptions& options) {
-  TlsMaterial material;
-  const std::array<std::pair<const std::string*, std::string*>, 3> files = {
-      {{&options.cert_file, &material.cert},
-       {&options.key_file, &material.key},
-       {&options.ca_file, &material.ca}}};
-  for (const auto& [path, content] : files) {
-    if (path->empty()) continue;
-    auto read = read_whole_file(*path, kPemBytesMax);
-    if (!read) {
-      return Error{
-          fmt::format("{}; create certificates with {}, and pass their paths by --cert, --key and --ca",
-                      read.error().message, make_certs_command())};
-    }
-    if (is_binary_form(*read)) {
-      return Error{fmt::format(
-          "{} is in binary form (DER, .p12, .pfx); write it as PEM: openssl x509 -inform der -in FILE for a "
-          "certificate, openssl pkey -inform der -in FILE for a key, openssl pkcs12 -nodes -in FILE for both",
-          *path)};
-    }
-    *content = as_plain_pem(std::move(*read));
-  }
-  return material;
+  return read_pem_files(options, Issuer::kRinghold);
 }
 
 Result<TlsContextPtr> TlsContext::load(const TlsOptions& options) {
@@ -220,7 +254,7 @@ Result<TlsContextPtr> TlsContext::make(const TlsOptions& options, TlsMaterial ma
   }
   auto authorities = parse_certificates(material.ca, options.ca_file);
   if (!authorities) return authorities.error();
-  const auto identity = parse_identity(options, material);
+  const auto identity = parse_identity(options, material, Issuer::kRinghold);
   if (!identity) return identity.error();
 
   std::shared_ptr<TlsContext> made(new TlsContext);

@@ -76,4 +76,7 @@ class TlsContext {
 
 using TlsContextPtr = std::shared_ptr<const TlsContext>;
 
+// For TlsSession::connect_foreign. Without a CA file it trusts the system's CAs. Errors name the file.
+Result<SslContextPtr> make_foreign_context(const TlsOptions& options);
+
 }  // namespace ringhold

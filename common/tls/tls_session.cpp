@@ -98,14 +98,13 @@ bool is_ip_address(const std::string& host) {
          inet_pton(AF_INET6, host.c_str(), address.data()) == 1;
 }
 
-void expect_host(SSL* ssl, const std::string& host) {
+void expect_host(SSL* ssl, const std::string& host, unsigned flags) {
   X509_VERIFY_PARAM* parameters = SSL_get0_param(ssl);
   if (is_ip_address(host)) {
     INVARIANT(X509_VERIFY_PARAM_set1_ip_asc(parameters, host.c_str()) == 1);
     return;
   }
-  X509_VERIFY_PARAM_set_hostflags(parameters,
-                                  X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  X509_VERIFY_PARAM_set_hostflags(parameters, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | flags);
   INVARIANT(X509_VERIFY_PARAM_set1_host(parameters, host.c_str(), host.size()) == 1);
   SSL_set_tlsext_host_name(ssl, host.c_str());
 }
@@ -151,12 +150,24 @@ std::unique_ptr<TlsSession> TlsSession::connect(const TlsContext& context, const
   std::unique_ptr<TlsSession> session(new TlsSession(context.client()));
   SSL* ssl = session->ssl_.get();
   SSL_set_connect_state(ssl);
-  expect_host(ssl, target.host);
+  expect_host(ssl, target.host, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
   session->wanted_ = target.protocol;
   const std::string offer = alpn_offer(target.protocol);
   SSL_set_alpn_protos(ssl, reinterpret_cast<const unsigned char*>(offer.data()),
                       static_cast<unsigned>(offer.size()));
   if (target.resume != nullptr) SSL_set_session(ssl, target.resume);
+  forget_old_errors();
+  return session;
+}
+
+std::unique_ptr<TlsSession> TlsSession::connect_foreign(SSL_CTX& context, std::string host) {
+  std::unique_ptr<TlsSession> session(new TlsSession(&context));
+  SSL_set_connect_state(session->ssl_.get());
+  // Certificates have neither the zone of an IPv6 address nor the final dot of a name.
+  host.resize(std::min(host.find('%'), host.size()));
+  if (host.ends_with('.')) host.pop_back();
+  // An empty name would switch the check off.
+  expect_host(session->ssl_.get(), host.empty() ? "invalid" : host, /*flags=*/0);
   forget_old_errors();
   return session;
 }

@@ -46,6 +46,9 @@ class TlsSession {
   // The same without asking for a certificate. Its sessions and those of accept() cannot resume each other.
   static std::unique_ptr<TlsSession> accept_anybody(const TlsContext& context);
   static std::unique_ptr<TlsSession> connect(const TlsContext& context, const TlsTarget& target);
+  // To a server that is not Ringhold's, with a context of make_foreign_context(): no ALPN is offered, and a
+  // certificate without alternative names may have the host as its common name.
+  static std::unique_ptr<TlsSession> connect_foreign(SSL_CTX& context, std::string host);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
@@ -64,6 +67,8 @@ class TlsSession {
   void goodbye(ByteBuffer& cipher);
 
   const Error& failure() const { return failure_; }
+  // X509_V_OK, or OpenSSL's reason for refusing the peer's certificate. It may be called after kFailed, too.
+  long verification_result() const { return SSL_get_verify_result(ssl_.get()); }
   // The protocol, and the data from the peer's certificate; the caller adds the address.
   PeerInfo peer() const;
   // True, too, if the peer has shown no certificate.

@@ -1,3 +1,3 @@
 ringhold_library(rh_transfer_net
-  SOURCES dialer.cpp redis_network.cpp redis_stream.cpp tls_client.cpp
+  SOURCES redis_network.cpp redis_stream.cpp
   LINKS rh_net)

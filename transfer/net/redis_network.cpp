@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/net/resolver.h"
+#include "common/tls/tls_context.h"
 #include "transfer/net/redis_stream.h"
-#include "transfer/net/tls_client.h"
 
 namespace ringhold::transfer {
 
@@ -34,7 +34,8 @@ class RedisNetwork final : public Network {
 }  // namespace
 
 Result<std::unique_ptr<Network>> make_redis_network(Loop& loop, const std::optional<RedisTls>& tls) {
-  Result<SslContextPtr> context = tls ? make_client_context(*tls) : Result<SslContextPtr>(SslContextPtr());
+  Result<SslContextPtr> context =
+      tls ? make_foreign_context({tls->cert_file, tls->key_file, tls->ca_file}) : SslContextPtr();
   if (!context) return context.error();
   return std::unique_ptr<Network>(std::make_unique<RedisNetwork>(loop, std::move(*context)));
 }

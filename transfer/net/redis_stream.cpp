@@ -33,17 +33,18 @@ RedisStream::RedisStream(Resolver& resolver, const Address& address, SSL_CTX* tl
       connect_timeout_(connect_timeout),
       timer_(loop_.make_timer([this] { on_timer(); })) {
   peer_.address = address;
-  if (tls != nullptr) tls_ = std::make_unique<TlsClient>(*tls, address.host);
+  if (tls != nullptr) tls_ = TlsSession::connect_foreign(*tls, address.host);
   timer_->start(connect_timeout_);
-  dialer_ = std::make_unique<Dialer>(
-      resolver, address, [this](Result<uv_tcp_t*> connected) { on_dialed(std::move(connected)); });
+  connect_ = TcpConnect::start(resolver, address,
+                               [this](const Result<uv_tcp_t*>& connected) { on_dialed(connected); });
 }
 
 RedisStream::~RedisStream() {
   dispose();
 }
 
-void RedisStream::on_dialed(Result<uv_tcp_t*> connected) {
+void RedisStream::on_dialed(const Result<uv_tcp_t*>& connected) {
+  connect_ = nullptr;
   if (!connected) return finish(connected.error());
   socket_ = *connected;
   socket_->data = this;
@@ -99,15 +100,18 @@ void RedisStream::on_read(ssize_t size, const char* bytes) {
 }
 
 void RedisStream::receive(std::string_view wire) {
+  using Status = TlsSession::Status;
+  if (has_tls_failed_) return;
   const std::size_t before = input_.size();
-  Result<void> outcome;
-  if (tls_) {
-    outcome = tls_->receive(wire, input_);
-  } else {
-    input_.append(wire);
-  }
+  Status status = Status::kOk;
+  if (tls_) tls_->feed(wire);
+  if (tls_ && state_ == State::kHandshaking) status = tls_->handshake(cipher_);
+  const bool is_established = status == Status::kOk;
+  if (tls_ && is_established) status = tls_->read(input_, cipher_);
+  if (!tls_) input_.append(wire);
+  has_tls_failed_ = status == Status::kFailed;
   const bool has_grown = input_.size() > before;
-  if (state_ == State::kHandshaking && (!tls_ || tls_->is_established())) {
+  if (state_ == State::kHandshaking && is_established) {
     state_ = State::kOpen;
     peer_.has_certificate = tls_ != nullptr;
     if (!write_error_) timer_->stop();
@@ -116,9 +120,27 @@ void RedisStream::receive(std::string_view wire) {
   }
   if (state_ == State::kHandshaking) send();
   if (state_ == State::kOpen && has_grown && !is_paused_ && handler_ != nullptr) handler_->on_input();
-  if (!outcome) return on_input_ended(outcome.error());
-  if (tls_ && tls_->has_peer_ended()) return on_input_ended(Error{kClosedThere});
+  if (status == Status::kFailed) return on_input_ended(tls_failure());
+  if (status == Status::kGoodbye) return on_input_ended(Error{kClosedThere});
   update_reading();
+}
+
+Error RedisStream::tls_failure() const {
+  switch (tls_->verification_result()) {
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      return Error{
+          fmt::format("the server's certificate is not valid for {}; connect by a name that it lists",
+                      peer_.address.host)};
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return Error{"the server's certificate is signed by an unknown CA; give the file of that CA"};
+    default:
+      return tls_->failure();
+  }
 }
 
 void RedisStream::on_input_ended(Error why) {
@@ -159,13 +181,14 @@ std::size_t RedisStream::unsent() const {
 std::string RedisStream::next_piece() {
   const bool is_ready = state_ != State::kHandshaking;
   const std::string_view plain = output_.view().substr(0, is_ready ? limits::kRedisWriteBytes : 0);
-  if (tls_ && !plain.empty()) {
-    if (Result<void> encrypted = tls_->encrypt(plain); !encrypted) write_error_ = encrypted.error();
+  if (tls_ && is_ready && !has_tls_failed_) {
+    has_tls_failed_ = tls_->write(plain, cipher_) == TlsSession::Status::kFailed;
+    if (plain.empty() && state_ == State::kClosing && !std::exchange(has_said_goodbye_, true))
+      tls_->goodbye(cipher_);
   }
-  if (tls_ && plain.empty() && state_ == State::kClosing && !std::exchange(has_said_goodbye_, true)) {
-    tls_->say_goodbye();
-  }
-  std::string piece = tls_ ? tls_->take_wire() : std::string(plain);
+  if (has_tls_failed_) write_error_ = tls_failure();
+  std::string piece(tls_ ? cipher_.view() : plain);
+  cipher_.clear();
   output_.consume(plain.size());
   return piece;
 }
@@ -238,7 +261,7 @@ void RedisStream::finish(Error why) {
 void RedisStream::dispose() {
   state_ = State::kClosed;
   timer_->stop();
-  dialer_.reset();
+  if (connect_ != nullptr) std::exchange(connect_, nullptr)->cancel();
   if (socket_ == nullptr) return;
   socket_->data = nullptr;
   close_and_free(std::exchange(socket_, nullptr));

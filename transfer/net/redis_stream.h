@@ -14,9 +14,9 @@
 #include <string>
 
 #include "common/base/guard.h"
+#include "common/net/tcp_connect.h"
 #include "common/reactor/stream.h"
-#include "transfer/net/dialer.h"
-#include "transfer/net/tls_client.h"
+#include "common/tls/tls_session.h"
 
 namespace ringhold::limits {
 
@@ -50,12 +50,13 @@ class RedisStream final : public Stream {
   enum class State : std::uint8_t { kConnecting, kHandshaking, kOpen, kClosing, kClosed };
 
   uv_stream_t* handle() const { return reinterpret_cast<uv_stream_t*>(socket_); }
-  void on_dialed(Result<uv_tcp_t*> connected);
+  void on_dialed(const Result<uv_tcp_t*>& connected);
   void on_timer();
 
   void update_reading();
   void on_read(ssize_t size, const char* bytes);
   void receive(std::string_view wire);
+  Error tls_failure() const;
   void on_input_ended(Error why);
   void end_after_input();
 
@@ -71,12 +72,14 @@ class RedisStream final : public Stream {
   StreamHandler* handler_;
   std::chrono::milliseconds connect_timeout_;
   State state_ = State::kConnecting;
-  std::unique_ptr<Dialer> dialer_;
-  std::unique_ptr<TlsClient> tls_;
+  TcpConnect* connect_ = nullptr;
+  std::unique_ptr<TlsSession> tls_;
+  ByteBuffer cipher_;  // from tls_, and not written yet
   std::unique_ptr<Timer> timer_;
   uv_tcp_t* socket_ = nullptr;
   std::optional<Error> input_end_;    // why nothing more will arrive
   std::optional<Error> write_error_;  // why nothing more can be sent
+  bool has_tls_failed_ = false;
   bool is_paused_ = false;
   bool is_reading_ = false;
   bool is_writing_ = false;

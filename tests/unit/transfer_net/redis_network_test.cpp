@@ -1,6 +1,7 @@
 #include "transfer/net/redis_network.h"
 
 #include <doctest/doctest.h>
+#include <fmt/core.h>
 
 #include <future>
 
@@ -204,11 +205,12 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: client certificates") {
   }
   SUBCASE("bad files") {
     dir.write("key.pem", authority.issue({}).key);
-    CHECK(refusal() == Contains("key.pem is not the key"));
-    tls.key_file.clear();
-    CHECK(refusal() == Contains("give both files"));
+    CHECK(refusal() == Contains("key.pem does not belong"));
+    CHECK(refusal() != Contains("make-certs"));
     tls.ca_file = dir.path("missing.pem");
     CHECK(refusal() == Contains("missing.pem does not exist"));
+    tls.key_file.clear();
+    CHECK(refusal() == Contains("give both files"));
   }
 }
 
@@ -221,7 +223,7 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: a port without TLS") {
   SUBCASE("is silent") {
     const SocketServer server([](ServedSocket& socket) { socket.read_all(); });
     Resolver resolver(reactor.loop());
-    const auto context = transfer::make_client_context(trusting());
+    const auto context = make_foreign_context({.ca_file = trusting().ca_file});
     const transfer::RedisStream stream(resolver, {"127.0.0.1", server.port()}, context->get(), peer, 300ms);
     CHECK(end() == Contains("no answer within 300 ms to the TLS handshake"));
   }
@@ -251,11 +253,15 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: the addresses of a name are tried
     REQUIRE(::bind(listener.get(), reinterpret_cast<sockaddr*>(&silent), sizeof silent) == 0);
     REQUIRE(::listen(listener.get(), 0) == 0);
     REQUIRE(::connect(queued.get(), reinterpret_cast<sockaddr*>(&silent), sizeof silent) == 0);
-    CHECK(dial_any({"127.0.0.2", "127.0.0.1"}) == "closed by the peer");
+    const MonoTime began = world.clock.now();
+    CHECK(dial_any({"127.0.0.2", "127.0.0.3", "127.0.0.1"}) == "closed by the peer");
     CHECK(server.connections() == 1);
+    // Servers use the same connector, and allow no more than this.
+    CHECK(world.clock.now() - began < limits::kConnectTimeout);
   }
   SUBCASE("none answers") {
-    CHECK(dial_any({"127.0.0.2", "127.0.0.3"}) == Contains("refused (an address of redis.test)"));
+    CHECK(dial_any({"127.0.0.2", "127.0.0.3"}) ==
+          Contains(fmt::format("redis.test:{}: connection refused", server.port()).c_str()));
   }
   SUBCASE("there is none") {
     CHECK(dial_any({}) == Contains("no such host"));
