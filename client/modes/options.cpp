@@ -377,18 +377,7 @@ std::string describe_misuse(const ClientOptions& options, const Words& words) {
 }  // namespace
 
 Result<std::chrono::milliseconds> parse_pause(const std::string& text) {
-  // "0.5" is half a second: three decimals are made a number of milliseconds.
-  const std::size_t point = text.find('.');
   auto pause = parse_duration(text);
-  if (!pause && point != std::string::npos && text.size() - point <= 4) {
-    const std::string decimals = text.substr(point + 1) + std::string(4 - (text.size() - point), '0');
-    const auto seconds = parse_uint64(point == 0 ? "0" : text.substr(0, point));
-    const auto fraction = parse_uint64("1" + decimals);  // no number begins with a 0
-    constexpr std::uint64_t kSecondsMax = 1000000;
-    if (seconds && fraction && *seconds <= kSecondsMax) {
-      pause = std::chrono::milliseconds(*seconds * 1000 + *fraction - 1000);
-    }
-  }
   if (pause && pause->count() == 0) return Error{"must be longer than 0"};
   return pause;
 }

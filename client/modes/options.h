@@ -58,7 +58,7 @@ struct ClientOptions {
   bool wants_password() const { return !user.empty() || !password_file.empty() || password.has_value(); }
 };
 
-// A pause between repetitions: as parse_duration takes it, or a fraction of seconds (0.5); never 0.
+// A pause between repetitions: as parse_duration takes it, but never 0.
 Result<std::chrono::milliseconds> parse_pause(const std::string& text);
 
 // Either the options, or the exit code of a program that is done: --help and --version were printed (0), or

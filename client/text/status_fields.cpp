@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <cmath>
-#include <iterator>
 #include <string_view>
 
 #include "common/base/text.h"
@@ -47,12 +46,8 @@ std::string count_text(std::optional<double> number) {
 }
 
 std::string bytes_text(std::optional<double> bytes) {
-  if (!bytes || !(*bytes >= 0)) return "-";
-  constexpr std::string_view kUnits[] = {"B", "KB", "MB", "GB", "TB", "PB"};
-  std::size_t unit = 0;
-  double value = *bytes;
-  for (; value >= 1024 && unit + 1 < std::size(kUnits); value /= 1024) ++unit;
-  return fmt::format("{:.{}f} {}", value, unit == 0 ? 0 : 1, kUnits[unit]);
+  if (!bytes || !(*bytes >= 0 && *bytes < 1e19)) return "-";
+  return format_bytes(static_cast<std::uint64_t>(std::nearbyint(*bytes)));
 }
 
 std::string duration_text(double seconds) {

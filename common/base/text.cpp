@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <limits>
 
@@ -41,6 +42,51 @@ Split split_number(std::string_view text) {
   std::size_t digits = 0;
   while (digits < text.size() && text[digits] >= '0' && text[digits] <= '9') ++digits;
   return {parse_uint64(text.substr(0, digits)), to_lower(text.substr(digits))};
+}
+
+// 0 if it names no unit of time.
+std::uint64_t milliseconds_in(std::string_view unit) {
+  constexpr std::uint64_t kHourMs = 3'600'000;
+  constexpr std::pair<std::string_view, std::uint64_t> kUnits[] = {
+      {"ms millisecond milliseconds", 1},    {"s sec secs second seconds", 1000},
+      {"m min mins minute minutes", 60'000}, {"h hour hours", kHourMs},
+      {"d day days", kHourMs * 24},          {"w week weeks", kHourMs * 24 * 7}};
+  for (const auto& [names, ms] : kUnits) {
+    for (const std::string_view name : split_at(names, ' ')) {
+      if (equals_ignore_case(unit, name)) return ms;
+    }
+  }
+  return 0;
+}
+
+// Removes the longest prefix that has only these characters, and returns it.
+std::string_view take_run_of(std::string_view& text, std::string_view characters) {
+  const std::string_view run = text.substr(0, text.find_first_not_of(characters));
+  text.remove_prefix(run.size());
+  return run;
+}
+
+Result<std::chrono::milliseconds> parse_duration_in(std::string_view text, std::string_view default_unit) {
+  // A thousand years bounds every sum that is made with a duration.
+  constexpr std::uint64_t kMostMs = 1000ULL * 365 * 24 * 3600 * 1000;
+  constexpr std::string_view kDecimalDigits = "0123456789";
+  std::string_view rest = text;
+  take_run_of(rest, " ");
+  const std::string_view whole = take_run_of(rest, kDecimalDigits);
+  const std::string_view point = take_run_of(rest, ".");
+  const std::string_view decimals = take_run_of(rest, kDecimalDigits);
+  take_run_of(rest, " ");
+  const std::uint64_t factor = milliseconds_in(rest.empty() ? default_unit : rest);
+  const std::string digits = fmt::format("{}{:0<3.3}", whole, decimals);
+  std::uint64_t thousandths = 0;
+  const bool is_number =
+      whole.size() + decimals.size() > 0 && point.size() <= 1 &&
+      std::from_chars(digits.data(), digits.data() + digits.size(), thousandths).ec == std::errc{};
+  if (!is_number || factor == 0 || thousandths > kMostMs * 1000 / factor) {
+    return Error{
+        fmt::format("'{}' is not a duration; write for example 250ms, 90s, 5m, 36h or 7d", printable(text))};
+  }
+  return std::chrono::milliseconds(thousandths * factor / 1000);
 }
 
 }  // namespace
@@ -87,19 +133,20 @@ Result<std::uint64_t> parse_size(std::string_view text) {
 }
 
 Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
-  const auto [number, unit] = split_number(text);
-  std::uint64_t factor = 0;
-  if (unit == "ms") factor = 1;
-  if (unit.empty() || unit == "s") factor = 1000;
-  if (unit == "m") factor = 60ULL * 1000;
-  if (unit == "h") factor = 3600ULL * 1000;
-  // A thousand years bounds every sum that is made with a duration.
-  constexpr std::uint64_t kMostMs = 1000ULL * 365 * 24 * 3600 * 1000;
-  if (!number || factor == 0 || *number > kMostMs / factor) {
-    return Error{
-        fmt::format("'{}' is not a duration; write for example 250ms, 2s, 5m or 1h", printable(text))};
-  }
-  return std::chrono::milliseconds(*number * factor);
+  return parse_duration_in(text, "s");
+}
+
+Result<std::chrono::milliseconds> parse_duration_with_unit(std::string_view text) {
+  return parse_duration_in(text, "");
+}
+
+std::string format_bytes(std::uint64_t bytes) {
+  constexpr std::array kUnits = {"B", "KB", "MB", "GB", "TB", "PB"};
+  constexpr double kStep = 1024;
+  auto size = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; size >= kStep && unit + 1 < kUnits.size(); ++unit) size /= kStep;
+  return fmt::format("{:.{}f} {}", size, unit == 0 ? 0 : 1, kUnits[unit]);
 }
 
 std::string printable(std::string_view bytes, std::size_t bytes_max) {

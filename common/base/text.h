@@ -25,8 +25,13 @@ std::string to_upper(std::string_view text);
 
 // "100", "64kb", "64mb", "1gb" (powers of 1024), "64k", "64m", "1g" (powers of 1000, as in redis.conf).
 Result<std::uint64_t> parse_size(std::string_view text);
-// "250ms", "2s", "5m", "1h"; a bare number means seconds.
+// "250ms", "2s", "5 minutes", "1.5h", "7d", "2 weeks"; a bare number means seconds. Three decimals count.
 Result<std::chrono::milliseconds> parse_duration(std::string_view text);
+// The same without bare numbers, for where "7" may well mean days.
+Result<std::chrono::milliseconds> parse_duration_with_unit(std::string_view text);
+
+// "512 B", "1.5 GB", in powers of 1024.
+std::string format_bytes(std::uint64_t bytes);
 
 // Escapes bytes of unknown origin for a message or a log line: printable ASCII is unchanged, the rest becomes
 // \xNN. Shortened with "..." after `bytes_max` bytes.

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/base/text.h"
 #include "transfer/archive/cache_archiver.h"
 #include "transfer/archive/coverage.h"
 #include "transfer/archive/open_load.h"

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "common/base/json_text.h"
 #include "transfer/base/times.h"
 
@@ -49,16 +47,6 @@ std::string counted(std::uint64_t count, std::string_view noun) {
   if (count != 1 && noun.ends_with("ry"))
     return fmt::format("{} {}ies", digits, noun.substr(0, noun.size() - 1));
   return fmt::format("{} {}{}", digits, noun, count == 1 ? "" : "s");
-}
-
-std::string format_bytes(std::uint64_t bytes) {
-  constexpr std::array kUnits = {"KB", "MB", "GB", "TB"};
-  constexpr double kStep = 1024;
-  if (static_cast<double>(bytes) < kStep) return fmt::format("{} B", bytes);
-  double size = static_cast<double>(bytes) / kStep;
-  std::size_t unit = 0;
-  for (; size >= kStep && unit + 1 < kUnits.size(); ++unit) size /= kStep;
-  return fmt::format("{:.1f} {}", size, kUnits[unit]);
 }
 
 }  // namespace ringhold::transfer

@@ -36,7 +36,5 @@ struct Report {
 
 // "1 key", "2,000,000 keys"
 std::string counted(std::uint64_t count, std::string_view noun);
-// "512 B", "1.5 GB"
-std::string format_bytes(std::uint64_t bytes);
 
 }  // namespace ringhold::transfer

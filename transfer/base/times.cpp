@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <optional>
 
 #include "common/base/text.h"
@@ -106,37 +105,13 @@ std::string format_period(milliseconds period) {
   return ms < 2 * kDayMs ? fmt::format("{} h", ms / kHourMs) : fmt::format("{} days", ms / kDayMs);
 }
 
-Result<milliseconds> parse_period(std::string_view text) {
-  struct Unit {
-    std::string_view names;
-    std::int64_t ms;
-  };
-  constexpr std::array<Unit, 6> kUnits = {{{" ms millisecond milliseconds ", 1},
-                                           {" s sec secs second seconds ", kSecondMs},
-                                           {" m min mins minute minutes ", kMinuteMs},
-                                           {" h hour hours ", kHourMs},
-                                           {" d day days ", kDayMs},
-                                           {" w week weeks ", 7 * kDayMs}}};
-  TimeText in{text};
-  in.skip_blanks();
-  std::int64_t thousandths = in.number(1, 6) * 1000;
-  thousandths += in.fraction();
-  in.skip_blanks();
-  const std::string name = " " + to_lower(in.rest) + " ";
-  for (const Unit& unit : kUnits) {
-    if (in.ok && unit.names.find(name) != std::string_view::npos)
-      return milliseconds(thousandths * unit.ms / 1000);
-  }
-  return Error{fmt::format("'{}' is not a period such as 90s, 5m, 36h or 7d", printable(text))};
-}
-
 bool is_relative_time(std::string_view text) {
   return to_lower(text).ends_with(" ago");
 }
 
 Result<UnixMs> parse_time(std::string_view text, UnixMs now) {
   if (is_relative_time(text)) {
-    const Result<milliseconds> period = parse_period(text.substr(0, text.rfind(' ')));
+    const Result<milliseconds> period = parse_duration_with_unit(text.substr(0, text.rfind(' ')));
     if (!period) return period.error();
     return std::max<UnixMs>(now - period->count(), 1);
   }

@@ -15,9 +15,6 @@ std::string format_time(UnixMs time);
 // "40 s", "12 min", "5 h", "3 days"
 std::string format_period(std::chrono::milliseconds period);
 
-// "90s", "5 minutes", "36h", "7d", "2 weeks"
-Result<std::chrono::milliseconds> parse_period(std::string_view text);
-
 // "5 minutes ago"; "2026-03-01 14:05[:00[.250]]", also with T, which is UTC unless an offset follows
 // (+01:00); "@" and seconds since 1970, with up to three decimals.
 Result<UnixMs> parse_time(std::string_view text, UnixMs now);

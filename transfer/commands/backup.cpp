@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/text.h"
 #include "transfer/archive/archive_check.h"
 #include "transfer/archive/archiver.h"
 #include "transfer/archive/flushes.h"

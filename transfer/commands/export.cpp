@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/database_name.h"
+#include "common/base/text.h"
 #include "transfer/archive/archiver.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"

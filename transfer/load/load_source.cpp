@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/checksum.h"
+#include "common/base/text.h"
 #include "transfer/base/times.h"
 #include "transfer/load/function_plan.h"
 #include "transfer/load/key_sender.h"

@@ -104,7 +104,7 @@ class Parser {
   void declare_period(const std::string& name, std::optional<std::chrono::milliseconds>& target,
                       const std::string& help) {
     line_.each(name, help, [&target](const std::string& text) -> Result<void> {
-      const Result<std::chrono::milliseconds> period = parse_period(text);
+      const Result<std::chrono::milliseconds> period = parse_duration_with_unit(text);
       if (!period) return period.error();
       if (period->count() == 0) return Error{"must be longer than 0"};
       target = *period;

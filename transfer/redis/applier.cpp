@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/text.h"
 #include "transfer/load/key_sender.h"
 #include "transfer/redis/copies.h"
 #include "transfer/redis/limits.h"

@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "common/base/text.h"
 #include "transfer/base/times.h"
 #include "transfer/redis/limits.h"
 

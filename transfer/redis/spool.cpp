@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/text.h"
 #include "transfer/base/report.h"
 #include "transfer/redis/limits.h"
 

@@ -34,10 +34,30 @@ TEST_CASE("parse_duration: a bare number is seconds") {
   CHECK(parse_duration("250ms").value().count() == 250);
   CHECK(parse_duration("2").value().count() == 2000);
   CHECK(parse_duration("5m").value().count() == 300000);
-  for (const char* bad : {"", "s", "-1s", "1d", "99999999999999999h"}) {
+  CHECK(parse_duration(".5").value().count() == 500);
+  CHECK_FALSE(parse_duration_with_unit("7").ok());
+  for (const char* bad :
+       {"", "s", ".", "1..5s", "-1s", "1 month", "1s s", "1h30m", "99999999999999999h", "52143w"}) {
     CAPTURE(bad);
     CHECK_FALSE(parse_duration(bad).ok());
   }
+}
+
+TEST_CASE("parse_duration: long units, words and decimals") {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  for (const char* day : {"1d", "1 Day", " 24 hours", "1440min", "086400s", "86400000ms", "1.0009d"}) {
+    CAPTURE(day);
+    CHECK(parse_duration(day).value().count() == kDayMs);
+    CHECK(parse_duration_with_unit(day).value().count() == kDayMs);
+  }
+  CHECK(parse_duration("1.5w").value().count() == 21 * kDayMs / 2);
+}
+
+TEST_CASE("format_bytes: whole bytes, and one decimal of larger units") {
+  CHECK(format_bytes(1023) == "1023 B");
+  CHECK(format_bytes(1024) == "1.0 KB");
+  CHECK(format_bytes(std::uint64_t{3} << 29U) == "1.5 GB");
+  CHECK(format_bytes(UINT64_MAX) == "16384.0 PB");
 }
 
 TEST_CASE("printable: no control character gets through") {

@@ -28,8 +28,6 @@ TEST_CASE("times: what could mean something else is refused") {
   for (const char* text : {"", "5 ago", "5 months ago", "-5m ago", "14:05", "2026-03-01", "2026-02-30 10:00",
                            "2026-03-01 24:00", "2026-03-01 14:05 CET", "1772373900", "@1772373900000", "@0"})
     CHECK_MESSAGE(time_of(text) == -1, text);
-  CHECK_FALSE(parse_period("7").ok());
-  CHECK(parse_period("7d")->count() == 7 * 86'400'000);
 }
 
 }  // namespace
