@@ -322,7 +322,7 @@ class Archiver {
       is_last = options_.is_stopping();
       const UnixMs before = newest_;
       const bool is_first = newest_ < wanted_ && have_copied();
-      const Result<void> done = run_round(is_last || is_first || run_.round % rounds_per_upload == 0);
+      Result<void> done = run_round(is_last || is_first || run_.round % rounds_per_upload == 0);
       if (run_.fatal || (!done && is_last)) return done;
       if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
       if (newest_ != before) is_store_reported_ = false;

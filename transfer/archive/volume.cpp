@@ -16,7 +16,7 @@ constexpr std::size_t kClusterDigits = 32;
 constexpr std::size_t kTimeDigits = 13;
 constexpr std::size_t kTokenDigits = 16;
 // Each takes 2 KB in memory, and a few bytes in an index. An archiver begins another volume long before.
-constexpr std::size_t kChangesMax = 64 * 1024;
+constexpr std::size_t kChangesMax = std::size_t{64} * 1024;
 
 void write_time(WireWriter& out, UnixMs time) {
   out.varint(static_cast<std::uint64_t>(time));

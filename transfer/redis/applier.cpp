@@ -144,10 +144,10 @@ Result<void> Applier::replace_copy(std::size_t master) {
     good = judge_fit(fit.contents(), following_.selection, target, run_.spec().databases, progress, report);
   if (!good) return good;
   for (const std::string& line : report.lines) progress.warn(line);
-  return load_copy(master, std::move(replication), fit.contents());
+  return load_copy(master, replication, fit.contents());
 }
 
-Result<void> Applier::load_copy(std::size_t master, std::shared_ptr<Replication> replication,
+Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replication>& replication,
                                 const Contents& contents) {
   if (!contents.has_all_left_out)
     return Error{

@@ -40,7 +40,7 @@ class Applier {
   Applier(const Following& following, LoadRun& run);
 
   // Sends a copy in which a FitCheck has found `contents`, in place of what the shards have of that master.
-  Result<void> load_copy(std::size_t master, std::shared_ptr<Replication> replication,
+  Result<void> load_copy(std::size_t master, const std::shared_ptr<Replication>& replication,
                          const Contents& contents);
   // Applies what comes, also new copies, until `is_done` says so; it is asked at least every
   // limits::kFinishPollInterval. Before an error of the source, all earlier commands are sent.

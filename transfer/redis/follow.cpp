@@ -197,7 +197,7 @@ class FollowAttempt {
     applier_.emplace(following_, *run_);
     monitor_.emplace(following_, *run_, *applier_);
     for (std::size_t master = 0; master < copies.size() && good; ++master)
-      good = applier_->load_copy(master, std::move(copies[master]), *contents);
+      good = applier_->load_copy(master, copies[master], *contents);
     return good;
   }
 
