@@ -49,7 +49,7 @@ struct Identity {
 enum class Issuer { kRinghold, kForeign };
 
 Error with_advice(Issuer issuer, const std::string& problem, const std::string& advice) {
-  return Error{issuer == Issuer::kRinghold ? problem + "; " + advice : problem};
+  return Error{issuer == Issuer::kRinghold ? problem + advice : problem};
 }
 
 Result<TlsMaterial> read_pem_files(const TlsOptions& options, Issuer issuer) {
@@ -64,7 +64,7 @@ Result<TlsMaterial> read_pem_files(const TlsOptions& options, Issuer issuer) {
     if (!read) {
       return with_advice(
           issuer, read.error().message,
-          fmt::format("create certificates with {}, and pass their paths by --cert, --key and --ca",
+          fmt::format("; create certificates with {}, and pass their paths by --cert, --key and --ca",
                       make_certs_command()));
     }
     if (is_binary_form(*read)) {
@@ -91,12 +91,12 @@ Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& ma
     return with_advice(issuer,
                        fmt::format("the key in {} does not belong to the certificate in {}", options.key_file,
                                    options.cert_file),
-                       "delete both, and create new ones with " + make_certs_command());
+                       "; delete both, and create new ones with " + make_certs_command());
   }
   if (const std::string why = invalid_now(chain->front().get()); !why.empty()) {
     return with_advice(
         issuer, fmt::format("the certificate in {} {}", options.cert_file, why),
-        fmt::format("delete it and {}, and create new ones with {} (with the same --host as before)",
+        fmt::format("; delete it and {}, and create new ones with {} (with the same --host as before)",
                     options.key_file, make_certs_command()));
   }
   identity.chain = std::move(*chain);
