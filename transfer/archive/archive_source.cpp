@@ -8,6 +8,7 @@
 #include "cluster/raft_io/handshake.h"
 #include "common/base/checksum.h"
 #include "common/base/text.h"
+#include "transfer/archive/flushed_tenants.h"
 #include "transfer/archive/flushes.h"
 #include "transfer/archive/pick_reading.h"
 #include "transfer/archive/span_reading.h"
@@ -143,15 +144,37 @@ std::vector<Flush> ArchiveSource::wanted_flushes() const {
   return flushes;
 }
 
+Error ArchiveSource::no_such_flush() const {
+  const std::vector<Flush> flushes = catalog_.flushes(cluster_);
+  const auto is_of_tenant = [](const Flush& flush) {
+    return flush.databases.meets(DatabaseSet::for_tenants());
+  };
+  const auto other = std::find_if(flushes.rbegin(), flushes.rend(), is_of_tenant);
+  if (other != flushes.rend()) {
+    const std::string tenant = FlushedTenants(store_, catalog_).name_of(cluster_, *other);
+    return Error{fmt::format("{} has no such flush, but one of a tenant: to undo that, say --tenant {}",
+                             store_.location(), tenant.empty() ? "NAME" : tenant)};
+  }
+  return Error{
+      fmt::format("{} has no such flush. If the servers still have it in their logs, fetch these with "
+                  "`ringhold backup DIRECTORY --no-snapshot`, and restore from there",
+                  store_.location())};
+}
+
 Result<UnixMs> ArchiveSource::time_before_flush() const {
   const std::vector<Flush> flushes = wanted_flushes();
-  if (flushes.empty()) {
-    return Error{
-        fmt::format("{} has no such flush. If the servers still have it in their logs, fetch these with "
-                    "`ringhold backup DIRECTORY --no-snapshot`, and restore from there",
-                    store_.location())};
-  }
-  return flushes.back().time - 1;
+  if (flushes.empty()) return no_such_flush();
+  const UnixMs time = flushes.back().time - 1;
+  const std::optional<Period> gap = first_log_gap(catalog_.spans(cluster_), time, units_of(flushable()));
+  if (!gap) return time;
+  return Error{fmt::format(
+      "{0} has a gap from {1} to {2}, which may hide a later flush; nothing was changed. For the last moment "
+      "before the gap, say --to {1}. For the moment before the last flush that it has, say --to {3}{4}",
+      store_.location(), shown(gap->from), shown(gap->to), shown(time), kOnlyFlushedAdvice)};
+}
+
+std::string ArchiveSource::shown(UnixMs time) const {
+  return format_time(catalog_.clock_at_time(cluster_, time));
 }
 
 std::vector<Flush> ArchiveSource::flushes_just_before() const {
@@ -172,7 +195,6 @@ DatabaseSet ArchiveSource::flushed() const {
 }
 
 Error ArchiveSource::not_covered(UnixMs time) const {
-  const auto shown = [this](UnixMs at) { return format_time(catalog_.clock_at_time(cluster_, at)); };
   std::string nearest;
   for (const Period& period : covered_periods(spans_)) {
     if (period.to < time) nearest = shown(period.to);

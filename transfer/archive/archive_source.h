@@ -15,6 +15,8 @@
 namespace ringhold::transfer {
 
 inline constexpr std::string_view kBeforeFlush = "before-flush";
+// Follows the advice to name a time instead: only kBeforeFlush chooses the flushed databases by itself.
+inline constexpr std::string_view kOnlyFlushedAdvice = " (after a FLUSHDB, add --database)";
 
 struct CutRequest {
   std::string to;   // a time, or kBeforeFlush; empty: the newest cut
@@ -59,7 +61,10 @@ class ArchiveSource final : public Source {
   Result<void> choose_cluster(Progress& progress);
   Result<void> choose_time(const Id128& cluster);
   std::vector<Flush> wanted_flushes() const;
+  Error no_such_flush() const;
   Result<UnixMs> time_before_flush() const;
+  // An archive time as people type it.
+  std::string shown(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   Error not_covered(UnixMs time) const;
   void warn_of_shortcomings(Progress& progress) const;

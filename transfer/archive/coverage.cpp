@@ -1,6 +1,7 @@
 #include "transfer/archive/coverage.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <set>
 #include <tuple>
@@ -103,9 +104,9 @@ class Sweep {
     return units;
   }
 
-  bool is_covered() const {
+  bool is_covered(const SlotSet& wanted) const {
     bool is_covered = true;
-    for_each_unit(~served(),
+    for_each_unit(wanted & ~served(),
                   [&](std::uint32_t unit) { is_covered = is_covered && origin(unit).state != nullptr; });
     return is_covered;
   }
@@ -169,7 +170,7 @@ class Sweep {
 
 }  // namespace
 
-std::vector<Period> covered_periods(const std::vector<Span>& spans) {
+std::vector<Period> covered_periods(const std::vector<Span>& spans, const SlotSet& wanted) {
   std::set<UnixMs> events;
   for (const Span& span : spans) {
     events.insert({span.snapshot->time, span.end_time});
@@ -179,11 +180,36 @@ std::vector<Period> covered_periods(const std::vector<Span>& spans) {
   Sweep sweep(spans);
   for (auto event = events.begin(); event != events.end() && std::next(event) != events.end(); ++event) {
     sweep.advance(*event, /*is_partial=*/false);
-    if (!sweep.is_covered()) continue;
+    if (!sweep.is_covered(wanted)) continue;
     if (periods.empty() || periods.back().to + 1 != *event) periods.push_back({*event, 0});
     periods.back().to = *std::next(event) - 1;
   }
   return periods;
+}
+
+std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const SlotSet& wanted) {
+  for (Span& span : spans) {
+    if (span.snapshot->is_cache) span.end_time = std::numeric_limits<UnixMs>::max();
+  }
+  const std::vector<Period> periods = covered_periods(spans, wanted);
+  const auto period = std::find_if(periods.begin(), periods.end(),
+                                   [time](const Period& one) { return one.from <= time && time <= one.to; });
+  if (period == periods.end()) return std::nullopt;
+  if (std::next(period) != periods.end()) return Period{period->to, std::next(period)->from};
+  // A backup that was interrupted has some shards again, but no period.
+  for (const Span& span : spans) {
+    const SnapshotRecord& snapshot = *span.snapshot;
+    const auto is_wanted = [&wanted](const UnitChange& change) { return (change.units & wanted).any(); };
+    const auto leads_there = [&snapshot](const Span& other) {
+      return other.snapshot->shard == snapshot.shard && other.snapshot->time < snapshot.time &&
+             other.end_time >= snapshot.time;
+    };
+    if (!snapshot.is_cache && snapshot.time > period->to &&
+        std::any_of(snapshot.units.begin(), snapshot.units.end(), is_wanted) &&
+        std::none_of(spans.begin(), spans.end(), leads_there))
+      return Period{period->to, snapshot.time};
+  }
+  return std::nullopt;
 }
 
 Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "transfer/archive/catalog.h"
@@ -14,8 +15,12 @@ struct Period {
   UnixMs from = 0;
   UnixMs to = 0;
 };
-// Ascending, with gaps between them.
-std::vector<Period> covered_periods(const std::vector<Span>& spans);
+// The times at which it has all wanted units. Ascending, with gaps between them.
+std::vector<Period> covered_periods(const std::vector<Span>& spans, const SlotSet& wanted = ~SlotSet());
+
+// The first place after a covered `time` at which the logs of the wanted units break off and begin again:
+// from the last time before it to the first one after it. Caches do not count, since they never have a log.
+std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const SlotSet& wanted);
 
 // What one replay yields.
 struct Pick {

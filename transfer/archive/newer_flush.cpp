@@ -47,22 +47,32 @@ std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& sp
 }  // namespace
 
 Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
-                                  DatabaseSet databases, Progress& progress) {
+                                  DatabaseSet databases) {
   const Flush chosen{source.cut().time + 1, source.flushed()};
+  const std::string way_back =
+      fmt::format("--to {}{}", format_time(source.time_by_clock()), kOnlyFlushedAdvice);
   return cluster.tasks().run_all(layout.shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     const Span* span = furthest_span(source.spans(), layout.shards[at]);
-    if (span == nullptr) return Result<void>();
+    const bool has_log =
+        layout.topology != nullptr ? layout.topology->shards[at].is_durable() : span != nullptr;
     ShardLink link(cluster, layout.shards[at]);
-    const std::optional<std::vector<Flush>> flushes = flushes_behind(link, *span, layout.topology);
-    if (!flushes)
-      progress.warn("the archive ends before the shards' logs begin, so it may lack a later flush");
+    const std::optional<std::vector<Flush>> flushes =
+        span != nullptr ? flushes_behind(link, *span, layout.topology) : std::nullopt;
+    if (!flushes && has_log && (layout.units_of(at) & units_of(databases)).any()) {
+      return Result<void>(Error{fmt::format(
+          "the log of shard '{}' cannot be read from where the archive ends, so the archive may lack a later "
+          "flush; nothing was changed. For the archive's newest moment, leave out --to. For the moment "
+          "before "
+          "the last flush that it has, say {}",
+          layout.shards[at].name, way_back)});
+    }
     for (const Flush& flush : flushes.value_or(std::vector<Flush>())) {
       const DatabaseSet cleared(flush.databases.bits() & databases.bits());
       if (!cleared.any() || are_one_flush(chosen, {flush.time, cleared})) continue;
       return Result<void>(Error{fmt::format(
           "the archive lacks the flush of {}; nothing was changed. Fetch it with `ringhold backup DEST "
-          "--no-snapshot`, or wait for --follow, and repeat the command. For the earlier flush, say --to {}",
-          format_time(flush.time), format_time(source.time_by_clock()))});
+          "--no-snapshot`, or wait for --follow, and repeat the command. For the earlier flush, say {}",
+          format_time(flush.time), way_back)});
     }
     return Result<void>();
   });

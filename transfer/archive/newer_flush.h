@@ -8,8 +8,8 @@
 namespace ringhold::transfer {
 
 // Within a task. An error if a shard's log has a later flush of `databases` than the one behind the source's
-// cut; a warning if a log does not reach back to the archive.
+// cut, or does not reach back to the archive.
 Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
-                                  DatabaseSet databases, Progress& progress);
+                                  DatabaseSet databases);
 
 }  // namespace ringhold::transfer

@@ -8,6 +8,7 @@
 
 #include "cluster/raft_io/snapshot_files.h"
 #include "common/base/bug.h"
+#include "common/base/log.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/replica/replica.h"
 
@@ -41,7 +42,11 @@ UnixMs ShardReplay::time_of(const raft::Entry& entry) const {
 }
 
 Result<void> ShardReplay::apply(const raft::Entry& entry) {
+  // What a replica logs about an entry, such as "deleting keys", does not happen to the cluster here.
+  const bool hides_info = log::enabled(log::Level::kInfo) && !log::enabled(log::Level::kDebug);
+  if (hides_info) log::set_level(log::Level::kWarn);
   machine_.apply(entry);
+  if (hides_info) log::set_level(log::Level::kInfo);
   if (is_stopped_)
     return Error{fmt::format("entry {} of a log was written by a newer release: upgrade this program",
                              entry.position.index.value)};

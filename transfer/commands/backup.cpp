@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "transfer/archive/archive_check.h"
 #include "transfer/archive/archiver.h"
+#include "transfer/archive/flushed_tenants.h"
 #include "transfer/archive/flushes.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
@@ -18,7 +19,7 @@ namespace ringhold::transfer {
 namespace {
 
 struct Listing {
-  void add(const Catalog& catalog, const Id128& cluster) {
+  void add(const Catalog& catalog, const Id128& cluster, FlushedTenants& tenants) {
     const std::string id = cluster.hex();
     const std::vector<Period> covered = covered_periods(catalog.spans(cluster));
     lines.push_back(
@@ -34,8 +35,13 @@ struct Listing {
     for (const Flush& flush : join_flushes(catalog.flushes(cluster))) {
       const UnixMs time = catalog.clock_at_time(cluster, flush.time);
       const std::string databases = describe(flush.databases);
+      const bool is_of_tenant = flush.databases.meets(DatabaseSet::for_tenants());
+      const std::string tenant = is_of_tenant ? tenants.name_of(cluster, flush) : "";
       lines.push_back(fmt::format("  flush of {} at {}", databases, format_time(time)));
       flushes.push_back(JsonObject().text("cluster", id).time("time", time).text("databases", databases));
+      if (tenant.empty()) continue;
+      lines.back() += fmt::format(" (--tenant {})", tenant);
+      flushes.back().text("tenant", tenant);
     }
   }
 
@@ -81,7 +87,8 @@ Result<Report> run_backup_list(const Context& context) {
   const Result<Catalog> catalog = read_catalog(context.tasks, **store);
   if (!catalog) return catalog.error();
   Listing listing;
-  for (const Id128& cluster : catalog->clusters()) listing.add(*catalog, cluster);
+  FlushedTenants tenants(**store, *catalog);
+  for (const Id128& cluster : catalog->clusters()) listing.add(*catalog, cluster, tenants);
   std::uint64_t bytes = 0;
   for (const std::unique_ptr<Volume>& volume : catalog->volumes) bytes += volume->bytes();
   Report report{.lines = std::move(listing.lines)};

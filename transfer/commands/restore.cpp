@@ -60,9 +60,9 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   // To undo a FLUSHDB must not take back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
       selection.source_tenant() == selection.target_tenant()) {
-    const Result<void> newest = moment != 0 ? Result<void>()
-                                            : check_no_newer_flush(context.cluster, target.layout, **source,
-                                                                   (*source)->flushable(), context.progress);
+    const Result<void> newest =
+        moment != 0 ? Result<void>()
+                    : check_no_newer_flush(context.cluster, target.layout, **source, (*source)->flushable());
     if (!newest) return newest.error();
     const DatabaseSet flushed = (*source)->flushed();
     if (flushed.any() && flushed != cut.databases) {

@@ -65,8 +65,11 @@ class RestoreDrill {
     Request request = restore_request(cut.to, Existing::kReplace);
     request.load.again = true;
     if (!loader_.demand(request)) return;
+    // These restores replace the log by which before-flush rules out a later flush.
+    const std::string to =
+        cut.to == "before-flush" ? time_argument(time_field(loader_.fields(), "time")) : cut.to;
     restored_.push_back(
-        {cut.to, site_.contents(), loader_.turns() - loader_.loading_turns(), loader_.loading_turns()});
+        {to, site_.contents(), loader_.turns() - loader_.loading_turns(), loader_.loading_turns()});
     judge(cut, restored_.back().keys, DatabaseSet::shared());
     if (restored_.size() == 1) call_functions();
   }

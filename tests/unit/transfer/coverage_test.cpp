@@ -98,6 +98,32 @@ TEST_CASE_FIXTURE(Archive, "coverage: the old owner's copy does not stand in for
   CHECK(origin(50).empty());
 }
 
+TEST_CASE_FIXTURE(Archive, "coverage: a gap in the logs counts only for the units that are wanted") {
+  const auto gap = [this](UnixMs time, const SlotSet& wanted) {
+    const std::optional<Period> found = first_log_gap(catalog.spans({}), time, wanted);
+    return found ? fmt::format("{} {}", found->from, found->to) : "none";
+  };
+  const SlotSet of_b = SlotSet().set(kMovedUnit);
+  add('a', ~of_b, 10, 100);
+  add('b', of_b, 10, 50);
+  CHECK(gap(20, ~SlotSet()) == "none");
+  SUBCASE("all shards go on behind it") {
+    add('b', of_b, 70, 100);
+    CHECK(gap(20, ~SlotSet()) == "49 70");
+    CHECK(gap(20, ~of_b) == "none");
+    CHECK(gap(80, ~SlotSet()) == "none");
+  }
+  SUBCASE("only one does") {
+    add('b', of_b, 200, 300);
+    CHECK(gap(20, ~SlotSet()) == "49 200");
+  }
+  SUBCASE("it is a cache") {
+    add('b', of_b, 70, 100);
+    for (const std::size_t volume : {1U, 2U}) catalog.volumes[volume]->snapshots.front().is_cache = true;
+    CHECK(gap(20, ~SlotSet()) == "none");
+  }
+}
+
 TEST_CASE_FIXTURE(Archive, "retention: the snapshot before the kept period stays, and so does the newest") {
   for (const UnixMs day : {1, 3, 5, 7}) add('a', ~SlotSet(), day * kDay, (day + 2) * kDay, 1, /*history=*/1);
   const auto unneeded = [this](UnixMs now, UnixMs keep) {
