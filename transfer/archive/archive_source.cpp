@@ -61,7 +61,11 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   std::vector<Id128> fitting;
   std::optional<Error> first_error;
   std::string names;
-  for (const Id128& cluster : catalog_.clusters()) {
+  const std::vector<Id128> clusters = catalog_.clusters();
+  const bool takes_first = request_.prefers_last_cluster && request_.cluster.empty();
+  for (const Id128& cluster : clusters) {
+    // A lost cluster's backup must not pass for that of its successor.
+    if (takes_first && (!fitting.empty() || (first_error && request_.to.empty()))) break;
     if (!cluster.hex().starts_with(to_lower(request_.cluster))) continue;
     if (const Result<void> chosen = choose_time(cluster); !chosen) {
       first_error = first_error.value_or(chosen.error());
@@ -79,6 +83,8 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
                                                   request_.cluster.empty() ? "" : " of that cluster")});
   }
   Result<void> chosen = choose_time(fitting.front());
+  if (takes_first && clusters.size() > 1)
+    progress.say(fmt::format("taking cluster {}; --cluster ID chooses another", cluster_.hex().substr(0, 8)));
   if (time_by_clock() != cut_.time)
     progress.say(fmt::format("the servers' clocks showed {} then; times go by the clock of the backup",
                              format_time(cut_.time)));

@@ -23,6 +23,8 @@ struct CutRequest {
   UnixMs time = 0;  // in place of `to`: an archive time that was chosen before
   bool is_partial = false;
   std::string cluster;  // the beginning of its id; empty: the archive's only one that has the time
+  // Without `cluster`, the one that has written last is meant, unless only others have the time.
+  bool prefers_last_cluster = false;
   DatabaseSet databases = DatabaseSet::all();  // that are wanted
   // Snapshots to do without. If read() fails at a snapshot for which an older one can stand in, it adds that
   // here, and the caller opens the source again. Null: the caller cannot.

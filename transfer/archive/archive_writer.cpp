@@ -12,6 +12,10 @@ namespace ringhold::transfer {
 
 ArchiveWriter::ArchiveWriter(Tasks& tasks, ObjectStore& store, Catalog catalog, const Options& options)
     : tasks_(tasks), store_(store), catalog_(std::move(catalog)), options_(options) {
+  const auto is_own = [this](const auto& volume) { return volume->cluster == options_.cluster; };
+  const bool takes_over = !catalog_.volumes.empty() && catalog_.damage.empty() &&
+                          std::none_of(catalog_.volumes.begin(), catalog_.volumes.end(), is_own);
+  took_over_at_ = takes_over ? tasks_.wall_ms() : catalog_.took_over_at(options_.cluster);
   begin_volume();
 }
 
@@ -20,6 +24,7 @@ void ArchiveWriter::begin_volume() {
   current_->name = make_volume_name(options_.cluster, tasks_.wall_ms(), tasks_.world().rng.next());
   current_->cluster = options_.cluster;
   current_->is_finished = options_.follows;
+  current_->took_over_at = took_over_at_;
   order_.push_back(&(own_[current_] = {current_}));
   begun_at_ = tasks_.now();
 }
@@ -40,6 +45,19 @@ Result<void> ArchiveWriter::put(const Volume& volume, ObjectRun& run, std::strin
   run.bytes += body.size();
   bytes_written_ += size ? *size : 0;
   return {};
+}
+
+void ArchiveWriter::abandon(const Volume& volume, const ObjectRun& run) {
+  if (run.count > 0) abandoned_.emplace_back(&volume, run);
+}
+
+// What is left goes with its volume.
+void ArchiveWriter::remove_abandoned() {
+  for (const auto& [volume, run] : std::exchange(abandoned_, {})) {
+    for (std::uint32_t place = 0; place < run.count; ++place) {
+      if (!store_.remove(volume->object_name(run, place))) return;
+    }
+  }
 }
 
 void ArchiveWriter::compare_clocks(UnixMs time, UnixMs clock_before, UnixMs clock_after) {

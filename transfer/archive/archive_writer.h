@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "transfer/archive/catalog.h"
@@ -36,6 +37,10 @@ class ArchiveWriter {
   ObjectRun new_objects();
   // Stores the next object of the run. Snapshots are compressed already.
   Result<void> put(const Volume& volume, ObjectRun& run, std::string_view body, bool is_log);
+  // No index will name these objects. It does not wait.
+  void abandon(const Volume& volume, const ObjectRun& run);
+  // Removes them, as far as the store allows. One task at a time.
+  void remove_abandoned();
   // Call it when a record of the volume was added or changed.
   void touch(const Volume& volume) { own_.at(&volume).is_changed = true; }
   // `time` was the newest archive time at some moment between the two readings of the clock.
@@ -67,6 +72,8 @@ class ArchiveWriter {
   std::vector<Own*> order_;  // as they were begun
   Volume* current_ = nullptr;
   MonoTime begun_at_{};
+  UnixMs took_over_at_ = 0;
+  std::vector<std::pair<const Volume*, ObjectRun>> abandoned_;
   std::uint32_t runs_ = 0;
   std::uint64_t bytes_written_ = 0;
   std::map<std::uint64_t, std::uint64_t> published_;

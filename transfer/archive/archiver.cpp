@@ -58,6 +58,16 @@ Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
   return outcome;
 }
 
+// Returns the number of volumes that --keep has deleted.
+Result<std::size_t> prune_archive(Cluster& cluster, ArchiveWriter& writer, const Layout& layout,
+                                  const ArchiverOptions& options) {
+  if (!options.keep) return std::size_t{0};
+  // The newest backups then lack keys, and the older ones may be what is being restored.
+  if (const std::optional<LoadJob> load = unfinished_load(cluster, layout))
+    return Error{fmt::format("`ringhold {}` has not ended", load->spec.title)};
+  return prune(cluster.tasks(), writer.store(), writer.cluster(), *options.keep);
+}
+
 class Archiver {
  public:
   Archiver(Cluster& cluster, ArchiveWriter& writer, Progress& progress, const ArchiverOptions& options,
@@ -302,12 +312,7 @@ class Archiver {
   }
 
   Result<void> prune_if_asked() {
-    if (!options_.keep) return {};
-    // The newest backups then lack keys, and the older ones may be what is being restored.
-    if (const std::optional<LoadJob> load = unfinished_load(run_.cluster, layout_))
-      return Error{fmt::format("`ringhold {}` has not ended", load->spec.title)};
-    const Result<std::size_t> volumes =
-        prune(tasks_, run_.writer.store(), run_.writer.cluster(), *options_.keep);
+    const Result<std::size_t> volumes = prune_archive(run_.cluster, run_.writer, layout_, options_);
     if (!volumes) return volumes.error();
     pruned_ += *volumes;
     return {};
@@ -400,12 +405,28 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     if (!layout) return layout.error();
     if (layout->topology != nullptr) id = layout->topology->cluster;
   }
-  Result<Catalog> catalog = read_catalog(cluster.tasks(), store);
-  if (!catalog) return catalog.error();
-  for (const Error& damage : catalog->damage) progress.warn(damage.message);
-  ArchiveWriter writer(cluster.tasks(), store, std::move(*catalog),
-                       {id, options.follows, !options.is_temporary});
-  return Archiver(cluster, writer, progress, options, std::move(*layout)).run();
+  // Old backups go before the new one is there only if it does not fit beside them.
+  for (std::size_t pruned = 0;;) {
+    Result<Catalog> catalog = read_catalog(cluster.tasks(), store);
+    if (!catalog) return catalog.error();
+    for (const Error& damage : catalog->damage) progress.warn(damage.message);
+    ArchiveWriter writer(cluster.tasks(), store, std::move(*catalog),
+                         {id, options.follows, !options.is_temporary});
+    Result<Archived> archived = Archiver(cluster, writer, progress, options, *layout).run();
+    if (archived) archived->pruned += pruned;
+    if (archived || options.is_temporary || !is_lack_of_room(archived.error())) return archived;
+    writer.remove_abandoned();
+    const Result<std::size_t> freed = prune_archive(cluster, writer, *layout, options);
+    if (!freed || *freed == 0) {
+      return Error{fmt::format("{}. {}", archived.error().message,
+                               !freed         ? "Old backups were not deleted: " + freed.error().message
+                               : options.keep ? "--keep needs all backups that are there"
+                                              : "--keep deletes old backups")};
+    }
+    pruned += *freed;
+    progress.say(fmt::format("{} is full; deleted {}, and trying again", store.location(),
+                             counted(*freed, "old backup")));
+  }
 }
 
 Result<void> release_claims(Cluster& cluster, ObjectStore& store) {

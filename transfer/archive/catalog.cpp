@@ -138,6 +138,14 @@ std::vector<Flush> Catalog::flushes(const Id128& cluster) const {
   return flushes;
 }
 
+UnixMs Catalog::took_over_at(const Id128& cluster) const {
+  UnixMs time = 0;
+  for (const auto& volume : volumes) {
+    if (volume->cluster == cluster) time = std::max(time, volume->took_over_at);
+  }
+  return time;
+}
+
 UnixMs Catalog::time_at_clock(const Id128& cluster, UnixMs clock) const {
   return convert_time(*this, cluster, &ClockMark::clock, &ClockMark::time, clock);
 }

@@ -36,6 +36,8 @@ struct Catalog {
   std::vector<Span> spans(const Id128& cluster) const;
   // Ascending by time. A flush on several shards is there several times.
   std::vector<Flush> flushes(const Id128& cluster) const;
+  // See Volume::took_over_at.
+  UnixMs took_over_at(const Id128& cluster) const;
   // Between the archive's time and the archiver's clock, where these differ by more than a second.
   UnixMs time_at_clock(const Id128& cluster, UnixMs clock) const;
   UnixMs clock_at_time(const Id128& cluster, UnixMs time) const;

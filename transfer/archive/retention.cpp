@@ -1,6 +1,7 @@
 #include "transfer/archive/retention.h"
 
 #include <algorithm>
+#include <map>
 
 #include "common/base/bug.h"
 #include "transfer/archive/coverage.h"
@@ -31,6 +32,23 @@ std::set<const Span*> needed_spans(const std::vector<Span>& spans, UnixMs from) 
   return needed;
 }
 
+// The last backup of a lost cluster is the newest one until its successor has begun. A cluster that goes on
+// writing beside that one is not lost.
+std::set<Id128> superseded_clusters(const Catalog& catalog, const Id128& successor, UnixMs now,
+                                    std::chrono::milliseconds keep) {
+  const UnixMs took_over_at = catalog.took_over_at(successor);
+  std::map<Id128, UnixMs> last_writes;
+  for (const auto& volume : catalog.volumes)
+    last_writes[volume->cluster] = std::max(last_writes[volume->cluster], volume->written_at);
+  std::set<Id128> superseded;
+  for (const auto& [cluster, written_at] : last_writes) {
+    const bool has_ended = cluster != successor && took_over_at != 0 && written_at <= took_over_at + kGraceMs;
+    if (has_ended && now - std::max(took_over_at, written_at) > std::max<UnixMs>(keep.count(), kGraceMs))
+      superseded.insert(cluster);
+  }
+  return superseded;
+}
+
 }  // namespace
 
 std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& cluster, UnixMs now,
@@ -45,8 +63,10 @@ std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& clus
     needed.insert(span->volume);
     for (const Span::Log& log : span->logs) needed.insert(log.volume);
   }
+  const std::set<Id128> superseded = superseded_clusters(catalog, cluster, now, keep);
   std::set<std::string> unneeded;
   for (const auto& volume : catalog.volumes) {
+    if (superseded.contains(volume->cluster)) unneeded.insert(volume->name);
     if (volume->cluster == cluster && !needed.contains(volume.get()) && now - volume->written_at > kGraceMs)
       unneeded.insert(volume->name);
   }
@@ -71,8 +91,7 @@ Result<std::size_t> prune(Tasks& tasks, ObjectStore& store, const Id128& cluster
   }
   for (const std::string& folder : *folders) {
     const std::optional<UnixMs> begun = time_of_volume(folder);
-    const bool is_orphan = begun && folder.starts_with(cluster.hex()) && !catalog->indexes.contains(folder) &&
-                           now - *begun > kGraceMs;
+    const bool is_orphan = begun && !catalog->indexes.contains(folder) && now - *begun > kGraceMs;
     if (!is_orphan && !unneeded.contains(folder)) continue;
     if (const Result<void> removed = store.remove_folder("data/" + folder); !removed) return removed.error();
   }

@@ -25,6 +25,12 @@ class SnapshotCopy {
         name_(draw_id(tasks_.world().rng).hex()),
         volume_(writer.volume()),
         objects_(writer.new_objects()) {}
+  // Also when its task is cancelled.
+  ~SnapshotCopy() {
+    if (!is_complete_) writer_.abandon(volume_, objects_);
+  }
+  SnapshotCopy(const SnapshotCopy&) = delete;
+  SnapshotCopy& operator=(const SnapshotCopy&) = delete;
 
   Result<CopiedSnapshot> run() {
     const Result<std::string> begun = ask(request_.is_new ? "NEW" : "NEWEST");
@@ -35,7 +41,9 @@ class SnapshotCopy {
     static_cast<void>(ask("RELEASE"));
     if (!header) return unusable(header.error());
     if (const Result<void> stored = store(0); !stored) return stored.error();
-    return describe(*header);
+    Result<CopiedSnapshot> copied = describe(*header);
+    is_complete_ = copied.ok();
+    return copied;
   }
 
   Result<std::string> read() {
@@ -137,6 +145,7 @@ class SnapshotCopy {
   std::string name_;
   Volume& volume_;
   ObjectRun objects_;
+  bool is_complete_ = false;
   std::uint64_t offset_ = 0;
   std::string unstored_;
   std::optional<Error> failure_;  // of the link or the store, not of the bytes

@@ -75,6 +75,7 @@ class IndexReader {
     repeat([&] { read(volume.snapshots.emplace_back()); });
     repeat([&] { read(volume.logs.emplace_back()); });
     repeat([&] { volume.marks.push_back({time(), time()}); });
+    if (in_.left() > 0) volume.took_over_at = time();
     return in_.ok() && is_valid_ ? std::optional(std::move(volume)) : std::nullopt;
   }
 
@@ -224,6 +225,7 @@ std::string encode_index(const Volume& volume) {
     write_time(out, mark.clock);
     write_time(out, mark.time);
   }
+  if (volume.took_over_at != 0) write_time(out, volume.took_over_at);
   return std::string(bytes.view());
 }
 

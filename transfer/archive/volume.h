@@ -84,6 +84,8 @@ struct Volume {
   Id128 cluster;             // of a server without a topology: its shard
   UnixMs written_at = 0;     // the index, by the archiver's clock
   bool is_finished = false;  // or its archiver follows the log: a single backup does not go on with it
+  // When its cluster first wrote to this archive, if another cluster had written there before; else 0.
+  UnixMs took_over_at = 0;
   // Records stay where they are while others are added.
   std::deque<SnapshotRecord> snapshots;
   std::deque<LogRecord> logs;

@@ -102,7 +102,9 @@ Result<Report> run_backup_list(const Context& context) {
 Result<Report> run_backup_check(const Context& context) {
   const Result<std::unique_ptr<ObjectStore>> store = context.open_store(context.request.places.front());
   if (!store) return store.error();
-  const auto source = ArchiveSource::open(context.tasks, **store, context.progress, context.cut());
+  CutRequest cut = context.cut();
+  cut.prefers_last_cluster = true;
+  const auto source = ArchiveSource::open(context.tasks, **store, context.progress, cut);
   if (!source) return source.error();
   const Result<CheckedArchive> checked = check_archive(context.tasks, **store, **source, context.progress);
   if (!checked) return checked.error();

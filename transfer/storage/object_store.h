@@ -35,4 +35,7 @@ class ObjectStore {
   virtual Result<void> remove_folder(const std::string& folder) = 0;
 };
 
+// Whether a put() has failed because the disk or the bucket is full.
+bool is_lack_of_room(const Error& error);
+
 }  // namespace ringhold::transfer

@@ -134,6 +134,29 @@ TEST_CASE_FIXTURE(Archive, "retention: the snapshot before the kept period stays
   CHECK(unneeded(100, 1) == std::set<std::string>{"a1", "a2", "a3"});
 }
 
+TEST_CASE_FIXTURE(Archive, "retention: a lost cluster stays for the kept period after its successor began") {
+  add('a', ~SlotSet(), kDay, 2 * kDay);
+  add('b', ~SlotSet(), 20 * kDay, 21 * kDay);
+  Volume& lost = *catalog.volumes.front();
+  Volume& successor = *catalog.volumes.back();
+  lost.cluster = shard_id('x');
+  const auto unneeded = [this](UnixMs now) {
+    return unneeded_volumes(catalog, {}, now * kDay, std::chrono::days(7));
+  };
+  CHECK(unneeded(100).empty());  // it is not known to be a successor
+  successor.took_over_at = 20 * kDay;
+  CHECK(decode_index(encode_index(successor))->took_over_at == 20 * kDay);
+  CHECK(unneeded(26).empty());
+  CHECK(unneeded(28) == std::set<std::string>{"a1"});
+  SUBCASE("it has gone on writing") {
+    lost.written_at = 22 * kDay;
+  }
+  SUBCASE("the successor has no complete backup") {
+    successor.logs.clear();
+  }
+  CHECK(unneeded(100).empty());
+}
+
 TEST_CASE_FIXTURE(Archive, "index: it is read as it was written, and no beginning of it is taken") {
   add_old_owner(100);
   Volume& volume = *catalog.volumes.front();

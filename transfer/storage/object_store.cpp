@@ -1,0 +1,17 @@
+#include "transfer/storage/object_store.h"
+
+#include <algorithm>
+
+#include "common/base/text.h"
+
+namespace ringhold::transfer {
+
+bool is_lack_of_room(const Error& error) {
+  // The system's words for ENOSPC and EDQUOT, and the codes of Ceph and MinIO.
+  constexpr std::string_view kSigns[] = {"no space left", "quota exceeded", "quotaexceeded", "storagefull"};
+  const std::string text = to_lower(error.message);
+  return std::any_of(std::begin(kSigns), std::end(kSigns),
+                     [&text](std::string_view sign) { return text.find(sign) != std::string::npos; });
+}
+
+}  // namespace ringhold::transfer
