@@ -11,6 +11,7 @@
 #include "common/disk/file_lock.h"
 #include "common/loop/process.h"
 #include "common/net/reactor.h"
+#include "common/tls/certificate_reloader.h"
 #include "transfer/commands/program.h"
 #include "transfer/process/options.h"
 #include "transfer/process/progress_lines.h"
@@ -62,6 +63,12 @@ Result<Report> carry_out(Options options) {
   if (!work_dir) return work_dir.error();
   if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
   Reactor reactor(std::make_shared<ProcessResources>(), *tls);
+  // A command that follows may outlive its certificate.
+  std::optional<CertificateReloader> certificates;
+  if (options.request.follow) {
+    certificates.emplace(reactor.world(), options.tls, *tls,
+                         [&reactor](TlsContextPtr context) { reactor.network().use(std::move(context)); });
+  }
   return run_on(reactor, options);
 }
 

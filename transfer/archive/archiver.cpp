@@ -26,6 +26,7 @@ namespace {
 constexpr auto kSnapshotInterval = std::chrono::hours(24);
 constexpr auto kCacheInterval = std::chrono::hours(1);
 constexpr UnixMs kPruneIntervalMs = std::chrono::milliseconds(std::chrono::minutes(10)).count();
+constexpr UnixMs kFullPruneIntervalMs = 30'000;
 // For what may fail without harm.
 constexpr auto kShortPatience = std::chrono::seconds(2);
 
@@ -82,6 +83,8 @@ class Archiver {
     run_.no_snapshot = options.no_snapshot;
     run_.snapshot_interval = options.snapshot_interval.value_or(kSnapshotInterval);
     run_.cache_interval = options.snapshot_interval.value_or(kCacheInterval);
+    run_.give_up_after = options.give_up_after.value_or(limits::kFollowFailureTime);
+    run_.change_seen_at = tasks_.now();
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
     wanted_ = run_.claim.time + 1;
@@ -92,7 +95,8 @@ class Archiver {
 
   Result<Archived> run() {
     // An archive that cannot be written shows at once.
-    if (const Result<void> published = run_.writer.publish(); !published) return published.error();
+    if (const Result<void> published = run_.writer.publish(); !published)
+      return run_.store_failed(published.error(), index_failures_);
     if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
       return ready.error();
     run_.progress.begin("copying");
@@ -101,6 +105,8 @@ class Archiver {
     if (!ended) return ended.error();
     return Archived{newest_by_clock(), run_.writer.bytes_written(), layout_.shards.size(), pruned_};
   }
+
+  bool lacks_room() const { return run_.lacks_room; }
 
  private:
   struct Member {
@@ -175,6 +181,7 @@ class Archiver {
       tasks_.sleep(limits::kArchivePullInterval);
       Result<Layout> layout = run_.cluster.layout();
       if (!layout) continue;
+      answered_round_ = run_.round;
       const bool is_same = layout->topology == nullptr ? layout_.topology == nullptr
                                                        : layout->topology->cluster == run_.writer.cluster();
       if (is_same) layout_ = std::move(*layout);
@@ -221,6 +228,9 @@ class Archiver {
     });
     if (are_in_step && is_round_over() && run_.claim.time > seen)
       run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
+    // The archive has the keys of this moment, although no cut shows it.
+    if (are_in_step && is_round_over() && idle_pause().count() > 0)
+      run_.claim.backup_at = run_.writer.catalog().clock_at_time(run_.writer.cluster(), seen);
     if (!uploads && !has_new_set) return {};
     if (caches_ != nullptr && has_logs()) caches_->extend_to(run_.claim.time);
     return publish();
@@ -229,10 +239,40 @@ class Archiver {
   Result<void> publish() {
     // What is added while the indexes are being written counts next time.
     const std::vector<Period> periods = covered_periods(run_.writer.catalog().spans(run_.writer.cluster()));
-    if (Result<void> published = run_.writer.publish(); !published) return published;
+    if (const Result<void> published = run_.writer.publish(); !published)
+      return run_.store_failed(published.error(), index_failures_);
+    index_failures_ = {};
+    published_at_ = tasks_.now();
     newest_ = periods.empty() ? 0 : periods.back().to;
     if (options_.follows) run_.claim.backup_at = newest_by_clock();
     return {};
+  }
+
+  // 0 unless the archive has every change, and there has been none for a while.
+  std::chrono::microseconds idle_pause() const {
+    const std::chrono::microseconds pause = idle_upload_pause(tasks_.now() - run_.change_seen_at);
+    const bool is_idle = pause.count() > 0 && newest_ >= std::max(wanted_, run_.changed_at) &&
+                         index_failures_.count == 0 && has_logs() && have_copied() && !oldest_trouble();
+    return is_idle ? pause : std::chrono::microseconds();
+  }
+
+  bool is_upload_due() const {
+    constexpr auto kRoundsPerUpload =
+        static_cast<std::uint64_t>(limits::kArchiveUploadInterval / limits::kArchivePullInterval);
+    if (tasks_.now() - published_at_ < idle_pause()) return false;
+    return run_.round % kRoundsPerUpload == 0 || run_.round - run_.upload_round >= kRoundsPerUpload;
+  }
+
+  // It counts rounds, so that the time in which this process was stopped is not held against the cluster.
+  Result<void> check_cluster_answers() const {
+    constexpr std::int64_t kUsualRounds = 2;
+    const std::int64_t rounds = static_cast<std::int64_t>(run_.round - answered_round_) - kUsualRounds;
+    if (rounds * limits::kArchivePullInterval < run_.give_up_after) return {};
+    const auto trouble = oldest_trouble();
+    return Error{
+        fmt::format("{}. Giving up after {}",
+                    trouble ? trouble->second.message : run_.cluster.address().text() + " does not answer",
+                    format_period(run_.give_up_after))};
   }
 
   UnixMs newest_by_clock() const {
@@ -319,19 +359,19 @@ class Archiver {
   }
 
   Result<void> follow() {
-    const auto rounds_per_upload =
-        static_cast<std::uint64_t>(limits::kArchiveUploadInterval / limits::kArchivePullInterval);
     std::unique_ptr<Task> chores;
     for (bool is_last = false; !is_last;) {
       const MonoTime began = tasks_.now();
       is_last = options_.is_stopping();
       const UnixMs before = newest_;
       const bool is_first = newest_ < wanted_ && have_copied();
-      Result<void> done = run_round(is_last || is_first || run_.round % rounds_per_upload == 0);
-      if (run_.fatal || (!done && is_last)) return done;
+      Result<void> done = run_round(is_last || is_first || is_upload_due());
+      if (run_.fatal) return *run_.fatal;
+      if (!done && is_last) return done;
+      if (Result<void> answers = check_cluster_answers(); !answers) return answers;
       if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
       if (newest_ != before) is_store_reported_ = false;
-      if (newest_ != before && (chores == nullptr || chores->has_ended()))
+      if ((newest_ != before || run_.lacks_room) && (chores == nullptr || chores->has_ended()))
         chores = tasks_.spawn([this] { do_chores(); });
       show_state();
       if (!is_last)
@@ -348,7 +388,9 @@ class Archiver {
                  });
     // Caches get no write between two sets, so their age is no sign of trouble.
     if (!caches.empty()) report_to_shards(caches, /*releases=*/true);
-    if (std::abs(tasks_.wall_ms() - pruned_at_) < kPruneIntervalMs) return;
+    run_.writer.remove_abandoned();
+    const UnixMs interval = std::exchange(run_.lacks_room, false) ? kFullPruneIntervalMs : kPruneIntervalMs;
+    if (std::abs(tasks_.wall_ms() - pruned_at_) < interval) return;
     pruned_at_ = tasks_.wall_ms();
     if (const Result<void> pruned = prune_if_asked(); !pruned)
       run_.progress.warn("old backups were not deleted: " + pruned.error().message);
@@ -378,6 +420,9 @@ class Archiver {
   std::set<std::string> first_shards_;
   UnixMs wanted_ = 0;  // a cut from here on is this run's
   UnixMs newest_ = 0;  // the newest cut that stored indexes cover
+  MonoTime published_at_{};
+  StoreFailures index_failures_;
+  std::uint64_t answered_round_ = 0;  // in which the cluster last gave its layout
   UnixMs pruned_at_ = 0;
   std::size_t pruned_ = 0;
   std::uint64_t sets_seen_ = 0;
@@ -412,9 +457,13 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     for (const Error& damage : catalog->damage) progress.warn(damage.message);
     ArchiveWriter writer(cluster.tasks(), store, std::move(*catalog),
                          {id, options.follows, !options.is_temporary});
-    Result<Archived> archived = Archiver(cluster, writer, progress, options, *layout).run();
+    auto archiver = std::make_unique<Archiver>(cluster, writer, progress, options, *layout);
+    Result<Archived> archived = archiver->run();
     if (archived) archived->pruned += pruned;
-    if (archived || options.is_temporary || !is_lack_of_room(archived.error())) return archived;
+    // A server's disk may be full, too, and one that follows may fail for other reasons while the store is.
+    if (archived || options.is_temporary || !archiver->lacks_room() || !is_lack_of_room(archived.error()))
+      return archived;
+    archiver.reset();  // which abandons its copies
     writer.remove_abandoned();
     const Result<std::size_t> freed = prune_archive(cluster, writer, *layout, options);
     if (!freed || *freed == 0) {

@@ -23,6 +23,8 @@ struct ArchiverOptions {
   std::optional<std::string> name;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
+  // One that follows fails if the store or the cluster has done so for this long.
+  std::optional<std::chrono::milliseconds> give_up_after;
   std::function<bool()> is_stopping;  // one that follows then stores what it has, and returns
 };
 

@@ -8,11 +8,15 @@ namespace ringhold::transfer {
 CacheArchiver::CacheArchiver(ArchiveRun& run) : run_(run) {
   task_ = run.cluster.tasks().spawn([this, &tasks = run.cluster.tasks()] {
     for (;;) {
+      const std::uint64_t failures = store_failures_.count;
       const Result<void> taken = take_set();
+      if (store_failures_.count == failures) store_failures_ = {};
       if (!taken && !trouble_) trouble_since_ = tasks.now();
       trouble_ = taken ? std::nullopt : std::optional(taken.error());
       if (taken && !run_.claim.follows) return;
-      tasks.sleep(taken ? run_.cache_interval : limits::kArchivePullInterval);
+      tasks.sleep(
+          taken ? run_.cache_interval
+                : std::max<std::chrono::milliseconds>(store_failures_.pause, limits::kArchivePullInterval));
     }
   });
 }
@@ -45,7 +49,8 @@ Result<void> CacheArchiver::take_set() {
     if (round == kRoundsMax) return Error{"slots move between the caches faster than these can be copied"};
     Result<void> copied =
         tasks.run_all(caches->size(), limits::kSnapshotsAtOnce, [&](std::size_t at) -> Result<void> {
-          Result<CopiedSnapshot> one = run_.copy((*caches)[at].first, (*caches)[at].second, /*is_new=*/true);
+          Result<CopiedSnapshot> one =
+              run_.copy((*caches)[at].first, (*caches)[at].second, /*is_new=*/true, store_failures_);
           if (!one) return one.error();
           for (const UnitChange& change : one->record.units) have |= change.units;
           set.push_back(std::move(*one));
@@ -57,6 +62,7 @@ Result<void> CacheArchiver::take_set() {
   UnixMs time = run_.claim.time + 1;
   for (const CopiedSnapshot& one : set) time = std::max(time, one.record.time);
   run_.claim.time = time;
+  run_.record_change(time);
   histories_.clear();
   extended_in_ = nullptr;
   for (CopiedSnapshot& one : set) {

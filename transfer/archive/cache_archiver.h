@@ -34,6 +34,7 @@ class CacheArchiver {
   std::vector<LogRecord*> extensions_;
   std::optional<Error> trouble_;
   MonoTime trouble_since_{};
+  StoreFailures store_failures_;
   std::unique_ptr<Task> task_;
 };
 

@@ -22,14 +22,6 @@ std::uint64_t weight_of(const Pick& pick, UnixMs time) {
   return bytes;
 }
 
-bool changes_nothing(const raft::Entry& entry) {
-  if (entry.kind != raft::EntryKind::kCommand || entry.payload_bytes() == 0) return true;
-  const auto kind = static_cast<PayloadKind>(entry.payload->front());
-  BatchCommand command;
-  return kind == PayloadKind::kArchiveAck ||
-         (kind == PayloadKind::kCommands && !BatchReader(*entry.payload).next(command));
-}
-
 class PickReading {
  public:
   PickReading(Tasks& tasks, ObjectStore& store, const Pick& pick, UnixMs time, const PickOptions& options,

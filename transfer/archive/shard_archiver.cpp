@@ -8,6 +8,8 @@
 #include "common/base/bug.h"
 #include "common/command/command_table.h"
 #include "transfer/archive/objects.h"
+#include "transfer/archive/shard_replay.h"
+#include "transfer/base/times.h"
 
 namespace ringhold::transfer {
 
@@ -34,7 +36,8 @@ class RunningCopy {
 
 }  // namespace
 
-Result<CopiedSnapshot> ArchiveRun::copy(const ShardName& shard, const ShardInfo& info, bool is_new) {
+Result<CopiedSnapshot> ArchiveRun::copy(const ShardName& shard, const ShardInfo& info, bool is_new,
+                                        StoreFailures& failures) {
   // A snapshot has about half the bytes that its keys take in memory.
   copied[shard.id] = {0, info.used_bytes / 2};
   cluster.tasks().wait([this] { return copies < limits::kSnapshotsAtOnce; });
@@ -46,8 +49,23 @@ Result<CopiedSnapshot> ArchiveRun::copy(const ShardName& shard, const ShardInfo&
   Result<CopiedSnapshot> snapshot =
       copy_snapshot(cluster, writer, {shard, info, claim.archive.hex(), is_new, on_progress}, is_store_error);
   if (snapshot) on_progress(snapshot->record.objects.bytes, snapshot->record.objects.bytes);
-  if (is_store_error && !claim.follows) fatal = snapshot.error();
+  if (is_store_error) return store_failed(snapshot.error(), failures);
   return snapshot;
+}
+
+Error ArchiveRun::store_failed(const Error& why, StoreFailures& failures) {
+  const MonoTime now = cluster.tasks().now();
+  failures.add(now);
+  lacks_room = lacks_room || is_lack_of_room(why);
+  if (!claim.follows) fatal = why;
+  if (claim.follows && now - failures.since >= give_up_after)
+    fatal = Error{fmt::format("{}. Giving up after {}", why.message, format_period(give_up_after))};
+  return why;
+}
+
+void ArchiveRun::record_change(UnixMs time) {
+  changed_at = std::max(changed_at, time);
+  change_seen_at = cluster.tasks().now();
 }
 
 ShardArchiver::ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
@@ -72,16 +90,23 @@ ShardArchiver::ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& 
 
 void ShardArchiver::run() {
   while (!is_gone_ || !entries_.empty()) {
+    const std::uint64_t failures = store_failures_.count;
     const Result<void> done = step();
     if (done || is_gone_) trouble_.reset();
-    if (done) continue;
+    if (done) {
+      store_failures_ = {};
+      continue;
+    }
     if (!trouble_) trouble_since_ = tasks_.now();
     if (!is_gone_) trouble_ = done.error();
     // A history that cannot go on still counts up to where it has come.
-    if (scanner_ && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
+    const bool may_upload = scanner_ && store_failures_.count == failures;
+    if (may_upload && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
       uploaded_round_ = run_.upload_round;
+    if (store_failures_.count == failures) store_failures_ = {};
     if (is_gone_ && scanner_ && scanner_->is_within_payload()) return;
-    tasks_.sleep(scanner_ ? limits::kTransferRetryPause : limits::kArchivePullInterval);
+    tasks_.sleep(std::max<std::chrono::milliseconds>(
+        store_failures_.pause, scanner_ ? limits::kTransferRetryPause : limits::kArchivePullInterval));
   }
 }
 
@@ -126,7 +151,7 @@ Result<void> ShardArchiver::acknowledge() {
 // Without its state, a new history follows.
 Result<void> ShardArchiver::go_on_with(const LastLog& last) {
   Result<std::optional<std::string>> object = run_.writer.store().get(last.state_name);
-  if (!object) return object.error();
+  if (!object) return run_.store_failed(object.error(), store_failures_);
   const Result<std::string> bytes =
       object->has_value() ? unframe_object(last.state_name, std::move(**object)) : Error{};
   if (std::optional<LogScanner::State> state =
@@ -154,7 +179,8 @@ Result<void> ShardArchiver::begin_history() {
   } else {
     // The claim must not lapse while a large snapshot is copied.
     const auto renewal = tasks_.spawn([this] { renew_for_ever(); });
-    Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot);
+    Result<CopiedSnapshot> copied =
+        run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot, store_failures_);
     if (!copied) return copied.error();
     start = std::move(*copied);
   }
@@ -182,6 +208,7 @@ void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
   log_bytes_ = 0;
   copied.record.history = history_;
   run_.claim.time = std::max(run_.claim.time, copied.record.time);
+  run_.record_change(copied.record.time);
   copied.volume->snapshots.push_back(std::move(copied.record));
   run_.writer.touch(*copied.volume);
 }
@@ -206,6 +233,7 @@ Result<void> ShardArchiver::fetch() {
       if (entries_.empty()) scanned_.first = entry.position.index.value;
       write_log_entry(out, entry);
       scanner_->scan(entry, scanned_);
+      if (!changes_nothing(entry)) run_.record_change(scanner_->time());
     }
     run_.claim.time = std::max(run_.claim.time, scanner_->time());
   }
@@ -252,13 +280,13 @@ Result<void> ShardArchiver::upload() {
       static_cast<void>(read_log_entry(in));
     const Result<void> stored =
         writer.put(volume, next.objects, rest.substr(0, rest.size() - in.left()), /*is_log=*/true);
-    if (!stored) return store_failed(stored.error());
+    if (!stored) return run_.store_failed(stored.error(), store_failures_);
   }
   if (std::string state = scanner_->encode_state(); record_ == nullptr || state != stored_state_) {
     next.state = next.objects.count - 1;
     const Result<std::size_t> stored =
         put_object(writer.store(), volume.state_name(next.objects, next.state), state, {.compresses = true});
-    if (!stored) return store_failed(stored.error());
+    if (!stored) return run_.store_failed(stored.error(), store_failures_);
     stored_state_ = std::move(state);
   }
   next.last = scanned_.last;
@@ -275,11 +303,6 @@ Result<void> ShardArchiver::upload() {
   return {};
 }
 
-Error ShardArchiver::store_failed(const Error& why) {
-  if (!run_.claim.follows) run_.fatal = why;
-  return why;
-}
-
 // A restore replays at most about as much log as the snapshot has, and none of an earlier level than it must.
 void ShardArchiver::take_snapshot_if_due() {
   const bool is_due = scanner_->time() - snapshot_time_ >= run_.snapshot_interval.count() ||
@@ -292,7 +315,9 @@ void ShardArchiver::take_snapshot_if_due() {
   run_.writer.renew_volume(
       std::min<std::chrono::milliseconds>(run_.snapshot_interval / 2, std::chrono::minutes(10)));
   snapshot_task_ = tasks_.spawn([this] {
-    Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/true);
+    // These never add up to the archiver's end, since the log is still being stored.
+    StoreFailures failures;
+    Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/true, failures);
     if (copied) return add_snapshot(std::move(*copied));
     run_.progress.warn(copied.error().message);
     next_snapshot_attempt_ = tasks_.now() + kSnapshotRetryPause;

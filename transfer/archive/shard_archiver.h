@@ -4,7 +4,7 @@
 //   fetch, upload
 //                                        ▲─────────── the log does not go on there ──────────┘
 //
-// It tries again after every failure, and leaves it to the Archiver to give up.
+// It tries again after every failure, with growing pauses if the store fails, until the Archiver ends.
 #pragma once
 
 #include <chrono>
@@ -15,6 +15,7 @@
 #include <string>
 
 #include "transfer/archive/snapshot_copy.h"
+#include "transfer/archive/upload_pace.h"
 #include "transfer/base/progress.h"
 
 namespace ringhold::transfer {
@@ -22,7 +23,12 @@ namespace ringhold::transfer {
 // What the tasks of one archiver share.
 struct ArchiveRun {
   // Waits for its turn among limits::kSnapshotsAtOnce.
-  Result<CopiedSnapshot> copy(const ShardName& shard, const ShardInfo& info, bool is_new);
+  Result<CopiedSnapshot> copy(const ShardName& shard, const ShardInfo& info, bool is_new,
+                              StoreFailures& failures);
+  // Counts the failure, and returns it. It ends a single backup at once, and one that follows if it lasts.
+  Error store_failed(const Error& why, StoreFailures& failures);
+  // The archive needs a cut of at least this time to have all that was fetched.
+  void record_change(UnixMs time);
 
   Cluster& cluster;
   ArchiveWriter& writer;
@@ -31,13 +37,17 @@ struct ArchiveRun {
   bool no_snapshot = false;
   std::chrono::milliseconds snapshot_interval{};
   std::chrono::milliseconds cache_interval{};
+  std::chrono::milliseconds give_up_after{};
 
   std::uint64_t round = 0;         // a new one makes each shard acknowledge and fetch
   std::uint64_t upload_round = 0;  // and up to this one, upload
   std::size_t buffer_bytes = 0;    // a shard uploads earlier if it has so much
   std::size_t copies = 0;          // that are running
   std::map<std::string, std::pair<std::uint64_t, std::uint64_t>>
-      copied;                  // by shard: bytes so far, and in all
+      copied;             // by shard: bytes so far, and in all
+  UnixMs changed_at = 0;  // see record_change
+  MonoTime change_seen_at{};
+  bool lacks_room = false;     // since the Archiver last made some
   std::optional<Error> fatal;  // ends the archiver
 };
 
@@ -71,7 +81,6 @@ class ShardArchiver {
   Result<void> fetch();
   Result<void> end_history();
   Result<void> upload();
-  Error store_failed(const Error& why);
   void renew_for_ever();
   void take_snapshot_if_due();
 
@@ -87,6 +96,7 @@ class ShardArchiver {
   std::uint64_t uploaded_round_ = 0;
   std::optional<Error> trouble_;
   MonoTime trouble_since_{};
+  StoreFailures store_failures_;
 
   std::uint64_t history_ = 0;
   std::uint64_t history_begin_ = 0;  // the shard need not keep this entry, nor earlier ones

@@ -68,6 +68,14 @@ SlotSet ShardReplay::units() const {
   return moves.served() | (moves.fence() ? moves.fence()->slots : SlotSet()) | unplaced;
 }
 
+bool changes_nothing(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::kCommand || entry.payload_bytes() == 0) return true;
+  const auto kind = static_cast<PayloadKind>(entry.payload->front());
+  BatchCommand command;
+  return kind == PayloadKind::kArchiveAck ||
+         (kind == PayloadKind::kCommands && !BatchReader(*entry.payload).next(command));
+}
+
 Result<void> ShardKeys::take(const Record& record) {
   const Database database = own_database(record.database);
   if (!units_[unit_of(slot_of(record.key, database))]) return {};

@@ -57,6 +57,9 @@ class ShardReplay final : private ReplyTaker {
   bool is_stopped_ = false;
 };
 
+// Whether a replay has the same keys, functions and users after the entry as before it.
+bool changes_nothing(const raft::Entry& entry);
+
 // Passes on the keys of some units, without the halves of large values that a load had open.
 class ShardKeys final : public RecordSink {
  public:

@@ -50,6 +50,14 @@ inline constexpr std::size_t kMisfitsKeptMax = 1'000'000;
 // An archiver acknowledges and fetches each log this often, and uploads all logs that often.
 inline constexpr auto kArchivePullInterval = std::chrono::seconds(1);
 inline constexpr auto kArchiveUploadInterval = std::chrono::seconds(5);
+// Once nothing has changed for the first time, uploads only show that the archiver lives. Their pause is a
+// quarter of the idle time, up to the second.
+inline constexpr auto kArchiveIdleTime = std::chrono::minutes(1);
+inline constexpr auto kArchiveIdlePauseMax = std::chrono::minutes(5);
+// The pause after a failed write doubles up to this: a refused key does not become right by repeating it.
+inline constexpr auto kStoreRetryPauseMax = std::chrono::seconds(10);
+// The default of --give-up-after. It outlasts the restart of a proxy or of a storage service.
+inline constexpr auto kFollowFailureTime = std::chrono::minutes(5);
 // Snapshots that are copied at the same time, and log that waits in memory for its upload, of all shards.
 inline constexpr std::size_t kSnapshotsAtOnce = 8;
 inline constexpr std::size_t kLogBuffersBytes = 64 * kMiB;

@@ -68,6 +68,7 @@ Result<Report> run_backup(const Context& context) {
                                              .no_snapshot = request.no_snapshot,
                                              .keep = request.keep,
                                              .snapshot_interval = request.snapshot_interval,
+                                             .give_up_after = request.give_up_after,
                                              .is_stopping = context.is_stopping});
   if (!archived) return archived.error();
   report.lines.push_back(archived->time == 0

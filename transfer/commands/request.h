@@ -28,6 +28,7 @@ struct Request {
   bool no_snapshot = false;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
+  std::optional<std::chrono::milliseconds> give_up_after;
 
   // restore, import, verify, export. Its title and words are not set.
   LoadRequest load;

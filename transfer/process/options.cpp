@@ -173,6 +173,8 @@ class Parser {
     declare_period("keep", request_.keep, "Delete what no moment of this period needs: 7d");
     declare_period("snapshot-every", request_.snapshot_interval,
                    "How often --follow takes new snapshots (24h)");
+    declare_period("give-up-after", request_.give_up_after,
+                   "--follow exits with 1 if the archive or the cluster fails for so long (5m)");
     line_.flag("no-snapshot", request_.no_snapshot,
                "Copy the snapshots and logs that the shards have, which reach into the past");
     line_.flag("abort", request_.abort, "Tell the shards that this archive needs no more of their logs");
@@ -275,6 +277,7 @@ class Parser {
         {(r.verb == Verb::kBackup || r.verb == Verb::kBackupList) && names_cut,
          "--to, --partial and --cluster belong to `backup check`"},
         {r.snapshot_interval && !r.follow, "--snapshot-every belongs to --follow"},
+        {r.give_up_after && !r.follow, "--give-up-after belongs to --follow"},
         {r.verb == Verb::kExport && r.from.empty() && names_cut,
          "--to, --partial and --cluster need an archive: name it with --from"},
         {options_.source_tls.cert_file.empty() != options_.source_tls.key_file.empty(),
