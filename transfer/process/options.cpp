@@ -126,6 +126,8 @@ class Parser {
     line_.text("s3-region", options_.s3.region, "The bucket's region; else AWS_REGION");
     line_.text("s3-credentials", options_.s3.credentials_file,
                "A file like ~/.aws/credentials; else the AWS_* variables");
+    line_.flag("s3-host-style", options_.s3.is_host_style, "Connect to BUCKET.HOST of that service");
+    line_.text("s3-kms-key", options_.s3.kms_key, "Have the service encrypt new objects with this KMS key");
     line_.text("s3-ca", options_.s3.ca_file, "The service's CA certificate; else the system's");
   }
 

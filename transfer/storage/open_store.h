@@ -15,6 +15,8 @@ struct S3Options {
   std::string region;
   std::string credentials_file;  // as ~/.aws/credentials
   std::string ca_file;
+  bool is_host_style = false;  // the bucket goes before the endpoint's host, not into the path
+  std::string kms_key;         // for SSE-KMS; empty: as the bucket says
 };
 
 // `location`: s3://BUCKET[/PREFIX], or a directory. It touches nothing yet.

@@ -77,8 +77,7 @@ Result<std::string> parse_endpoint(std::string_view text) {
 
 // AWS's certificate covers only one label before "s3", so a bucket with dots must be in the path.
 void use_aws(S3Place& place) {
-  const std::string host =
-      fmt::format("s3.{}.amazonaws.com{}", place.region, place.region.starts_with("cn-") ? ".cn" : "");
+  const std::string host = aws_host("s3", place.region);
   const bool is_label = is_word_with(place.bucket, "-") && place.bucket == to_lower(place.bucket);
   place.server = is_label ? fmt::format("https://{}.{}", place.bucket, host) : "https://" + host;
   place.bucket_url = is_label ? place.server : place.server + '/' + place.bucket;
@@ -112,6 +111,9 @@ Result<S3Place> find_place(std::string_view path, const S3Options& options, cons
     return Error{
         fmt::format("'{}' is not a region; expected a name like eu-west-1", printable(place.region))};
   }
+  place.kms_key = options.kms_key;
+  if (!place.kms_key.empty() && !is_word_with(place.kms_key, "-_:/"))
+    return Error{fmt::format("'{}' is not the id, alias or ARN of a KMS key", printable(place.kms_key))};
   const std::string endpoint =
       option_or_variable(options.endpoint, variables, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
   if (endpoint.empty()) {
@@ -121,8 +123,13 @@ Result<S3Place> find_place(std::string_view path, const S3Options& options, cons
   const Result<std::string> server = parse_endpoint(endpoint);
   if (!server) return server.error();
   place.server = *server;
-  place.bucket_url = place.server + '/' + place.bucket;
+  if (options.is_host_style) place.server.insert(place.server.find("://") + 3, place.bucket + '.');
+  place.bucket_url = options.is_host_style ? place.server : place.server + '/' + place.bucket;
   return place;
+}
+
+std::string aws_host(std::string_view service, std::string_view region) {
+  return fmt::format("{}.{}.amazonaws.com{}", service, region, region.starts_with("cn-") ? ".cn" : "");
 }
 
 std::string encode_url_value(std::string_view text) {

@@ -16,6 +16,7 @@ struct S3Place {
   std::string server;      // scheme, host and port, for messages
   std::string bucket_url;  // without a final '/'
   std::string ca_file;     // empty: the system's CAs
+  std::string kms_key;
 
   // s3://BUCKET/PREFIX/NAME, without a final '/'.
   std::string location(const std::string& name = {}) const;
@@ -23,6 +24,9 @@ struct S3Place {
 
 // `path`: what follows s3://.
 Result<S3Place> find_place(std::string_view path, const S3Options& options, const Variables& variables);
+
+// "s3.eu-west-1.amazonaws.com"
+std::string aws_host(std::string_view service, std::string_view region);
 
 // Percent-encoding as Signature Version 4 prescribes it: of all but letters, digits and "-._~". A path also
 // keeps its slashes.

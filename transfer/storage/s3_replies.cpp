@@ -78,6 +78,7 @@ bool is_worth_retrying(const S3Reply& reply) {
 }
 
 std::string describe_failure(const S3Reply& reply, const S3Place& place, const S3Credentials& credentials) {
+  if (reply.lacks_credentials) return reply.failure;
   if (!reply.failure.empty()) return fmt::format("{}: {}", place.server, reply.failure);
   const S3Complaint complaint = complaint_in(reply);
   std::string answer = fmt::format("{} answered with status {}", place.server, reply.status);

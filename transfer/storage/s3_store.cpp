@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "transfer/storage/credential_keeper.h"
 #include "transfer/storage/s3_replies.h"
 #include "transfer/storage/s3_thread.h"
 
@@ -15,16 +16,15 @@ namespace {
 
 class S3Store final : public ObjectStore {
  public:
-  using FindCredentials = std::function<Result<S3Credentials>()>;
+  using FindCredentials = std::function<Result<CredentialSource>()>;
 
-  S3Store(Tasks& tasks, S3Place place, S3Credentials credentials, FindCredentials find,
-          const S3Timing& timing)
+  S3Store(Tasks& tasks, S3Place place, CredentialSource source, FindCredentials find, const S3Timing& timing)
       : tasks_(tasks),
         place_(std::move(place)),
-        credentials_(std::move(credentials)),
-        find_credentials_(std::move(find)),
         timing_(timing),
-        thread_(tasks) {}
+        thread_(tasks),
+        keeper_(tasks, thread_,
+                {std::move(source), std::move(find), request_for(S3Method::kGet, {}), timing.pause_max}) {}
 
   std::string location() const override { return place_.location(); }
   Result<void> put(const std::string& name, std::string bytes) override;
@@ -35,6 +35,7 @@ class S3Store final : public ObjectStore {
 
  private:
   S3Request request_for(S3Method method, const std::string& name) const;
+  S3Reply perform_signed(S3Request& request);
   S3Reply attempt(S3Request& request);
   S3Reply send(S3Request request);
   Result<S3Page> list_all(const std::string& folder);
@@ -43,11 +44,11 @@ class S3Store final : public ObjectStore {
 
   Tasks& tasks_;
   S3Place place_;
-  S3Credentials credentials_;
-  FindCredentials find_credentials_;
+  S3Credentials credentials_;  // of the last request, for messages
   S3Timing timing_;
   std::optional<MonoTime> warned_at_;
   S3Thread thread_;
+  CredentialKeeper keeper_;
 };
 
 S3Request S3Store::request_for(S3Method method, const std::string& name) const {
@@ -60,15 +61,25 @@ S3Request S3Store::request_for(S3Method method, const std::string& name) const {
   return request;
 }
 
-// Temporary credentials expire while a backup runs, and another program renews their file.
-S3Reply S3Store::attempt(S3Request& request) {
-  request.credentials = credentials_;
+S3Reply S3Store::perform_signed(S3Request& request) {
+  const Result<S3Credentials> credentials = keeper_.current();
+  if (!credentials) {
+    return {.failure = credentials.error().message,
+            .is_failure_temporary = keeper_.is_failure_temporary(),
+            .lacks_credentials = true};
+  }
+  request.credentials = *credentials;
+  request.time = tasks_.wall_ms();
   S3Reply reply = thread_.perform(request);
+  credentials_ = *credentials;
+  return reply;
+}
+
+// Credentials may expire or be replaced while a backup runs.
+S3Reply S3Store::attempt(S3Request& request) {
+  S3Reply reply = perform_signed(request);
   if (reply.status != 400 && reply.status != 403) return reply;
-  Result<S3Credentials> renewed = find_credentials_();
-  if (!renewed || *renewed == request.credentials) return reply;
-  request.credentials = credentials_ = std::move(*renewed);
-  return thread_.perform(request);
+  return keeper_.replace(*request.credentials) ? perform_signed(request) : reply;
 }
 
 // The last reply. All requests can be repeated without harm.
@@ -83,7 +94,7 @@ S3Reply S3Store::send(S3Request request) {
     // A single failure is normal for S3.
     if (pause == timing_.pause_max && (!warned_at_ || now - *warned_at_ >= timing_.retry_time)) {
       warned_at_ = now;
-      log::warn("{}: trying again: {}", location(), describe_failure(reply, place_, request.credentials));
+      log::warn("{}: trying again: {}", location(), describe_failure(reply, place_, credentials_));
     }
     const auto spared = tasks_.world().rng.next() % static_cast<std::uint64_t>(pause.count() / 2 + 1);
     tasks_.sleep(pause - std::chrono::milliseconds(spared));
@@ -106,6 +117,10 @@ Result<void> S3Store::put(const std::string& name, std::string bytes) {
                    fmt::format("it is larger than {} bytes, the limit", limits::kObjectBytesMax));
   }
   S3Request request = request_for(S3Method::kPut, name);
+  if (!place_.kms_key.empty()) {
+    request.headers["x-amz-server-side-encryption"] = "aws:kms";
+    request.headers["x-amz-server-side-encryption-aws-kms-key-id"] = place_.kms_key;
+  }
   request.body = std::make_shared<const std::string>(std::move(bytes));
   const S3Reply reply = send(std::move(request));
   // A web console or a login page answers everything with 200, but only S3 confirms an object with an ETag.
@@ -193,7 +208,7 @@ Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_vie
   auto find = [file = options.credentials_file, variables, &disk] {
     return find_credentials(file, variables, disk);
   };
-  Result<S3Credentials> credentials = find();
+  Result<CredentialSource> credentials = find();
   if (!credentials) return credentials.error();
   return std::unique_ptr<ObjectStore>(
       std::make_unique<S3Store>(tasks, std::move(*place), std::move(*credentials), std::move(find), timing));

@@ -28,7 +28,7 @@ struct S3Timing {
   std::chrono::seconds stall_timeout{20};
 };
 
-// `path`: what follows s3://. It reads the credentials, and sends no request.
+// `path`: what follows s3://. It finds where the credentials come from, and sends no request.
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_view path,
                                                    const S3Options& options, const Variables& variables,
                                                    const S3Timing& timing = {});

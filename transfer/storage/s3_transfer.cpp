@@ -1,13 +1,13 @@
 #include "transfer/storage/s3_transfer.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "common/base/json_text.h"
+#include "transfer/storage/s3_signature.h"
 
 namespace ringhold::transfer {
 
@@ -17,12 +17,11 @@ namespace {
 constexpr long kCurlBufferBytes = 256 * limits::kKiB;
 
 // Empty if the system's policy forbids the algorithm.
-std::vector<unsigned char> digest_of(std::string_view bytes, const EVP_MD* algorithm) {
-  std::vector<unsigned char> digest(EVP_MAX_MD_SIZE);
+std::string md5_of(std::string_view bytes) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
-  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, algorithm, nullptr) != 1) size = 0;
-  digest.resize(size);
-  return digest;
+  if (EVP_Digest(bytes.data(), bytes.size(), digest.data(), &size, EVP_md5(), nullptr) != 1) size = 0;
+  return {digest.begin(), digest.begin() + size};
 }
 
 bool is_network_trouble(CURLcode code) {
@@ -41,6 +40,11 @@ bool is_network_trouble(CURLcode code) {
 
 }  // namespace
 
+const char* method_name(S3Method method) {
+  constexpr std::array kNames = {"GET", "PUT", "DELETE", "POST"};
+  return kNames.at(static_cast<std::size_t>(method));
+}
+
 template <typename Value>
 void S3Transfer::set(CURLoption option, Value value) {
   if (setup_code_ == CURLE_OK) setup_code_ = curl_easy_setopt(handle_, option, value);
@@ -49,21 +53,15 @@ void S3Transfer::set(CURLoption option, Value value) {
 S3Transfer::S3Transfer(S3Request request) : request_(std::move(request)), handle_(curl_easy_init()) {
   INVARIANT(handle_ != nullptr);  // only for lack of memory
   set_up_connection();
-  set_up_signature();
+  set_up_headers();
   set_up_download();
-  if (request_.method == S3Method::kPut) set_up_upload();
-  if (request_.method == S3Method::kDelete) set(CURLOPT_CUSTOMREQUEST, "DELETE");
-  set(CURLOPT_HTTPHEADER, headers_);
+  if (request_.body) set_up_upload();
+  set(CURLOPT_CUSTOMREQUEST, method_name(request_.method));
 }
 
 S3Transfer::~S3Transfer() {
   curl_easy_cleanup(handle_);
   curl_slist_free_all(headers_);
-}
-
-void S3Transfer::add_header(const std::string& line) {
-  headers_ = curl_slist_append(headers_, line.c_str());
-  INVARIANT(headers_ != nullptr);
 }
 
 // Redirects are not followed, and certificates are verified: both are libcurl's defaults.
@@ -80,20 +78,23 @@ void S3Transfer::set_up_connection() {
   set(CURLOPT_CONNECTTIMEOUT, stall_seconds);
   set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
   set(CURLOPT_LOW_SPEED_LIMIT, limits::kS3BytesPerSecondMin);
+  if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
   if (request_.ca_file.empty()) return;
   set(CURLOPT_CAINFO, request_.ca_file.c_str());
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
 }
 
-// libcurl signs the digest that the header gives.
-void S3Transfer::set_up_signature() {
-  const S3Credentials& credentials = request_.credentials;
-  const std::string_view body = request_.body ? *request_.body : std::string_view();
-  set(CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:s3", request_.region).c_str());
-  set(CURLOPT_USERNAME, credentials.key_id.c_str());
-  set(CURLOPT_PASSWORD, credentials.secret.c_str());
-  add_header(fmt::format("x-amz-content-sha256: {:02x}", fmt::join(digest_of(body, EVP_sha256()), "")));
-  if (!credentials.token.empty()) add_header("x-amz-security-token: " + credentials.token);
+void S3Transfer::set_up_headers() {
+  HttpHeaders headers = request_.headers;
+  // Not every service checks the SHA-256, and a bucket with Object Lock requires this.
+  if (const std::string md5 = request_.method == S3Method::kPut ? md5_of(*request_.body) : ""; !md5.empty())
+    headers["content-md5"] = base64(md5);
+  if (request_.credentials) sign_request(request_, *request_.credentials, headers);
+  for (const auto& [name, value] : headers) {
+    headers_ = curl_slist_append(headers_, fmt::format("{}: {}", name, value).c_str());
+    INVARIANT(headers_ != nullptr);
+  }
+  set(CURLOPT_HTTPHEADER, headers_);
 }
 
 void S3Transfer::set_up_upload() {
@@ -116,27 +117,25 @@ void S3Transfer::set_up_upload() {
   set(CURLOPT_READDATA, this);
   set(CURLOPT_SEEKFUNCTION, seek);
   set(CURLOPT_SEEKDATA, this);
-  // Not every service checks the SHA-256, and a bucket with Object Lock requires this.
-  const std::vector<unsigned char> md5 = digest_of(*request_.body, EVP_md5());
-  if (!md5.empty()) add_header("content-md5: " + base64(std::string(md5.begin(), md5.end())));
 }
 
 void S3Transfer::set_up_download() {
   const curl_write_callback write = [](char* bytes, std::size_t size, std::size_t count, void* user) {
-    std::string& body = *static_cast<std::string*>(user);
-    if (body.size() + size * count > limits::kObjectBytesMax) return std::size_t{0};
+    auto& self = *static_cast<S3Transfer*>(user);
+    std::string& body = self.reply_.body;
+    if (body.size() + size * count > self.request_.reply_bytes_max) return std::size_t{0};
     body.append(bytes, size * count);
     return size * count;
   };
   set(CURLOPT_BUFFERSIZE, kCurlBufferBytes);
   set(CURLOPT_WRITEFUNCTION, write);
-  set(CURLOPT_WRITEDATA, &reply_.body);
+  set(CURLOPT_WRITEDATA, this);
 }
 
 std::string S3Transfer::describe(CURLcode code) const {
   std::string detail = detail_[0] != '\0' ? detail_.data() : curl_easy_strerror(code);
   if (code == CURLE_WRITE_ERROR)
-    return fmt::format("the reply is larger than {} bytes, the limit", limits::kObjectBytesMax);
+    return fmt::format("the reply is larger than {} bytes, the limit", request_.reply_bytes_max);
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
     return detail + "; check the endpoint's name, and give a private CA by AWS_CA_BUNDLE";
   }

@@ -1,5 +1,5 @@
-// S3Transfer: one signed HTTP request, as a libcurl handle, and its reply. It lives on the thread that runs
-// it.
+// S3Transfer: one HTTP request to S3 or for its credentials, as a libcurl handle, and its reply. It lives on
+// the thread that runs it.
 #pragma once
 
 #include <curl/curl.h>
@@ -7,7 +7,9 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "transfer/base/limits.h"
@@ -22,13 +24,22 @@ inline constexpr long kS3BytesPerSecondMin = 16;
 
 namespace ringhold::transfer {
 
-enum class S3Method : std::uint8_t { kGet, kPut, kDelete };
+enum class S3Method : std::uint8_t { kGet, kPut, kDelete, kPost };
+const char* method_name(S3Method method);
+
+// By their names in lower case.
+using HttpHeaders = std::map<std::string, std::string>;
 
 struct S3Request {
   S3Method method = S3Method::kGet;
-  std::string url;                          // encoded, with a sorted query: libcurl 7.88 signs it as it is
-  std::shared_ptr<const std::string> body;  // for kPut; shared by all attempts, which may outlive their task
-  S3Credentials credentials;
+  std::string url;  // encoded, with a path and a sorted query: it is signed as it is
+  HttpHeaders headers;
+  // For kPut and kPost; shared by all attempts, which may outlive their task.
+  std::shared_ptr<const std::string> body;
+  std::optional<S3Credentials> credentials;  // without them it is not signed
+  UnixMs time = 0;                           // of the signature
+  bool avoids_proxy = false;
+  std::size_t reply_bytes_max = limits::kObjectBytesMax;
   std::string region;
   std::string ca_file;
   std::chrono::seconds stall_timeout{};
@@ -37,6 +48,7 @@ struct S3Request {
 struct S3Reply {
   std::string failure;  // why there is no complete reply; empty if there is one
   bool is_failure_temporary = false;
+  bool lacks_credentials = false;  // that is the failure: nothing was sent
   long status = 0;
   std::string body;
   std::string bucket_region;  // x-amz-bucket-region
@@ -59,9 +71,8 @@ class S3Transfer {
  private:
   template <typename Value>
   void set(CURLoption option, Value value);
-  void add_header(const std::string& line);
   void set_up_connection();
-  void set_up_signature();
+  void set_up_headers();
   void set_up_upload();
   void set_up_download();
   std::string describe(CURLcode code) const;

@@ -15,7 +15,7 @@ from harness.wait import eventually
 
 PORTS = ("master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port", "s3.port.grpc")
 # Whatever the developer has set must not reach a program under test. Ringhold takes an empty variable as unset.
-FOREIGN = ("AWS_SESSION_TOKEN", "AWS_PROFILE", "AWS_SHARED_CREDENTIALS_FILE", "AWS_CA_BUNDLE", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL_S3")
+FOREIGN = tuple(name for name in os.environ if name.startswith("AWS_"))
 
 
 @functools.cache

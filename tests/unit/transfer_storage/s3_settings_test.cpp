@@ -13,10 +13,12 @@ struct S3Settings : OnDisk {
   Result<transfer::S3Place> place(const std::string& name) {
     return transfer::find_place(name, options, variables);
   }
-  // KEY/SECRET/TOKEN, or the error.
+  // KEY/SECRET/TOKEN, who hands out those of a role, or the error. Nothing is asked.
   doctest::String credentials() {
     const auto found = transfer::find_credentials(options.credentials_file, variables, disk);
-    return found ? (found->key_id + '/' + found->secret + '/' + found->token).c_str() : error_of(found);
+    if (!found) return error_of(found);
+    if (found->role) return (found->role->address + found->role->arn).c_str();
+    return (found->keys.key_id + '/' + found->keys.secret + '/' + found->keys.token).c_str();
   }
 
   std::map<std::string, std::string> set;
@@ -36,6 +38,8 @@ TEST_CASE_FIXTURE(S3Settings, "S3 place: the URL of a bucket") {
   CHECK(place("b")->bucket_url == "http://[::1]:9000/b");
   options.endpoint = "https://option.example";
   CHECK(place("b")->bucket_url == "https://option.example/b");
+  options.is_host_style = true;
+  CHECK(place("b")->bucket_url == "https://b.option.example");
   CHECK(place("b/")->location() == "s3://b");
   CHECK(place("b/p/q r/")->location() == "s3://b/p/q r");
 }
@@ -80,6 +84,29 @@ TEST_CASE_FIXTURE(S3Settings, "S3 credentials: the order of the sources") {
   CHECK(credentials() == Contains("not printable"));
   options.credentials_file = write("option", "option");
   CHECK(credentials() == "option/s/");
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 credentials: a role is used only if it is named, and nothing else is") {
+  set["HOME"] = path("");
+  std::filesystem::create_directory(path(".aws"));
+  dir.write(".aws/config",
+            "[default]\nregion = x\n[profile tool]\ncredential_process = \"my tool\" --as \"me\"\n");
+  CHECK(credentials() == Contains("needs both"));
+  for (const char* url : {"http://roles.example/", "http://127.0.0.1.example/",
+                          "http://localhost:1@roles.example/", "file:///x"}) {
+    set["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = url;
+    CHECK(credentials() == Contains("must use https://"));
+  }
+  set["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = "http://[::1]:7/role";
+  CHECK(credentials() == "http://[::1]:7/role");
+  set["AWS_PROFILE"] = "other";
+  CHECK(credentials() == Contains("no section [other]"));
+  set["AWS_PROFILE"] = "tool";
+  CHECK(credentials() == "\"my tool\" --as \"me\"");
+  set["AWS_WEB_IDENTITY_TOKEN_FILE"] = path("token");
+  CHECK(credentials() == Contains("needs AWS_ROLE_ARN"));
+  set["AWS_ROLE_ARN"] = "arn:role";
+  CHECK(credentials() == "arn:role");
 }
 
 TEST_CASE_FIXTURE(S3Settings, "S3 credentials: files as people save them") {

@@ -1,0 +1,169 @@
+#include "transfer/storage/credential_keeper.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <pugixml.hpp>
+#include <utility>
+
+#include "common/base/text.h"
+#include "transfer/base/times.h"
+#include "transfer/storage/command_output.h"
+#include "transfer/storage/s3_place.h"
+#include "transfer/storage/s3_replies.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Sets a flag for as long as it lives, also if its task is cancelled.
+class RaisedFlag {
+ public:
+  explicit RaisedFlag(bool& flag) : flag_(flag) { flag_ = true; }
+  ~RaisedFlag() { flag_ = false; }
+  RaisedFlag(const RaisedFlag&) = delete;
+  RaisedFlag& operator=(const RaisedFlag&) = delete;
+
+ private:
+  bool& flag_;
+};
+
+// All three kinds of roles use these names. `field` gives "" for one that is missing.
+Result<S3Credentials> credentials_of(const std::function<std::string(const char*)>& field) {
+  S3Credentials found{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
+  if (found.token.empty()) found.token = field("Token");
+  if (found.key_id.empty() || found.secret.empty())
+    return Error{"the answer lacks AccessKeyId or SecretAccessKey"};
+  const std::string expiration = field("Expiration");
+  const Result<UnixMs> time = expiration.empty() ? UnixMs{0} : parse_time(expiration, 0);
+  if (!time) return Error{"the answer's Expiration is not a time"};
+  found.expires_at = *time;
+  return found;
+}
+
+Result<S3Credentials> credentials_in_json(const std::string& text) {
+  const nlohmann::json json = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (!json.is_object()) return Error{"the answer is not a JSON object"};
+  return credentials_of([&json](const char* name) {
+    const auto found = json.find(name);
+    return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
+  });
+}
+
+}  // namespace
+
+CredentialKeeper::CredentialKeeper(Tasks& tasks, S3Thread& thread, Options options)
+    : tasks_(tasks), thread_(thread), options_(std::move(options)), credentials_(options_.source.keys) {}
+
+bool CredentialKeeper::is_valid() const {
+  return !credentials_.key_id.empty() &&
+         (credentials_.expires_at == 0 || tasks_.wall_ms() < credentials_.expires_at);
+}
+
+// While a renewal runs or fails, the old credentials serve until they expire.
+Result<S3Credentials> CredentialKeeper::current() {
+  tasks_.wait([this] { return !is_fetching_ || is_valid(); });
+  if (options_.source.role && !is_fetching_ && tasks_.now() >= fetch_due_at_) fetch();
+  if (failure_ && !is_valid()) return *failure_;
+  return credentials_;
+}
+
+bool CredentialKeeper::replace(const S3Credentials& refused) {
+  tasks_.wait([this] { return !is_fetching_; });
+  if (credentials_ != refused) return true;
+  // Another program may have renewed the file.
+  if (Result<CredentialSource> found = options_.find_again()) options_.source = std::move(*found);
+  if (!options_.source.role) credentials_ = options_.source.keys;
+  if (options_.source.role && tasks_.now() >= fetch_allowed_at_) fetch();
+  return credentials_ != refused;
+}
+
+void CredentialKeeper::fetch() {
+  const RaisedFlag fetching(is_fetching_);
+  const S3Role& role = *options_.source.role;
+  const std::string& origin = options_.source.keys.origin;
+  is_failure_temporary_ = false;
+  Result<S3Credentials> fetched = role.kind == S3Role::Kind::kWebIdentity ? ask_sts(role)
+                                  : role.kind == S3Role::Kind::kContainer ? ask_container(role)
+                                                                          : ask_process(role);
+  if (fetched) fetched->origin = origin;
+  const Result<void> usable =
+      fetched ? check_credentials(*fetched)
+              : Error{fmt::format("cannot get credentials from {}: {}", origin, fetched.error().message)};
+  fetch_due_at_ = fetch_allowed_at_ = tasks_.now() + options_.pause;
+  failure_ = usable ? std::nullopt : std::optional(usable.error());
+  if (!usable) return;
+  credentials_ = std::move(*fetched);
+  const std::chrono::milliseconds life(credentials_.expires_at - tasks_.wall_ms());
+  const auto lead = std::min<std::chrono::milliseconds>(life / 2, limits::kCredentialRenewalLead);
+  fetch_due_at_ =
+      credentials_.expires_at == 0 ? MonoTime::max() : std::max(fetch_due_at_, tasks_.now() + life - lead);
+}
+
+Result<std::string> CredentialKeeper::read_token(const S3Role& role) const {
+  Result<std::string> token =
+      role.token_file.empty() ? role.token
+                              : tasks_.world().disk.read_file(role.token_file, limits::kCredentialBytesMax);
+  if (!token) return token;
+  token->resize(token->find_last_not_of(" \t\r\n") + 1);
+  if (!check_credentials({.token = *token}))
+    return Error{"the token has a character that is not printable ASCII"};
+  return token;
+}
+
+// The body of a successful reply. Errors do not quote `token`.
+Result<std::string> CredentialKeeper::ask(S3Request request, const std::string& token) {
+  const std::string url = request.url;
+  request.reply_bytes_max = limits::kCredentialBytesMax;
+  S3Reply reply = thread_.perform(std::move(request));
+  if (reply.status == 200) return std::move(reply.body);
+  pugi::xml_document document;
+  document.load_buffer(reply.body.data(), reply.body.size());
+  const pugi::xml_node error = document.child("ErrorResponse").child("Error");
+  const std::string code = error.child_value("Code");
+  is_failure_temporary_ = is_worth_retrying(reply) || code == "Throttling" || code == "IDPCommunicationError";
+  if (!reply.failure.empty()) return Error{fmt::format("{}: {}", url, reply.failure)};
+  const std::string words = code.empty() ? "" : fmt::format(", {}: {}", code, error.child_value("Message"));
+  return Error{fmt::format("{} answered with status {}{}", url, reply.status,
+                           printable(without_credentials(words, {.token = token}), 300))};
+}
+
+Result<S3Credentials> CredentialKeeper::ask_sts(const S3Role& role) {
+  const Result<std::string> token = read_token(role);
+  if (!token) return token.error();
+  S3Request request = options_.blank_request;
+  request.method = S3Method::kPost;
+  request.url = role.address.empty() ? "https://" + aws_host("sts", request.region) : role.address;
+  request.headers["content-type"] = "application/x-www-form-urlencoded";
+  request.body = std::make_shared<const std::string>(fmt::format(
+      "Action=AssumeRoleWithWebIdentity&Version=2011-06-15&RoleArn={}&RoleSessionName={}&WebIdentityToken={}",
+      encode_url_value(role.arn), encode_url_value(role.session), encode_url_value(*token)));
+  const Result<std::string> xml = ask(std::move(request), *token);
+  if (!xml) return xml.error();
+  pugi::xml_document document;
+  if (!document.load_buffer(xml->data(), xml->size())) return Error{"the answer is not XML"};
+  const pugi::xml_node found = document.child("AssumeRoleWithWebIdentityResponse")
+                                   .child("AssumeRoleWithWebIdentityResult")
+                                   .child("Credentials");
+  return credentials_of([&found](const char* name) { return found.child_value(name); });
+}
+
+Result<S3Credentials> CredentialKeeper::ask_container(const S3Role& role) {
+  const Result<std::string> token = read_token(role);
+  if (!token) return token.error();
+  S3Request request = options_.blank_request;
+  request.url = role.address;
+  request.avoids_proxy = role.address.starts_with("http:");
+  if (!token->empty()) request.headers["authorization"] = *token;
+  const Result<std::string> json = ask(std::move(request), *token);
+  return json ? credentials_in_json(*json) : json.error();
+}
+
+Result<S3Credentials> CredentialKeeper::ask_process(const S3Role& role) {
+  const Result<std::string> json =
+      output_of_command(tasks_, role.address, limits::kCredentialBytesMax, limits::kCredentialProcessTime);
+  return json ? credentials_in_json(*json) : Error{"it " + json.error().message};
+}
+
+}  // namespace ringhold::transfer
