@@ -16,9 +16,23 @@
 #include "transfer/process/options.h"
 #include "transfer/process/progress_lines.h"
 #include "transfer/process/work_dir.h"
+#include "transfer/storage/encrypted_store.h"
 
 namespace ringhold::transfer {
 namespace {
+
+Result<std::unique_ptr<ObjectStore>> open_archive_store(Tasks& tasks, const std::string& place,
+                                                        const Options& options) {
+  std::optional<std::string> secret;
+  if (!options.encryption_key_file.empty()) {
+    Result<std::string> read = read_archive_secret(tasks.world().disk, options.encryption_key_file);
+    if (!read) return read.error();
+    secret = std::move(*read);
+  }
+  Result<std::unique_ptr<ObjectStore>> store = open_store(tasks, place, options.s3);
+  if (!store) return store;
+  return with_encryption(std::move(*store), std::move(secret));
+}
 
 Result<Report> run_on(Reactor& reactor, const Options& options) {
   ProgressLines progress(reactor.loop(), stderr, isatty(STDERR_FILENO) == 1);
@@ -26,7 +40,7 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
   const Surroundings surroundings{
       .progress = &progress,
       .open_store = [&](Tasks& tasks,
-                        const std::string& place) { return open_store(tasks, place, options.s3); },
+                        const std::string& place) { return open_archive_store(tasks, place, options); },
       .is_locked = is_file_locked,
       .redis_network = [&](bool with_tls) -> Result<Network*> {
         auto made =

@@ -13,8 +13,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-constexpr std::string_view kObjectMagic = "RHARCHV1";
-constexpr std::size_t kObjectHeadBytes = kObjectMagic.size() + 1 + sizeof(std::uint32_t);
+constexpr std::size_t kObjectHeadBytes = kPlainObjectMagic.size() + 1 + sizeof(std::uint32_t);
 constexpr std::size_t kObjectFrameBytes = kObjectHeadBytes + sizeof(std::uint64_t);
 
 // Empty if it would save nothing.
@@ -33,7 +32,7 @@ std::string frame_object(const std::string& name, std::string_view body, bool co
   out.u32(static_cast<std::uint32_t>(body.size()));
   std::string object;
   object.reserve(body.size() + kObjectFrameBytes);
-  object.append(kObjectMagic).append(numbers.view()).append(block.empty() ? body : block);
+  object.append(kPlainObjectMagic).append(numbers.view()).append(block.empty() ? body : block);
   numbers.clear();
   out.u64(checksum(object, checksum(name)));
   return std::move(object.append(numbers.view()));
@@ -42,10 +41,12 @@ std::string frame_object(const std::string& name, std::string_view body, bool co
 }  // namespace
 
 Result<std::string> unframe_object(const std::string& name, std::string object) {
+  if (object.starts_with(kEncryptedObjectMagic))
+    return Error{"it is not authentic: it was changed, cut or renamed after it was encrypted"};
   if (object.size() < kObjectFrameBytes) return Error{fmt::format("it ends at byte {}", object.size())};
-  if (!object.starts_with(kObjectMagic))
+  if (!object.starts_with(kPlainObjectMagic))
     return Error{"at byte 0: it is not an object of an archive, or one of a newer release"};
-  WireReader head(std::string_view(object).substr(kObjectMagic.size()));
+  WireReader head(std::string_view(object).substr(kPlainObjectMagic.size()));
   const bool is_compressed = head.u8() != 0;
   const std::size_t size = head.u32();
   const std::string_view checked = std::string_view(object).substr(0, object.size() - sizeof(std::uint64_t));

@@ -122,6 +122,12 @@ class Parser {
                });
     line_.flag("partial", request_.partial, "Take each shard as far as it can be read");
     line_.text("cluster", request_.cluster_id, "The id of the cluster, if the archive has several");
+    // An unset variable of a script must not switch encryption off.
+    line_.each("encryption-key", "A file with the key of an encrypted archive: openssl rand -base64 32",
+               [this](const std::string& path) {
+                 options_.encryption_key_file = path;
+                 return path.empty() ? Error{"it names no file"} : Result<void>();
+               });
     line_.text("s3-endpoint", options_.s3.endpoint, "https://HOST[:PORT] of another service than AWS");
     line_.text("s3-region", options_.s3.region, "The bucket's region; else AWS_REGION");
     line_.text("s3-credentials", options_.s3.credentials_file,
@@ -282,6 +288,8 @@ class Parser {
         {r.give_up_after && !r.follow, "--give-up-after belongs to --follow"},
         {r.verb == Verb::kExport && r.from.empty() && names_cut,
          "--to, --partial and --cluster need an archive: name it with --from"},
+        {r.verb == Verb::kExport && r.from.empty() && !options_.encryption_key_file.empty(),
+         "--encryption-key opens the archive of --from; an exported file is not encrypted"},
         {options_.source_tls.cert_file.empty() != options_.source_tls.key_file.empty(),
          "--source-cert and --source-key go together"},
     };

@@ -23,6 +23,7 @@ struct Options {
   TlsOptions tls;
   RedisTls source_tls;
   S3Options s3;
+  std::string encryption_key_file;  // empty: archives are not encrypted
 };
 
 // The exit code if the program should end now; all has been printed then. It overwrites a URL's password in

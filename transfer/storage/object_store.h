@@ -9,11 +9,16 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/result.h"
 
 namespace ringhold::transfer {
+
+// How the objects of an archive begin (transfer/archive/objects.h, encrypted_store.h).
+inline constexpr std::string_view kPlainObjectMagic = "RHARCHV1";
+inline constexpr std::string_view kEncryptedObjectMagic = "RHCRYPT1";
 
 class ObjectStore {
  public:
