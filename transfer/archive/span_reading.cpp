@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "common/base/bug.h"
 #include "dataserver/archive/archive_replies.h"
 #include "transfer/archive/objects.h"
+#include "transfer/base/limits.h"
 
 namespace ringhold::transfer {
 
@@ -28,6 +30,7 @@ class ObjectQueue {
     constexpr std::uint32_t kAheadMax = 4;
     // Often only the first is wanted.
     const std::uint32_t ahead = taken_ == 0 ? 1 : kAheadMax;
+    expect_small_objects(ahead);
     while (fetches_.size() < ahead && taken_ + fetches_.size() < run_.count) {
       const std::string name =
           volume_.object_name(run_, taken_ + static_cast<std::uint32_t>(fetches_.size()));
@@ -47,11 +50,20 @@ class ObjectQueue {
     std::unique_ptr<Task> task;
   };
 
+  // The further the reader has come, the further it is expected to go.
+  void expect_small_objects(std::uint32_t ahead) {
+    if (run_.bytes > std::uint64_t{run_.count} * limits::kSmallObjectBytes) return;
+    const std::uint32_t end =
+        std::min(run_.count, taken_ + ahead + 2 * std::min(taken_, limits::kSmallObjectsAtOnce));
+    for (; expected_ < end; ++expected_) store_.expect(volume_.object_name(run_, expected_));
+  }
+
   Tasks& tasks_;
   ObjectStore& store_;
   const Volume& volume_;
   ObjectRun run_;
   std::uint32_t taken_ = 0;
+  std::uint32_t expected_ = 0;
   std::deque<Fetch> fetches_;
 };
 

@@ -71,5 +71,11 @@ inline constexpr auto kRetentionGrace = std::chrono::hours(24);
 inline constinit Knob kObjectBytes = 8 * kMiB;
 // ... and is never larger than this, with its last entry and its frame.
 inline constexpr std::size_t kObjectBytesMax = 16 * kMiB;
+// A day of log has 17,280 objects for each shard. Those up to this size are fetched so many at a time, which
+// takes 8 s at 30 ms a request; the next ones wait in a queue of twice that length.
+inline constexpr std::size_t kSmallObjectBytes = 128 * kKiB;
+inline constexpr std::uint32_t kSmallObjectsAtOnce = 64;
+// A restore reads a log several times, so small objects stay in memory up to this size.
+inline constexpr std::size_t kSmallObjectsKeptBytes = 48 * kMiB;
 
 }  // namespace ringhold::limits

@@ -1,5 +1,5 @@
 ringhold_library(rh_transfer_storage
-  SOURCES directory_store.cpp object_store.cpp
+  SOURCES directory_store.cpp object_store.cpp read_ahead.cpp
   LINKS rh_transfer_base)
 
 # Apart, so that the simulator does not link libcurl.

@@ -36,6 +36,7 @@ class EncryptedStore final : public ObjectStore {
 
   std::string location() const override { return store_->location(); }
   Result<std::vector<std::string>> list(const std::string& folder) override { return store_->list(folder); }
+  void expect(const std::string& name) override { store_->expect(name); }
   Result<void> remove(const std::string& name) override { return store_->remove(name); }
   Result<void> remove_folder(const std::string& folder) override { return store_->remove_folder(folder); }
 

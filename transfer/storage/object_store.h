@@ -30,6 +30,9 @@ class ObjectStore {
   virtual Result<void> put(const std::string& name, std::string bytes) = 0;
   // Nullopt if there is no such object. One above limits::kObjectBytesMax is an error.
   virtual Result<std::optional<std::string>> get(const std::string& name) = 0;
+  // A hint that get() will soon be asked for this object, which never changes and is probably small. It does
+  // not wait.
+  virtual void expect(const std::string& /*name*/) {}
   // The names of what is directly in the folder ("index", "data/1f"), without the folder's, ascending; also
   // those of folders in it. Empty if there is no such folder.
   virtual Result<std::vector<std::string>> list(const std::string& folder) = 0;

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "transfer/storage/credential_keeper.h"
+#include "transfer/storage/read_ahead.h"
 #include "transfer/storage/s3_replies.h"
 #include "transfer/storage/s3_thread.h"
 
@@ -24,11 +25,13 @@ class S3Store final : public ObjectStore {
         timing_(timing),
         thread_(tasks),
         keeper_(tasks, thread_,
-                {std::move(source), std::move(find), request_for(S3Method::kGet, {}), timing.pause_max}) {}
+                {std::move(source), std::move(find), request_for(S3Method::kGet, {}), timing.pause_max}),
+        read_ahead_(tasks, [this](const std::string& name) { return get_small(name); }) {}
 
   std::string location() const override { return place_.location(); }
   Result<void> put(const std::string& name, std::string bytes) override;
   Result<std::optional<std::string>> get(const std::string& name) override;
+  void expect(const std::string& name) override { read_ahead_.expect(name); }
   Result<std::vector<std::string>> list(const std::string& folder) override;
   Result<void> remove(const std::string& name) override;
   Result<void> remove_folder(const std::string& folder) override;
@@ -38,6 +41,7 @@ class S3Store final : public ObjectStore {
   S3Reply perform_signed(S3Request& request);
   S3Reply attempt(S3Request& request);
   S3Reply send(S3Request request);
+  std::optional<std::string> get_small(const std::string& name);
   Result<S3Page> list_all(const std::string& folder);
   Error failure(std::string_view verb, const std::string& name, std::string_view why) const;
   Error failure(std::string_view verb, const std::string& name, const S3Reply& reply) const;
@@ -49,6 +53,7 @@ class S3Store final : public ObjectStore {
   std::optional<MonoTime> warned_at_;
   S3Thread thread_;
   CredentialKeeper keeper_;
+  ReadAhead read_ahead_;
 };
 
 S3Request S3Store::request_for(S3Method method, const std::string& name) const {
@@ -128,7 +133,15 @@ Result<void> S3Store::put(const std::string& name, std::string bytes) {
   return {};
 }
 
+std::optional<std::string> S3Store::get_small(const std::string& name) {
+  S3Request request = request_for(S3Method::kGet, name);
+  request.reply_bytes_max = limits::kSmallObjectBytes;
+  S3Reply reply = attempt(request);
+  return reply.status == 200 ? std::optional(std::move(reply.body)) : std::nullopt;
+}
+
 Result<std::optional<std::string>> S3Store::get(const std::string& name) {
+  if (std::optional<std::string> bytes = read_ahead_.take(name)) return bytes;
   S3Reply reply = send(request_for(S3Method::kGet, name));
   if (reply.status == 200) return std::optional(std::move(reply.body));
   if (says_no_such_key(reply)) return std::optional<std::string>();

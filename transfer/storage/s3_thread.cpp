@@ -12,7 +12,8 @@ S3Thread::S3Thread(Tasks& tasks) : tasks_(tasks), scheduler_(tasks.world().sched
   multi_ = curl_multi_init();
   INVARIANT(multi_ != nullptr);
   // By default, libcurl closes idle connections when few requests are running.
-  curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, static_cast<long>(limits::kS3RequestsAtOnce));
+  curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS,
+                    static_cast<long>(limits::kS3RequestsAtOnce + limits::kSmallObjectsAtOnce));
   thread_ = std::thread([this] { run(); });
 }
 
@@ -27,7 +28,8 @@ S3Reply S3Thread::perform(S3Request request) {
   const Guard waiting;
   return tasks_.await<S3Reply>([&](auto done) {
     const std::scoped_lock lock(mutex_);
-    queued_.push_back({std::move(request), waiting.watch(), std::move(done), nullptr});
+    const bool is_small = request.reply_bytes_max <= limits::kSmallObjectBytes;
+    queued_.push_back({is_small, std::move(request), waiting.watch(), std::move(done), nullptr});
     curl_multi_wakeup(multi_);
   });
 }
@@ -51,9 +53,14 @@ bool S3Thread::start_next() {
   {
     const std::scoped_lock lock(mutex_);
     std::erase_if(queued_, [](const Job& job) { return job.wanted.expired(); });
-    if (queued_.empty() || running_.size() >= limits::kS3RequestsAtOnce) return false;
-    running_.push_back(std::move(queued_.front()));
-    queued_.pop_front();
+    const auto large =
+        std::count_if(running_.begin(), running_.end(), [](const Job& job) { return !job.is_small; });
+    const bool has_room = static_cast<std::size_t>(large) < limits::kS3RequestsAtOnce;
+    const auto next = std::find_if(queued_.begin(), queued_.end(),
+                                   [has_room](const Job& job) { return has_room || job.is_small; });
+    if (next == queued_.end()) return false;
+    running_.push_back(std::move(*next));
+    queued_.erase(next);
   }
   Job& job = running_.back();
   job.transfer = std::make_unique<S3Transfer>(std::move(job.request));

@@ -19,7 +19,8 @@
 
 namespace ringhold::limits {
 
-// One connection to S3 carries 50 to 100 MB/s, and each request holds an object in memory.
+// One connection to S3 carries 50 to 100 MB/s, and each request holds an object in memory. Requests
+// for small objects do not count: ReadAhead limits those.
 inline constexpr std::size_t kS3RequestsAtOnce = 8;
 // The thread looks for cancelled requests this often.
 inline constexpr auto kS3CancelTime = std::chrono::milliseconds(100);
@@ -40,6 +41,7 @@ class S3Thread {
 
  private:
   struct Job {
+    bool is_small = false;
     S3Request request;
     Guard::Watch wanted;  // expires when the task stops waiting
     std::function<void(S3Reply)> done;

@@ -165,6 +165,24 @@ TEST_CASE_FIXTURE(OnMockS3, "S3 store: eight requests run at a time, and cancell
   CHECK(mock.requests().size() == 8);
 }
 
+TEST_CASE_FIXTURE(OnMockS3, "S3 store: expected objects are fetched many at a time, and once") {
+  const std::string large(limits::kSmallObjectBytes + 1, 'x');
+  mock.will_reply({http_reply(200, "x"), http_reply(200, large)});
+  in_task([&] {
+    store->expect("small");
+    for (int i = 0; i < 2; ++i) CHECK(object_in(*store, "small") == "x");
+    store->expect("large");
+    CHECK((object_in(*store, "large") == large));
+  });
+  CHECK(mock.requests().size() == 3);
+  mock.will_reply({MockS3::kSilence});
+  in_task([&] {
+    for (int i = 0; i < 40; ++i) store->expect(std::to_string(i));
+  });
+  CHECK(run_until([&] { return mock.requests().size() == 40; }));
+  CHECK(mock.abandoned() == 0);
+}
+
 TEST_CASE_FIXTURE(OnMockS3, "S3 store: the server's certificate is verified") {
   MockS3 secure(make_server_tls(authority.issue({})));
   secure.will_reply({http_reply(200, "x")});

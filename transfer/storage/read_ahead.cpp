@@ -1,0 +1,44 @@
+#include "transfer/storage/read_ahead.h"
+
+#include "transfer/base/limits.h"
+
+namespace ringhold::transfer {
+
+void ReadAhead::expect(const std::string& name) {
+  // Beyond the kept ones, only objects that were expected in vain add up.
+  if (weight_ > 2 * limits::kSmallObjectsKeptBytes) {
+    std::erase_if(objects_, [](const auto& item) { return item.second.has_arrived; });
+    weight_ = 0;
+  }
+  if (!objects_.try_emplace(name).second) return;
+  queue_.push_back(name);
+  if (workers_.size() < limits::kSmallObjectsAtOnce)
+    workers_.push_back(tasks_.spawn([this] { fetch_for_ever(); }));
+}
+
+void ReadAhead::fetch_for_ever() {
+  constexpr std::size_t kNodeBytes = 160;
+  for (;;) {
+    tasks_.wait([this] { return !queue_.empty(); });
+    const std::string name = std::move(queue_.front());
+    queue_.pop_front();
+    std::optional<std::string> bytes = fetch_(name);
+    const std::size_t weight = kNodeBytes + name.size() + (bytes ? bytes->capacity() : 0);
+    objects_[name] = {true, std::move(bytes), weight};
+    weight_ += weight;
+  }
+}
+
+std::optional<std::string> ReadAhead::take(const std::string& name) {
+  auto found = objects_.end();
+  tasks_.wait([&] {
+    found = objects_.find(name);
+    return found == objects_.end() || found->second.has_arrived;
+  });
+  if (found == objects_.end()) return std::nullopt;
+  if (weight_ <= limits::kSmallObjectsKeptBytes) return found->second.bytes;
+  weight_ -= found->second.weight;
+  return std::move(objects_.extract(found).mapped().bytes);
+}
+
+}  // namespace ringhold::transfer
