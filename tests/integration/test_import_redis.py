@@ -254,8 +254,6 @@ def selected_database_survives_a_kill():
     with RealRedis("redis7", *AT_ONCE) as source, standalone() as target:
         importer = follow(target, source.url)
         expect_arrives(importer, source, target, database=3)
-        offset = int(info(source, "master_repl_offset"))
-        importer.wait_until(lambda: int(info(source, "slave0").partition("offset=")[2].partition(",")[0]) >= offset, "it acknowledges")
         importer.kill()
         send(source, ("INCR", "mark"), database=3)
         importer.start().wait_until(lambda: ask(target, "GET", "mark", database=3) == b"2" or ask(target, "DBSIZE"), "the write arrives")

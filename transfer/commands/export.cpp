@@ -143,8 +143,9 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
   }
   (*source)->want_only(selection.sources());
   const UnixMs time = (*source)->time_by_clock();
-  const std::unique_ptr<RdbExport> rdb = RdbExport::make(
-      [&file](std::string bytes) { return file.append(std::move(bytes)); }, time, request.format);
+  const std::unique_ptr<RdbExport> rdb =
+      RdbExport::make([&file](std::string bytes) { return file.append(std::move(bytes)); }, time,
+                      request.format, request.no_field_deadlines);
   ExportFilter filter(context, std::move(selection), *rdb);
   context.progress.begin("writing");
   Result<void> written = (*source)->read(filter);

@@ -42,6 +42,7 @@ struct Request {
   std::string from;        // export: an archive, in place of the running cluster
   std::optional<std::uint32_t> one_redis_as;
   rdb::Dialect format = rdb::Dialect::kRedis;  // export
+  bool no_field_deadlines = false;             // export
 
   // import, verify
   bool allows_cut_end = false;

@@ -144,6 +144,19 @@ struct ExportedValue {
     timed_items.insert(timed_items.end(), record.items.begin(), record.items.end());
     return true;
   }
+
+  void drop_field_deadlines(UnixMs now) {
+    std::vector<std::string> kept;
+    for (std::size_t i = 0; i < timed_items.size(); i += 2) {
+      const UnixMs deadline = decode_field_item(timed_items[i]).value().deadline;
+      if (deadline != kNoDeadline && deadline <= now) continue;
+      kept.push_back(std::move(timed_items[i]));
+      kept.push_back(std::move(timed_items[i + 1]));
+    }
+    timed_items = std::move(kept);
+    count = timed_items.size() / 2;
+    earliest = kNoDeadline;
+  }
 };
 
 Error cannot_export(std::string_view key, std::string_view why) {
@@ -152,8 +165,11 @@ Error cannot_export(std::string_view key, std::string_view why) {
 
 class RdbFileExport final : public RdbExport {
  public:
-  RdbFileExport(Write write, UnixMs created_at, rdb::Dialect dialect)
-      : write_(std::move(write)), is_for_valkey_(dialect == rdb::Dialect::kValkey) {
+  RdbFileExport(Write write, UnixMs created_at, rdb::Dialect dialect, bool drops_field_deadlines)
+      : write_(std::move(write)),
+        created_at_(created_at),
+        is_for_valkey_(dialect == rdb::Dialect::kValkey),
+        drops_field_deadlines_(drops_field_deadlines) {
     out_.raw(is_for_valkey_ ? fmt::format("VALKEY{:03}", rdb::kFirstValkeyVersion)
                             : fmt::format("REDIS{:04}", rdb::kVersion));
     out_.opcode(rdb::Opcode::kField);
@@ -194,7 +210,7 @@ class RdbFileExport final : public RdbExport {
     if (!first_timed_hash_) return stream_warning();
     return fmt::format(
         "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; for Valkey, say "
-        "--format valkey{}{}",
+        "--format valkey, and for older releases --no-field-deadlines{}{}",
         *first_timed_hash_, unportable_streams_ > 0 ? ". Also, " : "", stream_warning());
   }
 
@@ -215,8 +231,9 @@ class RdbFileExport final : public RdbExport {
     if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
     if (!place->second.add(record)) return cannot_export(record.key, "its items are malformed");
     if (!record.is_last) return {};
-    const ExportedValue value = std::move(place->second);
+    ExportedValue value = std::move(place->second);
     open_.erase(place);
+    if (drops_field_deadlines_ && value.earliest != kNoDeadline) value.drop_field_deadlines(created_at_);
     if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
       first_unportable_ = printable(record.key);
     if (!begin_key(record, value.count, value.earliest)) return {};
@@ -283,7 +300,9 @@ class RdbFileExport final : public RdbExport {
   }
 
   Write write_;
+  UnixMs created_at_;
   bool is_for_valkey_;
+  bool drops_field_deadlines_;
   rdb::Writer out_;
   std::uint64_t checksum_ = 0;                 // of what was flushed
   SourceDatabase database_ = kOneRedisSource;  // none is selected at first
@@ -295,8 +314,9 @@ class RdbFileExport final : public RdbExport {
 
 }  // namespace
 
-std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at, rdb::Dialect dialect) {
-  return std::make_unique<RdbFileExport>(std::move(write), created_at, dialect);
+std::unique_ptr<RdbExport> RdbExport::make(Write write, UnixMs created_at, rdb::Dialect dialect,
+                                           bool drops_field_deadlines) {
+  return std::make_unique<RdbFileExport>(std::move(write), created_at, dialect, drops_field_deadlines);
 }
 
 }  // namespace ringhold::transfer

@@ -154,6 +154,12 @@ DatabaseSet Selection::targets(bool with_one_redis) const {
   return targets;
 }
 
+std::set<SourceDatabase> Selection::named_databases() const {
+  std::set<SourceDatabase> named = only_;
+  for (const auto& [from, to] : renamed_) named.insert(from);
+  return named;
+}
+
 std::string Selection::text() const {
   std::string text;
   const auto add = [&text](const std::string& word) { text += (text.empty() ? " --database " : ",") + word; };

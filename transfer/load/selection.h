@@ -53,6 +53,9 @@ class Selection {
   // The targets of those that it takes, among the source's databases 0 to 15, the renamed ones and, if asked
   // for, one-redis; and the databases of whole tenants.
   DatabaseSet targets(bool with_one_redis) const;
+  // Those that --database names, to choose or to rename them.
+  std::set<SourceDatabase> named_databases() const;
+  bool chooses_databases() const { return !only_.empty(); }
   bool has_match() const { return match_.has_value(); }
   bool has_only() const { return !only_.empty() || !source_tenant_.empty(); }
   // Only then does a restore take all tenants.

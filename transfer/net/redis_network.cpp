@@ -1,6 +1,7 @@
 #include "transfer/net/redis_network.h"
 
 #include <fmt/core.h>
+#include <openssl/x509v3.h>
 
 #include <utility>
 
@@ -14,7 +15,12 @@ namespace {
 
 class RedisNetwork final : public Network {
  public:
-  RedisNetwork(Loop& loop, SslContextPtr tls) : resolver_(loop), tls_(std::move(tls)) {}
+  RedisNetwork(Loop& loop, SslContextPtr tls, std::vector<std::string> names)
+      : resolver_(loop), tls_(std::move(tls)), names_(std::move(names)) {
+    if (tls_ == nullptr) return;
+    SSL_CTX_set_ex_data(tls_.get(), 0, this);
+    SSL_CTX_set_verify(tls_.get(), SSL_VERIFY_PEER, &RedisNetwork::accept_other_names);
+  }
 
   Result<std::unique_ptr<Listener>> listen(const Address& address, const ListenOptions& /*options*/,
                                            AcceptHandler& /*handler*/) override {
@@ -27,8 +33,28 @@ class RedisNetwork final : public Network {
   }
 
  private:
+  // OpenSSL calls it for each step of a verification, and goes on with the other checks if it returns 1.
+  static int accept_other_names(int is_accepted, X509_STORE_CTX* verification) {
+    const int code = X509_STORE_CTX_get_error(verification);
+    if (is_accepted == 1 || (code != X509_V_ERR_IP_ADDRESS_MISMATCH && code != X509_V_ERR_HOSTNAME_MISMATCH))
+      return is_accepted;
+    const auto* ssl =
+        static_cast<SSL*>(X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    const auto* self = static_cast<RedisNetwork*>(SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), 0));
+    X509* const certificate = X509_STORE_CTX_get0_cert(verification);
+    for (const std::string& name : self->names_) {
+      if (X509_check_host(certificate, name.data(), name.size(), X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
+                          nullptr) != 1)
+        continue;
+      X509_STORE_CTX_set_error(verification, X509_V_OK);
+      return 1;
+    }
+    return 0;
+  }
+
   Resolver resolver_;
   SslContextPtr tls_;  // null: plaintext
+  std::vector<std::string> names_;
 };
 
 }  // namespace
@@ -37,7 +63,8 @@ Result<std::unique_ptr<Network>> make_redis_network(Loop& loop, const std::optio
   Result<SslContextPtr> context =
       tls ? make_foreign_context({tls->cert_file, tls->key_file, tls->ca_file}) : SslContextPtr();
   if (!context) return context.error();
-  return std::unique_ptr<Network>(std::make_unique<RedisNetwork>(loop, std::move(*context)));
+  return std::unique_ptr<Network>(
+      std::make_unique<RedisNetwork>(loop, std::move(*context), tls.value_or(RedisTls()).names));
 }
 
 }  // namespace ringhold::transfer

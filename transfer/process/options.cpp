@@ -220,6 +220,8 @@ class Parser {
     line_.choice("format", request_.format,
                  {{"redis", rdb::Dialect::kRedis}, {"valkey", rdb::Dialect::kValkey}},
                  "Valkey 9 needs its own if fields of hashes have deadlines");
+    line_.flag("no-field-deadlines", request_.no_field_deadlines,
+               "Write fields of hashes without their deadlines, so that Redis 7.0 loads the file");
     declare_selection();
     line_.each("one-redis-as", "The database in the file for the keys behind --one-redis (0)",
                [this](const std::string& text) -> Result<void> {
@@ -317,6 +319,7 @@ class Parser {
       if (request_.source_user.empty()) request_.source_user = url->user;
       request_.source_password = std::move(url->password);
       request_.places.front() = url->text;
+      for (const Address& address : url->addresses) options_.source_tls.names.push_back(address.host);
     }
     const Result<void> taken =
         take_password(source_password_file_, "RINGHOLD_SOURCE_PASSWORD", request_.source_password);

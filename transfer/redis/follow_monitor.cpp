@@ -36,10 +36,9 @@ void FollowMonitor::look_at_masters() {
   bool is_in_step = true;
   std::string away;
   for (std::size_t master = 0; master < ends_.size(); ++master) {
-    MasterLink& link = *following_.links[master];
+    const MasterLink& link = *following_.links[master];
     const bool has_copy = applier_.sent(master).has_value();
     const std::uint64_t applied = has_copy ? applier_.acknowledged(master) : 0;
-    link.set_applied(applied);
     const std::uint64_t end = link.master_offset();
     const std::uint64_t due = std::exchange(ends_[master], link.is_streaming() ? end : ends_[master]);
     if (!link.is_streaming() || !has_copy) away = following_.source.address(master).text();

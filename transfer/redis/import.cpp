@@ -91,14 +91,13 @@ class SpooledRedis {
     for (std::size_t master = 0; master < source_.masters(); ++master) {
       Result<KeyReader> reader = KeyReader::open(tasks_, source_, master);
       if (!reader) return reader.error();
-      for (const auto& [database, keys] : reader->info().databases())
-        keys_ += selection_.takes(database) ? keys : 0;
+      for (const auto& [database, keys] : reader->databases(selection_, progress_)) keys_ += keys;
       readers.push_back(std::move(*reader));
     }
     Result<void> done = selection_.is_partial() ? Result<void>() : keep_libraries(readers.front());
     for (KeyReader& reader : readers) {
-      for (const auto& [database, keys] : reader.info().databases()) {
-        if (done && selection_.takes(database)) done = scan_database(reader, database);
+      for (const auto& [database, keys] : reader.databases(selection_, progress_)) {
+        if (done) done = scan_database(reader, database);
       }
     }
     return done;

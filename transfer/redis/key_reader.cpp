@@ -25,11 +25,29 @@ Result<KeyReader> KeyReader::open(Tasks& tasks, RedisSource& source, std::size_t
   return reader;
 }
 
+std::map<SourceDatabase, std::uint64_t> KeyReader::databases(const Selection& selection,
+                                                             Progress& progress) const {
+  std::map<SourceDatabase, std::uint64_t> databases = info_.databases();
+  databases.try_emplace(0);
+  for (const SourceDatabase named : selection.named_databases()) databases.try_emplace(named);
+  std::erase_if(databases,
+                [&](const auto& one) { return one.first == kOneRedisSource || !selection.takes(one.first); });
+  // Trying each would copy the keys many times from a proxy that ignores SELECT.
+  if (!info_.has_keyspace() && !selection.chooses_databases()) {
+    progress.warn(fmt::format(
+        "{} does not say which databases have keys, so only database 0 and those of --database are read",
+        node_.address().text()));
+  }
+  return databases;
+}
+
 Result<bool> KeyReader::select(SourceDatabase database) {
   if (database == database_) return true;
   const Result<ReplyValue> reply = node_.try_call({"SELECT", std::to_string(database)});
   if (!reply) return reply.error();
-  if (reply->is_error() && info_.databases().contains(database)) return node_.refusal("SELECT", *reply);
+  const bool may_have_keys =
+      info_.databases().contains(database) || (!info_.has_keyspace() && has_code(*reply, "NOPERM"));
+  if (reply->is_error() && may_have_keys) return node_.refusal("SELECT", *reply);
   if (!reply->is_error()) database_ = database;
   return !reply->is_error();
 }

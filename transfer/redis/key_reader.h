@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -19,8 +20,9 @@ class KeyReader {
 
   static Result<KeyReader> open(Tasks& tasks, RedisSource& source, std::size_t master);
 
-  // As the node described itself at the beginning.
-  const RedisInfo& info() const { return info_; }
+  // The selected databases that may have keys, with the number that INFO gave at the beginning. Database 0
+  // and those that are named count whatever INFO says. It warns if INFO cannot tell of the others.
+  std::map<SourceDatabase, std::uint64_t> databases(const Selection& selection, Progress& progress) const;
   // False before Redis 7.0, which only tells the time that is left.
   bool has_exact_deadlines() const { return has_exact_deadlines_; }
 

@@ -88,7 +88,7 @@ Result<void> MasterLink::begin(ReplicaConnection& connection) {
   if (!received) return received;
   is_copying_ = false;
   newest_ = std::make_shared<Replication>(space_, std::move(answer->mark), std::move(copy));
-  options_.needed = applied_ = 0;
+  options_.needed = 0;
   return {};
 }
 
@@ -99,7 +99,7 @@ Error MasterLink::stream(ReplicaConnection& connection) {
   std::chrono::microseconds interval = limits::kFollowBatchTime;
   for (MonoTime due = tasks.now();;) {
     if (tasks.now() >= due) {
-      connection.acknowledge(applied_);
+      connection.acknowledge();
       interval = std::min<std::chrono::microseconds>(2 * interval, limits::kFollowBeat);
       due = tasks.now() + interval;
     }

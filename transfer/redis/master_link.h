@@ -52,8 +52,6 @@ class MasterLink {
   std::uint64_t copy_bytes() const { return copy_bytes_; }
   std::uint64_t copy_size() const { return copy_size_; }
 
-  // All shards have newest() up to this offset. The master is told.
-  void set_applied(std::uint64_t offset) { applied_ = offset; }
   void disconnect();
 
  private:
@@ -72,7 +70,6 @@ class MasterLink {
   std::uint64_t first_offset_ = 0;
   std::uint64_t copy_bytes_ = 0;
   std::uint64_t copy_size_ = 0;
-  std::uint64_t applied_ = 0;
   std::unique_ptr<Task> task_;
 };
 

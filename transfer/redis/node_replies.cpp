@@ -63,7 +63,9 @@ RedisInfo::RedisInfo(std::string_view text) {
   for (const std::string_view line : pieces_between(text, "\r\n")) {
     if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
       fields_.emplace(line.substr(0, colon), line.substr(colon + 1));
+    has_keyspace_ = has_keyspace_ || equals_ignore_case(line, "# Keyspace");
   }
+  has_keyspace_ = has_keyspace_ || !databases().empty();
 }
 
 std::string RedisInfo::text(std::string_view name) const {
@@ -95,7 +97,7 @@ std::map<SourceDatabase, std::uint64_t> RedisInfo::databases() const {
 
 bool RedisInfo::has_field_deadlines() const {
   const std::map<std::string, std::string> lines = fields_with("db");
-  return std::any_of(lines.begin(), lines.end(), [](const auto& line) {
+  return !has_keyspace_ || std::any_of(lines.begin(), lines.end(), [](const auto& line) {
     return keyspace_figure(line.second, "subexpiry") > 0 ||
            keyspace_figure(line.second, "keys_with_volatile_items") > 0;
   });

@@ -24,8 +24,11 @@ class RedisInfo {
   // Those whose names begin with `prefix`, without it.
   std::map<std::string, std::string> fields_with(std::string_view prefix) const;
 
+  // False behind a proxy that leaves that section out.
+  bool has_keyspace() const { return has_keyspace_; }
   // The databases that have keys, with their number.
   std::map<SourceDatabase, std::uint64_t> databases() const;
+  // True, too, if it does not tell.
   bool has_field_deadlines() const;
   std::string replication_id() const;
   // Whether its history has the first `offset` bytes of the replication stream `id`.
@@ -33,6 +36,7 @@ class RedisInfo {
 
  private:
   std::map<std::string, std::string, std::less<>> fields_;
+  bool has_keyspace_ = false;
 };
 
 struct RedisMaster {

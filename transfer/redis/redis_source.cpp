@@ -140,12 +140,16 @@ Result<void> RedisSource::discover_at(const Address& address) {
   if (!view) return view.error();
   if (view->masters.empty())
     return Error{fmt::format("{} is a node of a Redis Cluster in which no master has slots", address.text())};
+  const Result<ReplyValue> selected = node->try_call({"SELECT", "1"});
+  if (!selected) return selected.error();
+  const std::map<SourceDatabase, std::uint64_t> filled = info->databases();
+  cluster_has_databases_ = !selected->is_error() || filled.upper_bound(0) != filled.end();
   shape_ = {true, std::move(view->masters), std::move(view->nodes)};
   return {};
 }
 
 DatabaseSet RedisSource::targets(const Selection& selection) const {
-  if (!shape_.is_cluster) return selection.targets(/*with_one_redis=*/false);
+  if (has_databases()) return selection.targets(/*with_one_redis=*/false);
   DatabaseSet targets;
   if (const std::optional<Database> target = selection.target_of(0); target && selection.takes(0))
     targets.add(*target);

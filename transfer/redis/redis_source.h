@@ -70,6 +70,8 @@ class RedisSource {
   const SlotSet* slots(std::size_t master) const {
     return shape_.is_cluster ? &shape_.masters[master].slots : nullptr;
   }
+  // Whether it has others than database 0. Of clusters, only those of Valkey 9 can.
+  bool has_databases() const { return !shape_.is_cluster || cluster_has_databases_; }
   // The databases of the target that this source fills.
   DatabaseSet targets(const Selection& selection) const;
 
@@ -102,6 +104,7 @@ class RedisSource {
   SourceShape shape_;
   std::size_t next_guide_ = 0;
   bool is_locked_out_ = false;
+  bool cluster_has_databases_ = false;
   std::optional<Error> resharding_;
   std::map<std::size_t, std::string> delete_statistics_;  // by master
 };

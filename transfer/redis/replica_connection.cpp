@@ -135,10 +135,11 @@ Result<void> ReplicaConnection::keep(std::size_t bytes, Spool& spool) {
   return kept;
 }
 
-void ReplicaConnection::acknowledge(std::uint64_t offset) {
+// With its true offset, FAILOVER could choose this program as the new master, and WAIT would count it.
+void ReplicaConnection::acknowledge() {
   // A master that reads nothing needs no more of them.
   if (node_->connection().stream().unsent() < kReplicationLineBytesMax)
-    node_->connection().send({"REPLCONF", "ACK", std::to_string(offset)});
+    node_->connection().send({"REPLCONF", "ACK", "0"});
 }
 
 Result<bool> ReplicaConnection::wait_for_more_than(std::size_t bytes, std::chrono::microseconds time) {

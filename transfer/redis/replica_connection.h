@@ -36,7 +36,8 @@ class ReplicaConnection {
   // Waits for writes for up to `time`. Returns their bytes, which stay in the connection until keep().
   Result<std::size_t> wait_for_writes(std::chrono::microseconds time);
   Result<void> keep(std::size_t bytes, Spool& spool);
-  void acknowledge(std::uint64_t offset);
+  // Keeps the connection alive, and confirms no write.
+  void acknowledge();
 
   // The master's offset just before PSYNC.
   std::uint64_t first_offset() const { return first_offset_; }

@@ -71,14 +71,12 @@ class Verification {
     progress_.begin("comparing");
     std::uint64_t total = 0;
     for (const KeyReader& reader : states_.readers()) {
-      for (const auto& [database, keys] : reader.info().databases())
-        total += selection_.takes(database) ? keys : 0;
+      for (const auto& [database, keys] : reader.databases(selection_, progress_)) total += keys;
     }
     std::uint64_t scanned = 0;
     for (KeyReader& reader : states_.readers()) {
-      for (const auto& entry : reader.info().databases()) {
+      for (const auto& entry : reader.databases(selection_, progress_)) {
         const SourceDatabase database = entry.first;
-        if (!selection_.takes(database)) continue;
         Result<void> done = reader.scan(database, [&](KeyStates::Keys keys) {
           progress_.advance(std::min(scanned += keys.size(), total), total);
           std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
@@ -111,7 +109,7 @@ class Verification {
     progress_.begin("looking for other keys");
     std::vector<std::pair<SourceDatabase, Database>> pairs;
     std::uint64_t total = 0;
-    for (SourceDatabase database = 0; database < (source_.shape().is_cluster ? 1 : kRenamedDatabasesSought);
+    for (SourceDatabase database = 0; database < (source_.has_databases() ? kRenamedDatabasesSought : 1);
          ++database) {
       const std::optional<Database> place = place_of(database);
       if (!place || !selection_.takes(database)) continue;

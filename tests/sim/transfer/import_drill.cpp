@@ -145,9 +145,11 @@ class ImportDrill {
     for (int attempt = 0; attempt < 3 && site_.going(); ++attempt) {
       if (!importer_.is_running()) importer_.start(request_);
       if (attempt > 0 || rng_.one_in(2))
-        importer_.run_until([this] { return master_.has_replica_in_step(); }, std::chrono::seconds(30));
+        importer_.run_until(
+            [this] { return master_.has_replica_online() && importer_.state().starts_with("in step"); },
+            std::chrono::seconds(30));
       if (finisher_.run(finish)) break;
-      site_.run_for_ms(1000, 2000);  // the source takes it to be in step before its copy is loaded
+      site_.run_for_ms(1000, 2000);  // what the importer shows may be a second old
     }
     if (!finisher_.has_succeeded())
       return site_.fail("the cut-over fails without a fault: " + finisher_.error());

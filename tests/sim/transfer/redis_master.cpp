@@ -32,7 +32,7 @@ class RedisMaster::Connection final : private StreamHandler {
   }
 
   bool is_replica() const { return state_ != State::kClient && state_ != State::kClosed; }
-  bool is_in_step() const { return state_ == State::kOnline && acknowledged_ >= synced_at_; }
+  bool is_online() const { return state_ == State::kOnline; }
 
   void drop() {
     if (std::exchange(state_, State::kClosed) != State::kClosed) stream_->abort();
@@ -67,7 +67,7 @@ class RedisMaster::Connection final : private StreamHandler {
   void answer(const Words& words) {
     const auto has = [&words](const char* word) { return std::count(words.begin(), words.end(), word) > 0; };
     if (words[0] == "replconf" && has("ack")) {
-      acknowledged_ = parse_uint64(words.at(2)).value_or(0);
+      if (words.at(2) != "0") return master_.site_.fail("the importer confirms writes, like a real replica");
       if (state_ == State::kAwaitsAck) state_ = State::kOnline;
       return send_stream();
     }
@@ -89,7 +89,6 @@ class RedisMaster::Connection final : private StreamHandler {
         is_known && next > 0 && next <= end + 1 && end + 1 - next <= master_.options_.backlog_bytes;
     master_.site_.note(fmt::format("PSYNC from {} at {}: {}", next, end, continues ? "continues" : "full"));
     state_ = State::kOnline;
-    synced_at_ = end;
     sent_ = continues ? next - 1 : end;
     continues ? send(fmt::format("+CONTINUE {}\r\n", master_.id_)) : send_copy();
     send_stream();
@@ -110,8 +109,6 @@ class RedisMaster::Connection final : private StreamHandler {
   State state_ = State::kClient;
   bool knows_eof_ = false;
   std::size_t sent_ = 0;
-  std::size_t synced_at_ = 0;
-  std::size_t acknowledged_ = 0;
 };
 
 RedisMaster::RedisMaster(Site& site, Options options)
@@ -137,9 +134,9 @@ void RedisMaster::on_accept(std::unique_ptr<Stream> stream) {
   connections_.emplace_back(*this, std::move(stream));
 }
 
-bool RedisMaster::has_replica_in_step() const {
+bool RedisMaster::has_replica_online() const {
   return std::any_of(connections_.begin(), connections_.end(),
-                     [](const Connection& c) { return c.is_in_step(); });
+                     [](const Connection& c) { return c.is_online(); });
 }
 
 void RedisMaster::write(Database database, const std::vector<Words>& commands) {

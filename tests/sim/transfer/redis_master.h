@@ -28,7 +28,7 @@ class RedisMaster final : private AcceptHandler {
   SimProcess& process() { return process_; }
   std::string url() const { return "redis://" + listener_->address().text(); }
   KeyContents contents() const { return lasting(store_.contents(site_.now()), site_.now()); }
-  bool has_replica_in_step() const;
+  bool has_replica_online() const;
 
   // Several commands are a transaction.
   void write(Database database, const std::vector<Words>& commands);

@@ -42,6 +42,7 @@ void Tool::start(transfer::Request request) {
   say(title_);
   has_ended_ = false;
   error_.clear();
+  state_.clear();
   fields_ = nlohmann::json::object();
   turns_ = loading_turns_ = 0;
   request.cluster.address = site_.front();

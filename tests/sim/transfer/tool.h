@@ -31,6 +31,8 @@ class Tool final : private transfer::Progress {
   bool is_running() const { return program_ != nullptr && !has_ended_; }
   bool has_succeeded() const { return has_ended_ && error_.empty(); }
   const std::string& error() const { return error_; }
+  // What the command has last shown of itself.
+  const std::string& state() const { return state_; }
   // Of the last command's report.
   const nlohmann::json& fields() const { return fields_; }
   // Turns of its loop, which measure how far a command has come: in all, and since it began to send keys.
@@ -51,7 +53,7 @@ class Tool final : private transfer::Progress {
 
   void begin(std::string_view stage) override;
   void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) override {}
-  void show(std::string_view /*state*/) override {}
+  void show(std::string_view state) override { state_ = state; }
   void say(std::string_view text) override;
   void warn(std::string_view text) override { say(text); }
   void on_end(const Result<transfer::Report>& report);
@@ -63,6 +65,7 @@ class Tool final : private transfer::Progress {
   std::string title_;
   bool has_ended_ = false;
   std::string error_;
+  std::string state_;
   nlohmann::json fields_ = nlohmann::json::object();
   std::int64_t turns_ = 0;
   std::int64_t loading_turns_ = 0;

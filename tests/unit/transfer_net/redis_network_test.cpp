@@ -164,7 +164,14 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: a certificate that does not fit i
   const char* expected = "";
   SUBCASE("another address") {
     spec.alt_names = "DNS:localhost,IP:127.0.0.2";
+    tls.names = {"redis.example"};
     expected = "not valid for 127.0.0.1";
+  }
+  SUBCASE("the name of the URL, but expired") {
+    spec.alt_names = "DNS:redis.example";
+    spec.ends_in = -60;
+    tls.names = {"redis.example"};
+    expected = "expired";
   }
   SUBCASE("another name") {
     spec.alt_names = "DNS:redis.example,IP:127.0.0.1";
@@ -183,6 +190,16 @@ TEST_CASE_FIXTURE(RedisCaller, "redis network: a certificate that does not fit i
   dial(server, tls, host);
   CHECK(end() == Contains(expected));
   CHECK_FALSE(peer.connected);
+}
+
+TEST_CASE_FIXTURE(RedisCaller, "redis network: a node may have a certificate for the name of the URL") {
+  CertificateSpec spec;
+  spec.alt_names = "DNS:*.redis.example";
+  const SocketServer server(echo_all, make_server_tls(authority.issue(spec)));
+  RedisTls tls = trusting();
+  tls.names = {"other.example", "shop.redis.example"};
+  dial(server, tls);
+  CHECK(run_until([&] { return peer.connected; }));
 }
 
 TEST_CASE_FIXTURE(RedisCaller, "redis network: client certificates") {
