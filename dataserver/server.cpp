@@ -25,6 +25,8 @@
 #include "dataserver/migration/slot_importer.h"
 #include "dataserver/migration/slot_migrator.h"
 #include "dataserver/pubsub/channel_registry.h"
+#include "dataserver/pubsub/command_monitor.h"
+#include "dataserver/pubsub/key_tracking.h"
 #include "dataserver/pubsub/keyspace_notifications.h"
 #include "dataserver/pubsub/publisher.h"
 #include "dataserver/session/data_session.h"
@@ -60,11 +62,14 @@ class DataServer::Impl final : private AcceptHandler,
       process_.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},
                               client_info_line({.user = user.name()}, {}), world_.clock.wall_ms());
     };
+    dispatcher_.on_tracked = [this](Call& call, Origin from) {
+      tracking_.on_command(call, from.tracking, from.client, from.link);
+    };
 
     // Peers learn of a change before their held requests are returned, and waiting commands resume last.
     std::vector<ShardObserver*>& observers = shard_.observers().all;
-    observers = {&forwarder_, &migrator_,       this,        &control_,     &blocked_,
-                 &channels_,  &feeds_.tracking, &publisher_, &backpressure_};
+    observers = {&forwarder_, &migrator_, this,        &control_,     &blocked_,
+                 &channels_,  &tracking_, &publisher_, &backpressure_};
     if (joiner_ != nullptr) observers.insert(observers.begin(), joiner_.get());
     topology_.on_change = [this](const TopologyPtr& before) { adopt_topology(before); };
   }
@@ -211,7 +216,7 @@ class DataServer::Impl final : private AcceptHandler,
     DataSessionHost& host = *this;
     const auto& session = sessions_[id] = std::make_unique<DataSession>(
         id, process_.facts.addr, std::move(stream), environment, options_.reads, shard_, dispatcher_,
-        backpressure_, forwarder_, channels_, feeds_, info_, admin_, host);
+        backpressure_, forwarder_, channels_, info_, admin_, host);
     session->set_bulk_bytes_max(shard_.store().options().value_bytes_max);
     session->start();
   }
@@ -238,10 +243,9 @@ class DataServer::Impl final : private AcceptHandler,
     // It was accepted just before the server began to stop, too late for its session to be ended in order.
     if (listener_ == nullptr) return drop_stream(world_.scheduler, std::move(stream));
     const std::uint64_t id = next_id_++;
-    peers_[id] =
-        std::make_unique<PeerSession>(id, std::move(stream), world_, shard_, dispatcher_, backpressure_,
-                                      RequestHolders{blocked_, channels_, acks_}, feeds_, control_, process_,
-                                      [this, id] { remove_later(peers_, id); });
+    peers_[id] = std::make_unique<PeerSession>(id, std::move(stream), world_, shard_, dispatcher_,
+                                               backpressure_, RequestHolders{blocked_, channels_, acks_},
+                                               control_, process_, [this, id] { remove_later(peers_, id); });
     peers_[id]->resume();
   }
 
@@ -371,9 +375,9 @@ class DataServer::Impl final : private AcceptHandler,
   ReplicaAcks acks_{world_.scheduler, shard_};
   ChannelRegistry channels_{world_, shard_};
   KeyspaceNotifications notifications_{world_.scheduler, shard_, channels_};
-  CommandFeeds feeds_{{world_.scheduler, shard_, channels_,
-                       [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }},
-                      {world_, shard_, channels_}};
+  KeyTracking tracking_{world_.scheduler, shard_, channels_,
+                        [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }};
+  CommandMonitor monitor_{world_, shard_, channels_, dispatcher_};
   Publisher publisher_{forwarder_};
   const std::unique_ptr<Joiner> joiner_ =
       durable_ != nullptr ? std::make_unique<Joiner>(world_, options_, *durable_) : nullptr;

@@ -31,6 +31,13 @@ inline bool is_of_one_shard(const CommandRow& row, Database database) {
   return database.is_whole() && row.id != CommandId::kFlushall && !changes_functions(row);
 }
 
+// Whether the command goes to the owner of its keys, and has one reply that does not wait for other clients.
+// Only such a command can be part of a chain.
+inline bool is_plain_on_keys(const CommandRow& row) {
+  return (row.routing == Routing::kKeys || row.routing == Routing::kSplit) &&
+         (row.flags & (kBlocking | kPubSub)) == 0;
+}
+
 // Whether the command waits for all earlier writes of its client. A client that gets a message can then read
 // all that was written before it, on any shard; and XREAD … $ does not return its own client's entries.
 inline bool follows_writes(const CommandRow& row) {

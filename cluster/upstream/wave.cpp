@@ -12,11 +12,8 @@ namespace ringhold {
 
 namespace {
 
-// Whether it goes to the owner of its keys, and has one reply that does not wait for other clients.
 bool is_plain_on_keys(const UpstreamRequest& request) {
-  const CommandRow& row = *request.row;
-  return (row.routing == Routing::kKeys || row.routing == Routing::kSplit) && request.shard.empty() &&
-         (row.flags & (kBlocking | kPubSub)) == 0;
+  return ringhold::is_plain_on_keys(*request.row) && request.shard.empty();
 }
 
 // Whether an earlier attempt may have been executed under a number that the router has given.

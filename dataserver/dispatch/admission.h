@@ -20,6 +20,9 @@ inline constexpr std::string_view kNoStamps =
 inline constexpr std::string_view kTooManyWords =
     "ERR not all replicas of this shard accept so many words yet: upgrade the others first";
 
+inline constexpr std::string_view kOtherTenant =
+    "NOPERM this server does not know the tenant of this connection";
+
 enum class Action : std::uint8_t {
   kRun,        // execute it now
   kRunScript,  // execute it now, in slices

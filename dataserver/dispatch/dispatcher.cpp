@@ -111,8 +111,9 @@ void Dispatcher::ask_archive(const Call& call, const std::function<void(std::str
 }
 
 bool Dispatcher::may_run_now(const Call& call) {
-  return !has_log_ || (!shard_.needs_log(call) && !backpressure_.must_wait(*call.row, call.database) &&
-                       shard_.may_read(clock_.now()));
+  // The writes of a script that has paused may still be taken back.
+  return !has_log_ || (!shard_.work().is_busy() && !shard_.needs_log(call) &&
+                       !backpressure_.must_wait(*call.row, call.database) && shard_.may_read(clock_.now()));
 }
 
 void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag) {

@@ -19,6 +19,15 @@ namespace ringhold {
 
 class ArchiveCommands;
 
+// The client that has sent a command.
+struct Origin {
+  TenantId tenant = kNoTenant;
+  std::uint8_t tracking = 0;  // TrackingFlags
+  std::uint64_t client = 0;   // its id at the process that it is connected to
+  std::uint64_t link = 0;     // the id of that process's connection; 0: it is connected here
+  const Address& address;     // of the link, or else of the client
+};
+
 class Dispatcher {
  public:
   Dispatcher(Clock& clock, LocalShard& shard, Backpressure& backpressure, ArchiveCommands& archive)
@@ -35,14 +44,24 @@ class Dispatcher {
   // Whether the command would have to wait for a script. After Backpressure::must_wait, it is refused then.
   bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
 
-  // Gathers the facts for ringhold::admit. May set `call.encoded`, which is valid until the next call.
-  Verdict admit(Call& call) {
+  // Checks the tenant, reports the command to the hooks, and gathers the facts for ringhold::admit. May set
+  // `call.encoded`, which is valid until the next call.
+  [[gnu::always_inline]] Verdict admit(Call& call, const Origin& origin) {
+    if (!shard_.is_open_to(origin.tenant, call.database)) return {Action::kRefuse, std::string(kOtherTenant)};
+    // The hooks get a copy, so that other commands need no Origin in memory.
+    if (origin.tracking != 0) on_tracked(call, origin);
+    if (on_monitored) on_monitored(call, origin);
     AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
-    // A blocking read is judged when it is woken: see may_run_now.
-    facts.needs_log = has_log_ && !facts.is_busy && !(call.row->has(kBlocking) && call.row->is_read_only()) &&
-                      shard_.needs_log(call);
+    if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
+    // A blocking read may enter the log when it is woken: see may_run_now.
+    const bool is_judged_later = call.row->has(kBlocking) && call.row->is_read_only();
+    if (is_judged_later && has_too_many_words(call, shard_.state().level()))
+      return {Action::kRefuse, std::string(kTooManyWords)};
+    facts.needs_log = !is_judged_later && shard_.needs_log(call);
     return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
   }
+  std::function<void(Call&, Origin)> on_tracked;          // for commands with TrackingFlags
+  std::function<void(const Call&, Origin)> on_monitored;  // empty while no client has sent MONITOR
 
   // Action::kRun. Writes one reply, or returns what will write it. Precondition: the row is_for_shards().
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) {

@@ -43,13 +43,18 @@ std::string monitor_line(UnixMs now, int database, std::string_view client,
 
 }  // namespace
 
-CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels)
+CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels,
+                               Dispatcher& dispatcher)
     : world_(world), store_(shard.store()), channels_(channels) {
-  channels.on_monitors = [this, &scripts = shard.scripts()](bool has_monitors) {
-    is_on_ = has_monitors;
+  channels.on_monitors = [this, &scripts = shard.scripts(), &dispatcher](bool has_monitors) {
     scripts.hooks.on_call = nullptr;
-    if (is_on_)
-      scripts.hooks.on_call = [this](auto args, Database database) { add_line(args, database, "lua"); };
+    dispatcher.on_monitored = nullptr;
+    if (!has_monitors) return;
+    scripts.hooks.on_call = [this](auto args, Database database) { add_line(args, database, "lua"); };
+    dispatcher.on_monitored = [this](const Call& call, Origin from) {
+      report(call,
+             from.link == 0 ? from.address.text() : fmt::format("{}:{}", from.address.host, from.client));
+    };
   };
 }
 

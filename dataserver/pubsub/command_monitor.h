@@ -6,19 +6,17 @@
 #include <string>
 #include <string_view>
 
+#include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/pubsub/channel_registry.h"
 
 namespace ringhold {
 
 class CommandMonitor {
  public:
-  CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels);
-
-  bool is_on() const { return is_on_; }
-  // Precondition: is_on().
-  void report(const Call& call, std::string_view client);
+  CommandMonitor(const World& world, LocalShard& shard, ChannelRegistry& channels, Dispatcher& dispatcher);
 
  private:
+  void report(const Call& call, std::string_view client);
   void add_line(std::span<const std::string_view> args, Database database, std::string_view client);
   void add_line_for(Database home, int number, std::span<const std::string_view> args,
                     std::string_view client);
@@ -32,7 +30,6 @@ class CommandMonitor {
   World world_;
   const Store& store_;
   ChannelRegistry& channels_;
-  bool is_on_ = false;
   std::map<Database, Feed> feeds_;  // by ChannelName::home
   Guard guard_;
 };

@@ -15,15 +15,14 @@ namespace ringhold {
 DataSession::DataSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
                          const SessionEnvironment& environment, Reads reads, LocalShard& shard,
                          Dispatcher& dispatcher, Backpressure& backpressure, Forwarder& forwarder,
-                         ChannelRegistry& channels, CommandFeeds& feeds, const ServerInfo& info,
-                         AdminCommands& admin, DataSessionHost& host)
+                         ChannelRegistry& channels, const ServerInfo& info, AdminCommands& admin,
+                         DataSessionHost& host)
     : RespSession(id, local, std::move(stream), environment),
       shard_(shard),
       dispatcher_(dispatcher),
       backpressure_(backpressure),
       forwarder_(forwarder),
       channels_(channels),
-      feeds_(feeds),
       info_(info),
       admin_(admin),
       host_(host),
@@ -205,14 +204,8 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
 }
 
 void DataSession::run_here(Call& call) {
-  if (call.database.is_for_tenants()) {
-    if (const std::string_view why = shard_.why_not_of(client().tenant_id, call.database); !why.empty())
-      return replies().error(why);
-  }
-  if (client().tracking != 0)
-    feeds_.tracking.on_command(call, client().tracking, client().id, KeyTracking::kOwnClients);
-  if (feeds_.monitor.is_on()) feeds_.monitor.report(call, client().address.text());
-  const Verdict verdict = dispatcher_.admit(call);
+  const Verdict verdict =
+      dispatcher_.admit(call, {client().tenant_id, client().tracking, client().id, 0, client().address});
   if (verdict.action == Action::kRefuse) return replies().error(verdict.error);
   if (verdict.action == Action::kRunScript) return run_script(call);
   if (verdict.action == Action::kLog) {

@@ -11,7 +11,6 @@
 #include "cluster/users/user_keeper.h"
 #include "common/session/resp_session.h"
 #include "dataserver/dispatch/dispatcher.h"
-#include "dataserver/pubsub/command_feeds.h"
 #include "dataserver/session/admin_commands.h"
 #include "dataserver/shard/read_gate.h"
 
@@ -33,7 +32,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   DataSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
               const SessionEnvironment& environment, Reads reads, LocalShard& shard, Dispatcher& dispatcher,
               Backpressure& backpressure, Forwarder& forwarder, ChannelRegistry& channels,
-              CommandFeeds& feeds, const ServerInfo& info, AdminCommands& admin, DataSessionHost& host);
+              const ServerInfo& info, AdminCommands& admin, DataSessionHost& host);
   ~DataSession() override;
 
   void on_topology_changed() { cluster_.on_topology_changed(); }
@@ -76,7 +75,6 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   Backpressure& backpressure_;
   Forwarder& forwarder_;
   ChannelRegistry& channels_;
-  CommandFeeds& feeds_;
   const ServerInfo& info_;
   AdminCommands& admin_;
   DataSessionHost& host_;

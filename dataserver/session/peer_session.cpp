@@ -26,11 +26,6 @@ Stamp stamp_of(const CommandMessage& message) {
   return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
 }
 
-bool fits_into_chain(const CommandRow& row, const Stamp& stamp) {
-  return stamp.session != 0 && (row.routing == Routing::kKeys || row.routing == Routing::kSplit) &&
-         (row.flags & (kBlocking | kPubSub)) == 0;
-}
-
 // For a command that was not executed now.
 ReplyStatus status_of(CommandEnd end) {
   if (end == CommandEnd::kChainBroken) return ReplyStatus::kChainBroken;
@@ -54,8 +49,8 @@ std::array<HeldRequests*, 3> RequestHolders::all() const {
 
 PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world,
                          LocalShard& shard, Dispatcher& dispatcher, Backpressure& backpressure,
-                         const RequestHolders& holders, CommandFeeds& feeds, PeerControl& control,
-                         ProcessState& process, std::function<void()> closed)
+                         const RequestHolders& holders, PeerControl& control, ProcessState& process,
+                         std::function<void()> closed)
     : peer_{.stream = std::move(stream)},
       stream_(*peer_.stream),
       world_(world),
@@ -64,7 +59,6 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
       dispatcher_(dispatcher),
       backpressure_(backpressure),
       holders_(holders),
-      feeds_(feeds),
       control_(control),
       process_(process),
       closed_(std::move(closed)),
@@ -227,11 +221,9 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
             .sender = peer_.link ^ message.client,
             .encoded = message.arguments};
   if (!accept(message, call)) return;
-  if (message.tracking != 0)
-    feeds_.tracking.on_command(call, message.tracking, message.client, peer_.client.id);
-  if (feeds_.monitor.is_on())
-    feeds_.monitor.report(call, fmt::format("{}:{}", peer_.client.address.host, message.client));
-  switch (const Verdict verdict = dispatcher_.admit(call); verdict.action) {
+  const Origin origin{message.tenant, message.tracking, message.client, peer_.client.id,
+                      peer_.client.address};
+  switch (const Verdict verdict = dispatcher_.admit(call, origin); verdict.action) {
     case Action::kRun:
       call.row->id == CommandId::kSendMessage ? publish_when_settled(message, call)
                                               : answer(message.request, call);
@@ -283,19 +275,12 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (call.args.empty()) return refuse("ERR no arguments, or too many");
   if (call.row == nullptr) return refuse(find_command(call.args).error);
   const CommandRow& row = *call.row;
-  if (call.stamp->session != 0 && message.sharing != StampSharing::kNumbered && !shard_.deduplicates())
-    return refuse(kNoStamps);
   if (placement_.topology().remembered() != nullptr) return send_back(ReplyStatus::kNotOwner);
-  if (call.database.is_for_tenants()) {
-    if (const std::string_view why = shard_.why_not_of(message.tenant, call.database); !why.empty())
-      return refuse(why);
-  }
-  if (is_in_chain(message.sharing) && !fits_into_chain(row, *call.stamp))
+  if (is_in_chain(message.sharing) && (call.stamp->session == 0 || !is_plain_on_keys(row)))
     return refuse("ERR this command cannot be part of a chain");
   if (message.role < row.role)
     return refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
   if (const Result<void> keys = dispatcher_.find_keys(call); !keys) return refuse(keys.error().message);
-  if (has_too_many_words(call, shard_.state().level())) return refuse(kTooManyWords);
   if (row.routing == Routing::kScatter)
     return serves_keyspace(message, row) || send_back(ReplyStatus::kNotOwner);
   if (row.routing == Routing::kShard) return is_meant(call.args[kShardArgument]) || refuse(kNoSuchShard);
@@ -456,8 +441,12 @@ void PeerSession::publish_when_settled(const CommandMessage& message, const Call
       const std::vector<std::string_view> args = sink_arguments(held.arguments);
       const Stamp stamp = stamp_of(held);
       Call again{.row = find_command_row(args), .args = args, .database = held.database, .stamp = &stamp};
-      // The slot or the leadership may have gone meanwhile.
-      if (accept(held, again)) publish(held.request, again);
+      // The tenant, the slot or the leadership may have gone meanwhile.
+      if (!shard_.is_open_to(held.tenant, held.database)) {
+        write_error(held, kOtherTenant);
+      } else if (accept(held, again)) {
+        publish(held.request, again);
+      }
       stream_.flush();
     });
   }

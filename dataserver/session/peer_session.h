@@ -20,7 +20,6 @@
 #include "common/session/command_timer.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
-#include "dataserver/pubsub/command_feeds.h"
 #include "dataserver/pubsub/held_messages.h"
 #include "dataserver/session/peer_control.h"
 #include "dataserver/session/process_state.h"
@@ -49,7 +48,7 @@ class PeerSession final : private StreamHandler,
   // `closed` is called once, from one of the session's callbacks: destroy the session later.
   PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world, LocalShard& shard,
               Dispatcher& dispatcher, Backpressure& backpressure, const RequestHolders& holders,
-              CommandFeeds& feeds, PeerControl& control, ProcessState& process, std::function<void()> closed);
+              PeerControl& control, ProcessState& process, std::function<void()> closed);
   ~PeerSession() override;
 
   // Handles what has been received. Call it at the start, and when Backpressure lets commands continue.
@@ -130,7 +129,6 @@ class PeerSession final : private StreamHandler,
   Backpressure& backpressure_;
   RequestHolders holders_;
   std::map<std::uint64_t, TenantId> held_of_tenants_;  // by request
-  CommandFeeds& feeds_;
   PeerControl& control_;
   ProcessState& process_;
   std::function<void()> closed_;

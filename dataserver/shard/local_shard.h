@@ -91,12 +91,11 @@ class LocalShard {
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 
   // --- commands: sessions use these through the Dispatcher ---
-  // The error for a command of `tenant` in a database for tenants; empty if that is its own. A sender that
-  // was
-  // cut off may not know that its tenant was dropped.
-  std::string_view why_not_of(TenantId tenant, Database database) const {
-    const bool is_own = tenant != kNoTenant && placement_.ownership().tenants().id_of(database) == tenant;
-    return is_own ? "" : "NOPERM this server does not know the tenant of this connection";
+  // A database for tenants is open only to its owner. A sender that was cut off may not know that its tenant
+  // was dropped.
+  bool is_open_to(TenantId tenant, Database database) const {
+    return !database.is_for_tenants() ||
+           (tenant != kNoTenant && placement_.ownership().tenants().id_of(database) == tenant);
   }
   // Executes a command that does not need the log. Writes one reply, or returns what will write it.
   virtual std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply,

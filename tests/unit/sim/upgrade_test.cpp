@@ -178,7 +178,7 @@ TEST_CASE("upgrade: a command that not all replicas know is refused in words") {
     const auto refusal = [&](Database database) {
       ringhold::Call call{.row = &row, .args = args, .database = database};
       REQUIRE(dispatcher.find_keys(call).ok());
-      return dispatcher.admit(call).error;
+      return dispatcher.admit(call, {.address = options.addr}).error;
     };
     CHECK(refusal({}).empty());
     // A read, too, though it need not be in the log: else it would work now and then.
