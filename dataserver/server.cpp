@@ -128,6 +128,7 @@ class DataServer::Impl final : private AcceptHandler,
 
   void adopt_topology(const TopologyPtr& before) {
     users_.on_topology_changed();
+    shard_.placement().record_users(before);
     shard_.adopt_topology(before);
     identity_.mode = "cluster";
     update_role();
@@ -140,7 +141,7 @@ class DataServer::Impl final : private AcceptHandler,
   }
 
   void adopt_users(const acl::UserSetPtr& users, bool are_first) {
-    process_.users.replace(users, are_first);
+    process_.users.replace(users, are_first, world_.clock);
     for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
   }
 

@@ -242,17 +242,16 @@ void Control::take(const control::Event& event) {
 
 void Control::send(const control::EditRequest& request) {
   PeerLink& link = *servers_.at(request.to).link;
-  const auto knows_users = [](const auto& server) {
-    return server.second.link->peer_level() >= kLevelOfUsers;
-  };
-  const bool founds_with_users =
-      request.expected.is_none() && std::all_of(servers_.begin(), servers_.end(), knows_users);
+  const std::string users = request.expected.is_none() ? users_.first_users() : "";
+  const bool founds_with_users = std::ranges::all_of(servers_, [&users](const auto& server) {
+    return server.second.link->peer_level() >= acl::level_of_users(users);
+  });
   write_message(link.output(),
                 EditMessage{request.number, request.expected, request.takeover,
                             format_servers_file({.servers = request.specs, .revision = request.revision}),
                             request.founders, request.ask,
                             /*payload=*/{}, request.caches, request.change.forgotten, request.change.pace,
-                            request.know_databases, founds_with_users ? users_.first_users() : ""});
+                            request.know_databases, founds_with_users ? users : ""});
   link.flush();
 }
 

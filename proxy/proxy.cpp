@@ -168,13 +168,13 @@ class Proxy::Impl final : private WorkerHost {
       });
     });
   }
-  void post_users_change(Worker& asker, CommandId id, std::vector<std::string> args,
+  void post_users_change(Worker& asker, std::shared_ptr<const UsersCommand> command,
                          std::function<void(const std::string& reply)> answer) override {
     const auto done = [this, &asker, answer = std::move(answer)](const std::string& reply) {
       after_workers(0, [&asker, answer, reply] { asker.post([answer, reply] { answer(reply); }); });
     };
     world_.scheduler.post(
-        [this, id, args = std::move(args), done] { control_.users().change(id, args, done); });
+        [this, command = std::move(command), done] { control_.users().change(command, done); });
   }
   void post_shutdown_request() override {
     world_.scheduler.post([this] {

@@ -13,13 +13,20 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
                &worker.host().scripts()) {}
 
 // All keys of a whole database are on one shard. While that refuses commands, the proxy answers as it would.
+Refusals ProxySession::refusals() const {
+  if (!client().database.is_whole()) return {};
+  Refusals refused = worker_.router().refusals(client().database);
+  // A tenant's script ends when the shard sees that a neighbour waits, so the shard has to be asked.
+  refused.keys = refused.keys && worker_.users().users().tenants.all().empty();
+  return refused;
+}
+
 bool ProxySession::awaits_script() const {
-  return client().database.is_whole() && worker_.router().refusals(client().database).keys;
+  return refusals().keys;
 }
 
 std::string_view ProxySession::why_not_queued(const CommandRow& row, Args /*args*/) {
-  if (!client().database.is_whole()) return {};
-  const Refusals refused = worker_.router().refusals(client().database);
+  const Refusals refused = refusals();
   if (refused.keys && (row.is_for_shards() || row.id == CommandId::kPing)) return kBusy;
   return refused.data && row.has(kDenyOom) && !worker_.has_just_raised_memory() ? kOutOfMemory
                                                                                 : std::string_view();
@@ -38,7 +45,8 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   if (row.id == CommandId::kShutdown)
     return shut_down(args, [&host = worker_.host()] { host.post_shutdown_request(); });
   if (changes_users(row))
-    return worker_.host().post_users_change(worker_, row.id, {args.begin(), args.end()}, reply_later());
+    return worker_.host().post_users_change(worker_, UsersCommand::of(row, args, client(), worker_.users()),
+                                            reply_later());
   if (admin_ == nullptr)
     admin_ = std::make_unique<ProxyAdminCommands>(worker_, mutable_client(), replies(), cluster_);
   admin_->execute(row, args);

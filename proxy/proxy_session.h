@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/upstream/cluster_client.h"
+#include "cluster/upstream/router.h"
 #include "common/session/resp_session.h"
 #include "proxy/admin_commands.h"
 
@@ -29,6 +30,8 @@ class ProxySession final : public RespSession {
   bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
   void on_gone() override { cluster_.close(); }
+  void on_rights_lost() override { cluster_.on_rights_lost(); }
+  Refusals refusals() const;
   void execute_about_proxy(const CommandRow& row, Args args);
 
   Worker& worker_;

@@ -27,7 +27,11 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
       sample_timer_(world_.scheduler.make_timer([this] { sample(); })),
       // Client ids are unique within the process: worker i of n takes every nth, from the ith on.
       next_id_(options.first_client_id + place.index) {
-  topology_.on_change = [this](const TopologyPtr& /*before*/) {
+  topology_.on_change = [this](const TopologyPtr& before) {
+    // First, since shards take a command's topology as that of the users who have allowed it.
+    if (!users_.patience() && has_topology_with_users() &&
+        (before == nullptr || before->users != topology()->users))
+      take_users_of_topology(/*are_first=*/false);
     router_.on_topology_changed();
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
     host_.post_topology(topology_.current());
@@ -38,8 +42,18 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
 
 Worker::~Worker() = default;
 
+// The control loop's users may be older than this worker's topology.
 void Worker::adopt(acl::UserSetPtr users, bool are_first) {
-  users_.replace(std::move(users), are_first);
+  if (!has_topology_with_users()) return replace_users(std::move(users), are_first);
+  if (are_first) take_users_of_topology(are_first);
+}
+
+void Worker::take_users_of_topology(bool are_first) {
+  replace_users(std::make_shared<const acl::UserSet>(acl::UserSet::decode(topology()->users)), are_first);
+}
+
+void Worker::replace_users(acl::UserSetPtr users, bool are_first) {
+  users_.replace(std::move(users), are_first, world_.clock);
   for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
   if (sentinel_port_ != nullptr) sentinel_port_->on_users_changed(are_first);
 }

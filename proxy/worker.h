@@ -16,6 +16,7 @@
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/router.h"
+#include "cluster/users/user_keeper.h"
 #include "common/process/config_table.h"
 #include "common/process/server_commands.h"
 #include "common/process/wait_watch.h"
@@ -56,7 +57,7 @@ class WorkerHost {
   virtual void post_change(Worker& asker, const ClusterChange& change,
                            std::function<void(const Result<std::string>&)> answer) = 0;
   // See UserKeeper::change; `answer` is called on `asker`'s loop, when all workers have the new users.
-  virtual void post_users_change(Worker& asker, CommandId id, std::vector<std::string> args,
+  virtual void post_users_change(Worker& asker, std::shared_ptr<const UsersCommand> command,
                                  std::function<void(const std::string& reply)> answer) = 0;
   virtual void post_shutdown_request() = 0;
   virtual bool is_stopping() const = 0;
@@ -134,6 +135,9 @@ class Worker final : private SessionOwner {
   // The session with this id, or null.
   ProxySession* find_session(std::uint64_t id);
   void report_if_done();
+  bool has_topology_with_users() const { return topology() != nullptr && !topology()->users.empty(); }
+  void replace_users(acl::UserSetPtr users, bool are_first);
+  void take_users_of_topology(bool are_first);
   void add_parameters();
   void add_memory_parameters();
   void sample();

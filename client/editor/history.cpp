@@ -68,6 +68,13 @@ class File {
   int fd_;
 };
 
+// A carriage return, a zero byte or a byte-order mark would be read as something else, or spoil other lines.
+bool fits_into_file(std::string_view line) {
+  const std::string written = std::string(line) + '\n';
+  const Result<TextFile> again = read_text(written);
+  return again && again->text == written;
+}
+
 bool contains(std::string_view line, std::string_view text) {
   return to_lower(line).find(to_lower(text)) != std::string::npos;
 }
@@ -84,7 +91,7 @@ void History::add(std::string_view line) {
   if (!lines_.empty() && lines_.back() == line) return;
   lines_.emplace_back(line);
   keep_bounds();
-  if (file_.empty()) return;
+  if (file_.empty() || !fits_into_file(line)) return;
   append_to_file(line);
   if (lines_in_file_ > 2 * limits::kHistoryLinesMax) shorten_file();
 }
@@ -139,7 +146,9 @@ void History::append_to_file(std::string_view line) {
 void History::shorten_file() {
   const std::string aside = file_ + ".new";
   std::string content;
-  for (const std::string& line : lines_) content += line + '\n';
+  for (const std::string& line : lines_) {
+    if (fits_into_file(line)) content += line + '\n';
+  }
   {
     File file(aside, O_WRONLY | O_CREAT | O_TRUNC);
     if (!file.ok() || !file.write(content)) {

@@ -17,7 +17,8 @@ class History {
   // `file` empty: lives as long as the program. A file that cannot be read or written is done without.
   explicit History(std::string file);
 
-  // Adds it, unless it is empty, repeats the last one, or is longer than limits allow.
+  // Adds it, unless it is empty, repeats the last one, or is longer than limits allow. A line that could not
+  // be read again is not written to the file.
   void add(std::string_view line);
 
   std::size_t size() const { return lines_.size(); }

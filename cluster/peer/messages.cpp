@@ -634,7 +634,7 @@ bool read_message(std::string_view body, EditMessage& message) {
   if (!read_enum(in, EditMessage::Pace::kResume, message.pace)) return false;
   if (in.left() > 0) message.know_databases = in.u8() != 0;
   if (in.left() > 0) message.first_users = in.bytes();
-  return in.ok() && message.first_users.size() <= limits::kUsersBytesMax;
+  return in.ok() && message.first_users.size() <= limits::kEncodedUsersBytesMax;
 }
 
 void write_message(ByteBuffer& out, const EditResultMessage& message) {
@@ -671,7 +671,7 @@ std::optional<std::string_view> users_after_change(std::string_view encoded, std
   WireReader in(encoded);
   const std::uint64_t expected = in.varint();
   const std::string_view users = in.bytes();
-  if (!in.ok() || users.size() > limits::kUsersBytesMax) return std::nullopt;
+  if (!in.ok() || users.size() > limits::kEncodedUsersBytesMax) return std::nullopt;
   return expected == checksum(present) || users == present ? std::optional(users) : std::nullopt;
 }
 

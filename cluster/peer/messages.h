@@ -299,9 +299,10 @@ struct CommandMessage {
 };
 
 enum class ReplyStatus : std::uint8_t {
-  kDone = 0,      // executed; `reply` is RESP in the version that was asked for
-  kNotOwner = 1,  // not executed: the shard does not own the slot, or did not at the sender's version
-  kTooLate = 2,   // not executed now: the deadline had passed
+  kDone = 0,  // executed; `reply` is RESP in the version that was asked for
+  // Not executed: the shard does not own the slot, or did not at the sender's version, or has newer users.
+  kNotOwner = 1,
+  kTooLate = 2,  // not executed now: the deadline had passed
   // Not executed now: the receiver does not lead its shard in the term of the command. A stamped command that
   // was sent before may have been executed then.
   kNotLeader = 3,
@@ -383,7 +384,8 @@ struct EditResultMessage {
   // The `ask` of the EditMessage, as the receiver understood it. Servers of earlier releases always answer
   // kEdit.
   EditAsk ask = EditAsk::kEdit;
-  // In answers to kArrival: what all replicas of the answering shard support.
+  // In answers to kArrival: what all replicas of the answering shard support. To kUsers without a payload:
+  // the level of the users that they and the shard's callers can read.
   ReleaseLevel level = kFirstLevel;
 };
 

@@ -194,7 +194,8 @@ class PayloadReader {
     }
     if (format_ >= 5) topology.revision = number<std::uint64_t>();
     if (format_ >= 6) {
-      topology.users.resize(bounded(number<std::uint32_t>(), limits::kUsersBytesMax, "too many users"));
+      topology.users.resize(
+          bounded(number<std::uint32_t>(), limits::kEncodedUsersBytesMax, "too many users"));
       run(topology.users.data(), topology.users.size());
     }
     if (stream_.peek() != std::istringstream::traits_type::eof()) {

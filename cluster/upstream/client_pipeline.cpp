@@ -252,6 +252,16 @@ Stamp ClientPipeline::next_flush_stamp() {
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
 }
 
+bool ClientPipeline::fails_check(UpstreamRequest& request) {
+  // Only the shard knows whether an element was taken, which must not be lost.
+  if (request.may_wait() && request.may_have_run) return false;
+  const std::string why = rights_check_(request);
+  if (why.empty()) return false;
+  const bool is_in_doubt = request.may_have_run && !request.row->is_read_only();
+  router_.fail(request, is_in_doubt ? Router::not_executed(request, "this connection has lost rights") : why);
+  return true;
+}
+
 void ClientPipeline::end_wait(std::uint64_t tag) {
   if (const auto found = waits_.find(tag); found != waits_.end()) router_.end_wait(*found->second);
 }

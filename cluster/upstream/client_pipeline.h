@@ -94,6 +94,14 @@ class ClientPipeline {
   // others are in flight.
   std::vector<std::uint64_t> leave_waits_to(ReplySink& sink);
 
+  // The client has lost rights. Before one of its present commands is sent, or sent again, `check` is asked
+  // for an error; empty: it is still allowed.
+  using RightsCheck = std::function<std::string(const UpstreamRequest&)>;
+  void check_again(RightsCheck check) {
+    rights_check_ = std::move(check);
+    checks_below_ = next_order_;
+  }
+
   // For subscriptions: no request waits for another, so a shard that is down holds up no other shard.
   void ignore_order() { is_ordered_ = false; }
 
@@ -143,6 +151,11 @@ class ClientPipeline {
   void postpone(MonoTime until) { postponed_until_ = until; }
   MonoTime postponed_until() const { return postponed_until_; }
 
+  // Fails a request that check_again() refuses. False if it may be routed.
+  bool fail_if_forbidden(UpstreamRequest& request) {
+    return request.order < checks_below_ && fails_check(request);
+  }
+
   void on_parked() { ++parked_; }
   void on_unparked() { --parked_; }
 
@@ -166,6 +179,7 @@ class ClientPipeline {
                              ReplySink& sink, std::uint64_t tag);
   void route_all(std::span<UpstreamRequest* const> requests);
 
+  bool fails_check(UpstreamRequest& request);
   void submit_to_named_shard(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   // Adds the command to the run that this client has just begun for the slot's owner. False if it cannot.
   bool join_run(const ClientCommand& command, Slot slot, const ReplySink& sink, std::uint64_t tag);
@@ -231,7 +245,9 @@ class ClientPipeline {
   int gathered_waves_ = 0;
   std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
   std::function<void()> on_sent_;
-  Wave* wave_ = nullptr;  // that is being sent
+  RightsCheck rights_check_;
+  std::uint64_t checks_below_ = 0;  // an order
+  Wave* wave_ = nullptr;            // that is being sent
   bool is_ordered_ = true;
   // By shard: the highest order of a command that may have taken effect there. Shards may share a place.
   std::array<std::uint64_t, 8> passed_{};

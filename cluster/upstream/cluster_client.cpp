@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
+#include "common/session/access.h"
 #include "common/wire/codec.h"
 
 namespace ringhold {
@@ -162,6 +163,15 @@ TrackedKeys& ClusterClient::tracked_keys() {
 void ClusterClient::on_topology_changed() {
   for (auto& [kind, feed] : feeds_) feed.on_topology_changed();
   if (subscriptions_ != nullptr) subscriptions_->on_topology_changed();
+}
+
+// With a copy of the client, since AbandonedWaits may keep the pipeline.
+void ClusterClient::on_rights_lost() {
+  if (pipeline_ == nullptr) return;
+  pipeline_->check_again([client = client_](const UpstreamRequest& request) {
+    return why_no_longer_allowed(client, *request.row, sink_arguments(request.arguments.view()),
+                                 request.database);
+  });
 }
 
 void ClusterClient::close() {

@@ -49,6 +49,8 @@ class ClusterClient : public Upstream, private ReplySink {
   // Executes WAIT or WAITAOF. `is_durable_alone`: this process has a log, which counts without a topology.
   void wait(const CommandRow& row, Args args, bool is_durable_alone = false);
   void on_topology_changed();
+  // The commands that are under way are checked by the client's present rights before they are sent again.
+  void on_rights_lost();
   // The client has gone: cancels everything, and hands its blocked command to AbandonedWaits.
   virtual void close();
 

@@ -75,7 +75,7 @@ void Router::on_topology_changed() {
   sync_upstreams();
   for (UpstreamRequest* request : std::exchange(unrouted_, {})) {
     on_request_unparked(*request);
-    route(*request);
+    if (!request->pipeline->fail_if_forbidden(*request)) route(*request);
   }
   release_pipelines();
 }

@@ -142,6 +142,7 @@ void Wave::send() {
 
 // The request may be gone afterwards.
 void Wave::send_one(UpstreamRequest& request, bool is_chained) {
+  if (pipeline_.fail_if_forbidden(request)) return;
   const bool is_read = request.row->is_read_only();
   if (request.row->is_write() && !broken(Bug::kMessagePassesHeldWrite))
     oldest_write_ = std::min(oldest_write_, request.order);

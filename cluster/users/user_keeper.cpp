@@ -9,6 +9,7 @@
 #include "common/acl/users_file.h"
 #include "common/base/log.h"
 #include "common/base/text.h"
+#include "common/session/access.h"
 
 namespace ringhold {
 
@@ -108,8 +109,9 @@ void UserKeeper::adopt(acl::UserSet users, bool are_first) {
 
 // --- changes ---
 
-void UserKeeper::change(CommandId id, std::vector<std::string> args, Done done) {
-  if (changes_.size() < limits::kUserChangesMax) return enqueue({id, std::move(args), std::move(done)});
+void UserKeeper::change(std::shared_ptr<const UsersCommand> command, Done done) {
+  const CommandId id = command->id;
+  if (changes_.size() < limits::kUserChangesMax) return enqueue({id, std::move(command), std::move(done)});
   world_.scheduler.defer(
       [done = std::move(done)] { done(error_reply("TRYAGAIN too many changes of users wait")); });
 }
@@ -156,16 +158,16 @@ void UserKeeper::begin(Change& change) {
   if (users_->is_partial)
     return finish(
         error_reply("ERR some users have rules of a later release: upgrade this process, or use another"));
+  if (const std::string why = change.id ? why_refused(*change.command) : ""; !why.empty())
+    return finish(error_reply(why));
   if (change.id == CommandId::kAclSave) return save();
 
   acl::UserSet next = *users_;
-  ++next.change;
-  if (next.requests.size() >= limits::kUserRequestsMax) next.requests.erase(next.requests.begin());
-  next.requests.push_back(change.request);
+  next.record_request(change.request, world_.clock.wall_ms());
   const Result<std::string> reply = edit(change, next);
   if (!reply) return finish(error_reply(reply.error().message));
   if (reply->empty()) return finish(kOkReply);
-  if (const Result<void> good = next.check(); !good) {
+  if (const Result<void> good = next.check_change_from(*users_); !good) {
     if (!change.id && file_ != nullptr) file_->report(good.error().message);
     return finish(error_reply("ERR " + good.error().message));
   }
@@ -186,9 +188,17 @@ void UserKeeper::begin(Change& change) {
   });
 }
 
+// A worker may have newer users than this loop. Then the authority refuses the change, and it begins again.
+std::string UserKeeper::why_refused(const UsersCommand& command) const {
+  if (users_->change < command.directory.users().change) return {};
+  const ClientState client = command.directory.as_with(users_, command.client, world_.clock);
+  const std::vector<std::string_view> args(command.args.begin(), command.args.end());
+  return why_no_longer_allowed(client, command_row(command.id), args, client.database);
+}
+
 Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
   if (change.id && change.id != CommandId::kAclLoad) {
-    const std::vector<std::string_view> words(change.args.begin() + 2, change.args.end());
+    const std::vector<std::string_view> words(change.command->args.begin() + 2, change.command->args.end());
     return apply_command(*change.id, words, next);
   }
   // The file, which may have changed meanwhile, follows in a change of its own.

@@ -15,9 +15,25 @@
 #include "cluster/users/last_users.h"
 #include "cluster/users/users_file_keeper.h"
 #include "cluster/users/users_publisher.h"
+#include "common/process/user_directory.h"
 #include "common/reactor/wait_report.h"
 
 namespace ringhold {
+
+// A command of which changes_users() holds, with copies of its client and of the users that have allowed it.
+// Shared between a worker's loop and the control loop.
+struct UsersCommand {
+  CommandId id;
+  std::vector<std::string> args;
+  ClientState client;
+  UserDirectory directory;
+
+  static std::shared_ptr<const UsersCommand> of(const CommandRow& row, acl::Words args,
+                                                const ClientState& client, const UserDirectory& directory) {
+    return std::make_shared<const UsersCommand>(
+        UsersCommand{row.id, {args.begin(), args.end()}, client, directory});
+  }
+};
 
 class UserKeeper {
  public:
@@ -37,10 +53,10 @@ class UserKeeper {
   // For a replica that has opened its log: the proxies that ask it must not get older users than it has seen.
   void offer_last_topology(const Id128& shard);
 
-  // Executes a command of which changes_users() holds. `done` gets the reply, after on_users and never at
-  // once.
+  // Executes the command, unless its client has lost the right to it by the users that it would change.
+  // `done` gets the reply, after on_users and never at once.
   using Done = std::function<void(const std::string& reply)>;
-  void change(CommandId id, std::vector<std::string> args, Done done);
+  void change(std::shared_ptr<const UsersCommand> command, Done done);
 
   // The users for a cluster that this process founds.
   std::string first_users() const;
@@ -51,7 +67,7 @@ class UserKeeper {
  private:
   struct Change {
     std::optional<CommandId> id;  // none: apply the file, or publish the users of a standalone server
-    std::vector<std::string> args;
+    std::shared_ptr<const UsersCommand> command;
     Done done;
     MonoTime deadline{};
     std::uint64_t request = 0;  // see UserSet::requests
@@ -66,6 +82,8 @@ class UserKeeper {
   bool has_unpublished() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
   void proceed();
   void begin(Change& change);
+  // The error for a command whose client has lost rights meanwhile; empty if it may go on.
+  std::string why_refused(const UsersCommand& command) const;
   // Changes `next`, and returns the reply; an empty one if there is nothing to change.
   Result<std::string> edit(const Change& change, acl::UserSet& next);
   void save();

@@ -76,8 +76,14 @@ std::string UsersFileKeeper::warning() const {
 void UsersFileKeeper::save(const acl::UserSet& running, const DiskDone& done) {
   const std::uint64_t revision =
       content_.revision == 0 ? 0 : running.revision + (running.has_edits() ? 1 : 0);
+  std::string bytes = write_text(acl::format_users_file(running, revision), form_);
+  // The process would not start again with a file that it cannot read.
+  if (const Result<acl::UserSet> again = acl::parse_users_file(bytes); !again) {
+    return done(Error{
+        fmt::format("{} is unchanged, since it could not be read again: {}", path_, again.error().message)});
+  }
   saver_.replace(
-      path_, write_text(acl::format_users_file(running, revision), form_),
+      path_, std::move(bytes),
       [this, stamp = world_.disk.file_stamp(path_)] { return world_.disk.file_stamp(path_) == stamp; },
       [this, done](const Result<void>& saved) { done(saved ? read() : saved); });
 }

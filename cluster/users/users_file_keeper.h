@@ -33,7 +33,7 @@ class UsersFileKeeper {
   void report(const std::string& why);
   // Empty if the file has the running users.
   std::string warning() const;
-  // Writes the running users into it. One save at a time.
+  // Writes the running users into it. One save at a time. `done` may be called at once.
   void save(const acl::UserSet& running, const DiskDone& done);
 
  private:

@@ -1,7 +1,12 @@
 #include "cluster/users/users_publisher.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
+
+#include "common/acl/user_set.h"
+#include "common/base/limits.h"
 
 namespace ringhold {
 
@@ -10,12 +15,15 @@ void UsersPublisher::publish(const std::string& expected, const std::string& use
   payload_ = encode_users_change(expected, users);
   done_ = std::move(done);
   const Topology& topology = *topology_.current();
-  if (!topology.users.empty()) return ask_authority();
+  const ReleaseLevel level = acl::level_of_users(users);
+  if (level <= acl::level_of_users(topology.users)) return ask_authority();
   for (const Shard& shard : topology.shards) {
     probes_[shard.id] =
         std::make_unique<LeaderClient>(world_, topology_, shard, std::chrono::milliseconds(0));
     probes_[shard.id]->ask({EditAsk::kUsers, topology.version, [] { return std::string(); }},
-                           [this, id = shard.id](const EditResultMessage& /*result*/) {
+                           [this, level, id = shard.id, name = shard.name](const EditResultMessage& result) {
+                             if (std::max(result.level, kLevelOfUsers) < level)
+                               return void(old_shard_ = name);
                              probes_.erase(id);
                              if (probes_.empty()) ask_authority();
                            });
@@ -43,6 +51,11 @@ bool UsersPublisher::is_outdated() const {
 }
 
 std::string UsersPublisher::why_unanswered() const {
+  if (!old_shard_.empty())
+    return fmt::format(
+        "users and revocations would have more than {} KB, which a server of shard '{}' or a proxy cannot "
+        "read: upgrade it",
+        limits::kUsersBytesMax / limits::kKiB, old_shard_);
   return (probes_.empty() ? authority_ : probes_.begin()->second)->why_unanswered();
 }
 

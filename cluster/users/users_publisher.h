@@ -1,6 +1,7 @@
 // UsersPublisher: asks the authority to replace the topology's users, by compare-and-set.
 //
-// Before the first users, it asks every shard whether its replicas and callers could read such a topology.
+// Before the first users, and before they outgrow what older releases take, it asks every shard whether its
+// replicas and callers could read such a topology.
 // Requests have no timeout. The owner may destroy it at any time, but not in a callback of a link.
 #pragma once
 
@@ -35,6 +36,7 @@ class UsersPublisher {
   std::function<void(bool)> done_;
   std::map<Id128, std::unique_ptr<LeaderClient>> probes_;  // of the shards that have not answered
   std::unique_ptr<LeaderClient> authority_;
+  std::string old_shard_;  // one whose processes could not read the users; it stays among probes_
 };
 
 }  // namespace ringhold

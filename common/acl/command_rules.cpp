@@ -2,6 +2,9 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
+#include "common/acl/foreign_names.h"
 #include "common/acl/limits.h"
 #include "common/base/text.h"
 #include "common/command/absent_commands.h"
@@ -22,6 +25,27 @@ const CommandRow* row_of_rule(std::string_view name) {
   const CommandRow* row = find_row(name);
   if (row == nullptr || row->has(kInternal)) return nullptr;
   return row->is_short_form() ? find_row(row->rewrite.substr(0, row->rewrite.find(' '))) : row;
+}
+
+// Every release keeps a rule that allows a command with one first argument, and METRICS takes none. So
+// "+metrics|-hotkeys/get" carries "-hotkeys|get" past releases that would refuse it.
+constexpr std::string_view kCarrier = "+metrics|";
+
+std::string carrier_of(std::string rule) {
+  std::replace(rule.begin(), rule.end(), '|', '/');
+  return std::string(kCarrier) + rule;
+}
+
+// The rule itself, unless it carries one whose name this release knows.
+std::string without_carrier(std::string rule) {
+  if (!rule.starts_with(kCarrier) || rule.find_first_of("+-", kCarrier.size()) != kCarrier.size())
+    return rule;
+  std::string carried = rule.substr(kCarrier.size());
+  std::replace(carried.begin(), carried.end(), '/', '|');
+  const std::string name = carried.substr(1);
+  const bool is_known = is_foreign_name(name) || row_of_rule(name) != nullptr ||
+                        (name.starts_with('@') && categories().contains(name.substr(1)));
+  return is_known ? carried : rule;
 }
 
 CommandSet with_subcommands(const CommandRow& row) {
@@ -46,9 +70,10 @@ const std::map<std::string, CommandSet, std::less<>>& categories() {
   return by_name;
 }
 
-Result<void> CommandRules::apply(std::string_view rule) {
+Result<void> CommandRules::apply(std::string_view given) {
+  const std::string rule = without_carrier(to_lower(given));
   const bool is_allowed = rule.front() == '+';
-  const std::string name = to_lower(rule.substr(1));
+  const std::string name = rule.substr(1);
   if (name == "@all") {
     set(CommandSet().set(), is_allowed);
     begins_with_all_ = is_allowed;
@@ -57,13 +82,13 @@ Result<void> CommandRules::apply(std::string_view rule) {
   }
   if (name.starts_with('@')) {
     const auto category = categories().find(name.substr(1));
-    if (category == categories().end()) return Error{kUnknownName};
-    set(category->second, is_allowed);
+    if (category == categories().end() && !is_foreign_name(name)) return Error{kUnknownName};
+    if (category != categories().end()) set(category->second, is_allowed);
   } else if (is_rest(name)) {
     return Error{"REST is checked as the commands that it stands for, such as GET, SET and DEL"};
   } else if (const CommandRow* row = row_of_rule(name)) {
     set(with_subcommands(*row), is_allowed);
-  } else if (what_is_missing_for(name).empty()) {  // files from Redis name commands that only Redis has
+  } else if (what_is_missing_for(name).empty() && !is_foreign_name(name)) {
     if (!is_allowed) return Error{kUnknownName};
     if (Result<void> added = allow_first_argument(name); !added) return added;
   }
@@ -71,8 +96,8 @@ Result<void> CommandRules::apply(std::string_view rule) {
     earlier.remove_prefix(1);
     return earlier.starts_with(name) && (earlier.size() == name.size() || earlier[name.size()] == '|');
   });
-  rules_.push_back(rule.front() + name);
-  if (rules_.size() <= limits::kAclPatternsMax) return {};
+  rules_.push_back(rule);
+  if (!is_allowed || rules_.size() <= limits::kAclPatternsMax) return {};
   return Error{fmt::format("A selector has at most {} rules for commands", limits::kAclPatternsMax)};
 }
 
@@ -98,9 +123,21 @@ bool CommandRules::allows_with(CommandId id, std::string_view first) const {
   return !first_arguments_.empty() && first_arguments_.contains({id, to_lower(first)});
 }
 
-std::string CommandRules::text() const {
+bool CommandRules::allows_all_of(const CommandRules& other) const {
+  return (other.allowed_ & ~allowed_).none() &&
+         std::ranges::all_of(other.first_arguments_, [this](const auto& one) {
+           return allows(one.first) || first_arguments_.contains(one);
+         });
+}
+
+std::string CommandRules::text(Audience audience) const {
   std::string text = begins_with_all_ ? "+@all" : "-@all";
-  for (const std::string& rule : rules_) text.append(" ").append(rule);
+  for (const std::string& rule : rules_) {
+    const std::string_view name = std::string_view(rule).substr(1);
+    const bool is_carried =
+        audience == Audience::kPeers && row_of_rule(name) == nullptr && is_foreign_name(name);
+    text.append(" ").append(is_carried ? carrier_of(rule) : rule);
+  }
   return text;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <bitset>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <span>
@@ -18,20 +19,24 @@ using CommandSet = std::bitset<kCommandCount>;
 
 inline constexpr const char* kRuleSyntaxError = "Syntax error";
 
+// Who reads a text of rules. Peers may be of an older release: see README.md.
+enum class Audience : std::uint8_t { kPeople, kPeers };
+
 // The commands of each category, by its name without '@'.
 const std::map<std::string, CommandSet, std::less<>>& categories();
 
 class CommandRules {
  public:
-  // Precondition: `rule` begins with '+' or '-'. Errors have Redis's words.
-  Result<void> apply(std::string_view rule);
+  // Precondition: the rule begins with '+' or '-'. Errors have Redis's words.
+  Result<void> apply(std::string_view given);
 
   bool allows(CommandId id) const { return allowed_[static_cast<std::size_t>(id)]; }
   // Whether a rule such as +select|1 allows it with this first argument.
   bool allows_with(CommandId id, std::string_view first) const;
   bool allows_all() const { return begins_with_all_ && rules_.empty(); }
+  bool allows_all_of(const CommandRules& other) const;
   // Rules that give the same: "-@all +get".
-  std::string text() const;
+  std::string text(Audience audience = Audience::kPeople) const;
 
  private:
   Result<void> allow_first_argument(const std::string& name);

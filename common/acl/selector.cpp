@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/acl/limits.h"
@@ -19,6 +20,11 @@ Error pattern_after_all(std::string_view kind, std::string_view list) {
       "Adding a pattern after the * pattern (or the 'all{0}' flag) is not valid and does not have "
       "any effect. Try 'reset{0}' to start with an empty list of {1}",
       kind, list)};
+}
+
+// What stands in front of a pattern's first special character.
+std::string_view plain_head(std::string_view pattern) {
+  return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
 
 void append_word(std::string& text, std::string_view word) {
@@ -70,7 +76,7 @@ Result<void> Selector::add_keys(std::string_view rule) {
   const std::string_view text = rule.substr(std::min(tilde + 1, rule.size()));
   const std::size_t known = keys_.size();
   Result<void> added = add_pattern(keys_, text, rights);
-  const std::string_view plain = text.substr(0, text.find_first_of("*?[\\"));
+  const std::string_view plain = plain_head(text);
   if (keys_.size() > known && has_both && !plain.empty() && text.substr(plain.size()) == "*")
     prefixes_.emplace_back(plain);
   return added;
@@ -185,6 +191,28 @@ bool Selector::allows_everything() const {
   return commands_.allows_all() && has_all_keys_ && has_all_channels_ && databases_.all();
 }
 
+bool Selector::allows_all_of(const Selector& other) const {
+  return commands_.allows_all_of(other.commands_) && (other.databases_ & ~databases_).none() &&
+         (has_all_keys_ || (!other.has_all_keys_ && covers(keys_, other.keys_))) &&
+         (has_all_channels_ || (!other.has_all_channels_ && covers(channels_, other.channels_)));
+}
+
+// A pattern is covered by itself, by a prefix with a star, or, if it is a plain name, by one that matches it.
+bool Selector::covers(const std::vector<Pattern>& wide, const std::vector<Pattern>& narrow) {
+  std::map<std::string_view, unsigned> rights;
+  for (const Pattern& one : wide) rights[one.text] = one.rights;
+  return std::ranges::all_of(narrow, [&](const Pattern& one) {
+    if ((one.rights & ~rights[one.text]) == 0) return true;
+    const std::string_view head = plain_head(one.text);
+    return std::ranges::any_of(wide, [&](const Pattern& other) {
+      const std::string_view prefix = plain_head(other.text);
+      if ((one.rights & ~other.rights) != 0 || !head.starts_with(prefix)) return false;
+      return std::string_view(other.text).substr(prefix.size()) == "*" ||
+             (head == one.text && other.glob.matches(head));
+    });
+  });
+}
+
 // --- texts ---
 
 std::string Selector::keys_text() const {
@@ -215,10 +243,10 @@ std::string Selector::databases_text() const {
   return text.empty() ? "resetdbs" : text;
 }
 
-std::string Selector::text() const {
+std::string Selector::text(Audience audience) const {
   std::string text = keys_text();
   if (!has_all_channels_) append_word(text, "resetchannels");
-  for (const std::string& part : {channels_text(), databases_text(), commands_text()})
+  for (const std::string& part : {channels_text(), databases_text(), commands_.text(audience)})
     append_word(text, part);
   return text;
 }

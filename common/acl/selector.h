@@ -53,6 +53,8 @@ class Selector {
   bool allows_key(std::string_view key, std::uint16_t flags) const;
   bool allows_database(std::int64_t number) const;
   bool allows_everything() const;
+  // True only if it allows whatever `other` allows. It compares patterns in the usual cases only.
+  bool allows_all_of(const Selector& other) const;
 
   // The parts as ACL GETUSER shows them. That of databases is empty if all are allowed.
   std::string commands_text() const { return commands_.text(); }
@@ -60,7 +62,7 @@ class Selector {
   std::string channels_text() const;
   std::string databases_text() const;
   // Rules that make a new selector equal to this one.
-  std::string text() const;
+  std::string text(Audience audience) const;
 
  private:
   enum Right : std::uint8_t { kReadRight = 1, kWriteRight = 2, kBothRights = 3 };
@@ -71,6 +73,7 @@ class Selector {
   };
 
   static Result<void> add_pattern(std::vector<Pattern>& patterns, std::string_view text, unsigned rights);
+  static bool covers(const std::vector<Pattern>& wide, const std::vector<Pattern>& narrow);
   Result<void> add_keys(std::string_view rule);
   Result<void> set_databases(std::string_view list);
   bool allows_databases_of(const Request& request) const;

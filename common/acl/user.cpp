@@ -60,7 +60,7 @@ std::optional<RuleError> User::apply(Words rules) {
     if (const Result<void> applied = apply_rule(rule); !applied)
       return RuleError{first, rule, applied.error().message};
   }
-  caller_text_ = name_ + " " + selectors_text();
+  caller_text_ = name_ + " " + selectors_text(Audience::kPeers);
   return std::nullopt;
 }
 
@@ -198,6 +198,14 @@ bool User::allows_database(std::int64_t number) const {
                      [number](const Selector& one) { return one.allows_database(number); });
 }
 
+bool User::allows_all_of(const User& other) const {
+  return caller_text_ == other.caller_text_ ||
+         std::ranges::all_of(other.selectors_, [this](const Selector& theirs) {
+           return std::ranges::any_of(selectors_,
+                                      [&theirs](const Selector& own) { return own.allows_all_of(theirs); });
+         });
+}
+
 // --- texts ---
 
 std::vector<std::string_view> User::flags() const {
@@ -209,18 +217,19 @@ std::vector<std::string_view> User::flags() const {
   return flags;
 }
 
-std::string User::selectors_text() const {
-  std::string text = selectors_.front().text();
-  for (std::size_t i = 1; i < selectors_.size(); ++i) text += fmt::format(" ({})", selectors_[i].text());
+std::string User::selectors_text(Audience audience) const {
+  std::string text = selectors_.front().text(audience);
+  for (std::size_t i = 1; i < selectors_.size(); ++i)
+    text += fmt::format(" ({})", selectors_[i].text(audience));
   return text;
 }
 
-std::string User::rules_text() const {
+std::string User::rules_text(Audience audience) const {
   std::string text;
   for (const std::string_view flag : flags()) text.append(text.empty() ? "" : " ").append(flag);
   if (!tenant_.empty()) text += " tenant=" + tenant_;
   for (const std::string& hash : hashes_) text.append(" #").append(hash);
-  return text + " " + selectors_text();
+  return text + " " + selectors_text(audience);
 }
 
 }  // namespace ringhold::acl

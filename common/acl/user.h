@@ -53,14 +53,18 @@ class User {
   bool allows_database(std::int64_t number) const;
   // Whether its selectors allow everything.
   bool is_unrestricted() const { return selectors_.front().allows_everything(); }
+  // True only if its selectors allow whatever those of `other` allow.
+  bool allows_all_of(const User& other) const;
 
   std::vector<std::string_view> flags() const;
   const std::vector<std::string>& password_hashes() const { return hashes_; }
   // The first one is that of the rules outside parentheses.
   const std::vector<Selector>& selectors() const { return selectors_; }
   // Its line in ACL LIST and in files.
-  std::string text() const { return "user " + name_ + " " + rules_text(); }
-  std::string rules_text() const;
+  std::string text(Audience audience = Audience::kPeople) const {
+    return "user " + name_ + " " + rules_text(audience);
+  }
+  std::string rules_text(Audience audience = Audience::kPeople) const;
   // Name and selectors. They go with a script to its shard, which checks the script's calls.
   const std::string& caller_text() const { return caller_text_; }
 
@@ -69,7 +73,7 @@ class User {
   Result<void> change_password(std::string_view rule);
   Result<void> add_selector(std::string_view rules);
   Denial check_as(const Request& request, CommandId id) const;
-  std::string selectors_text() const;
+  std::string selectors_text(Audience audience) const;
 
   std::string name_;
   std::string tenant_;

@@ -29,7 +29,37 @@ bool decode_user(Words words, UserSet& set) {
   return is_understood;
 }
 
+// Times stand among the ids of requests, where every release keeps them.
+bool is_request_time(std::uint64_t number) {
+  return number >> 32U != 0 && number >> 44U == 0;
+}
+
+// A file has none of the numbers in front of a user's line, and must count the same.
+std::size_t bytes_of_users(const UserSet& set) {
+  constexpr std::size_t kNumbersBytes = 5;
+  std::size_t bytes = 0;
+  for (const auto& [name, entry] : set.users)
+    bytes += entry.user->text(Audience::kPeers).size() + kNumbersBytes;
+  return bytes;
+}
+
+// Whether `next` may have a user, a password or a right that `before` lacks.
+bool may_grant_more(const UserSet& next, const UserSet& before) {
+  return std::ranges::any_of(next.users, [&before](const auto& one) {
+    const UserSet::Entry* old = before.find(one.first);
+    const User& user = *one.second.user;
+    if (old == nullptr || !old->user->allows_all_of(user)) return true;
+    const std::size_t passwords = old->user->needs_no_password() ? 1 : old->user->password_hashes().size();
+    return user.password_hashes().size() > passwords;
+  });
+}
+
 }  // namespace
+
+ReleaseLevel level_of_users(std::string_view encoded) {
+  if (encoded.empty()) return kFirstLevel;
+  return encoded.size() > limits::kUsersBytesMax ? kLevelOfLargeUsers : kLevelOfUsers;
+}
 
 Result<void> check_user_name(std::string_view name) {
   if (name.find_first_of(kBlanks) != std::string_view::npos)
@@ -128,16 +158,48 @@ Result<void> UserSet::check() const {
                     "user off, or give it a password",
                     printable(name))};
   }
-  if (encode().size() <= limits::kUsersBytesMax) return {};
-  return Error{fmt::format("all users and revocations together are limited to {} KB",
-                           limits::kUsersBytesMax / limits::kKiB)};
+  if (revoked.size() > limits::kRevocationsMax)
+    return Error{fmt::format("at most {} keys can be revoked: replace the CA", limits::kRevocationsMax)};
+  if (bytes_of_users(*this) <= limits::kNarrowedUsersBytesMax) return {};
+  return Error{fmt::format("all users together are limited to {} KB, and to {} KB with rules that forbid",
+                           limits::kUsersBytesMax / limits::kKiB,
+                           limits::kNarrowedUsersBytesMax / limits::kKiB)};
+}
+
+Result<void> UserSet::check_change_from(const UserSet& before) const {
+  const std::size_t bytes = bytes_of_users(*this);
+  if (bytes > limits::kUsersBytesMax && bytes > bytes_of_users(before) && may_grant_more(*this, before))
+    return Error{
+        fmt::format("all users together are limited to {} KB", limits::kUsersBytesMax / limits::kKiB)};
+  return check();
+}
+
+void UserSet::record_request(std::uint64_t id, UnixMs now) {
+  ++change;
+  if (const auto time = static_cast<std::uint64_t>(now); is_request_time(time)) requests.push_back(time);
+  requests.push_back(id);
+  if (requests.size() > 2 * limits::kUserRequestsMax)
+    requests.erase(requests.begin(), requests.end() - 2 * limits::kUserRequestsMax);
+}
+
+std::optional<UnixMs> UserSet::time_of_change_after(std::uint64_t known) const {
+  std::optional<UnixMs> time;
+  std::uint64_t missed = change - std::min(change, known);
+  for (auto next = requests.rbegin(); next != requests.rend(); ++next) {
+    if (is_request_time(*next)) {
+      time = static_cast<UnixMs>(*next);
+    } else if (missed-- == 0) {
+      break;
+    }
+  }
+  return time;
 }
 
 std::string UserSet::encode() const {
   if (change == 0) return {};
   std::string text = tenants.encode() + fmt::format("change {}\nrevision {}\n", change, revision);
   for (const auto& [name, entry] : users)
-    text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text());
+    text += fmt::format("{} {:d} {}\n", entry.created, entry.is_edited, entry.user->text(Audience::kPeers));
   for (const std::string& name : deleted) text += fmt::format("deleted {}\n", name);
   for (const std::string& hash : revoked) text += fmt::format("revoke {}\n", hash);
   for (const std::uint64_t id : requests) text += fmt::format("request {}\n", id);

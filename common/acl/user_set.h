@@ -5,12 +5,15 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/acl/user.h"
+#include "common/base/ids.h"
+#include "common/base/release_level.h"
 #include "common/base/tenants.h"
 
 namespace ringhold::acl {
@@ -30,7 +33,7 @@ struct UserSet {
   TenantTable tenants;
   std::vector<std::string> deleted;            // by commands, since a file was last applied; the oldest first
   std::set<std::string, std::less<>> revoked;  // "sha256:" and the hash of a public key
-  std::vector<std::uint64_t> requests;         // the random ids of the last changes; the oldest first
+  std::vector<std::uint64_t> requests;         // see record_request; the oldest first
   bool is_partial = false;  // it has lines of a later release, and must not be changed here
 
   bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
@@ -50,6 +53,15 @@ struct UserSet {
   Result<bool> drop_tenant(std::string_view name);
   // What must hold for a whole set. The error is a sentence.
   Result<void> check() const;
+  // The same for a set that is to replace `before`: it may outgrow limits::kUsersBytesMax only by changes
+  // that grant nothing.
+  Result<void> check_change_from(const UserSet& before) const;
+
+  // Counts a change, and records its random id and its time.
+  void record_request(std::uint64_t id, UnixMs now);
+  // When the change that followed number `known` was made, or else the earliest later one with a recorded
+  // time.
+  std::optional<UnixMs> time_of_change_after(std::uint64_t known) const;
 
   std::string encode() const;
   // Fails closed: a user whose line is not understood is off, and may do nothing.
@@ -58,6 +70,8 @@ struct UserSet {
 
 using UserSetPtr = std::shared_ptr<const UserSet>;
 
+// The level that a process needs to read a topology with these encoded users.
+ReleaseLevel level_of_users(std::string_view encoded);
 Result<void> check_user_name(std::string_view name);
 // "sha256:HASH" in its canonical form.
 Result<std::string> parse_key_hash(std::string_view text);

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -57,8 +58,10 @@ Result<void> parse_comment(std::string_view text, UserSet& set) {
   return {};
 }
 
-// Such a blank would join two rules, and the second one would silently not count.
-Result<void> check_blanks(std::string_view line) {
+Result<void> check_plain_text(std::string_view line) {
+  if (!check_utf8(line))
+    return Error{"it is not UTF-8, and its code page is unknown; save the file as UTF-8"};
+  // Such a blank would join two rules, and the second one would silently not count.
   for (const std::string_view blank : {"\u00A0", "\u200B", "\u202F", "\u3000"}) {
     if (line.find(blank) != std::string_view::npos)
       return Error{"it has a non-breaking, wide or invisible space; type a plain one"};
@@ -66,13 +69,42 @@ Result<void> check_blanks(std::string_view line) {
   return {};
 }
 
+// In a line that begins with this word, \xNN stands for a byte. In others, a backslash belongs to a pattern.
+constexpr std::string_view kEscapedWord = "escaped";
+
+std::string as_line_of_file(const std::string& line) {
+  if (check_plain_text(line)) return line + "\n";
+  std::string text = std::string(kEscapedWord) + " ";
+  for (const char byte : line) {
+    const bool is_plain = byte >= ' ' && byte <= '~' && byte != '\\';
+    text += is_plain ? std::string(1, byte) : fmt::format("\\x{:02x}", static_cast<unsigned char>(byte));
+  }
+  return text + "\n";
+}
+
+Result<void> parse_escaped_user(Words words, UserSet& set) {
+  constexpr std::size_t kEscapeBytes = 4;
+  std::vector<std::string> decoded(words.begin(), words.end());
+  for (std::string& word : decoded) {
+    for (std::size_t at = word.find('\\'); at != std::string::npos; at = word.find('\\', at + 1)) {
+      unsigned char byte = 0;
+      const char* const escape = word.data() + at;
+      if (word.size() - at < kEscapeBytes || escape[1] != 'x' ||
+          std::from_chars(escape + 2, escape + kEscapeBytes, byte, 16).ptr != escape + kEscapeBytes)
+        return Error{"in an escaped line, a backslash must begin \\xNN; write one itself as \\x5c"};
+      word.replace(at, kEscapeBytes, 1, static_cast<char>(byte));
+    }
+  }
+  return parse_user(std::vector<std::string_view>(decoded.begin(), decoded.end()), set);
+}
+
 Result<void> parse_users_line(std::string_view line, UserSet& set) {
   const std::vector<std::string_view> words = words_of(line);
   if (words.empty()) return {};
   if (words[0].starts_with('#')) return parse_comment(line.substr(line.find('#') + 1), set);
-  if (!check_utf8(line))
-    return Error{"it is not UTF-8, and its code page is unknown; save the file as UTF-8"};
-  if (Result<void> plain = check_blanks(line); !plain) return plain;
+  if (Result<void> plain = check_plain_text(line); !plain) return plain;
+  if (words.size() >= 3 && equals_ignore_case(words[0], kEscapedWord) && equals_ignore_case(words[1], "user"))
+    return parse_escaped_user(Words(words).subspan(1), set);
   if (words.size() >= 2 && equals_ignore_case(words[0], "user")) return parse_user(words, set);
   if (words.size() >= 2 && equals_ignore_case(words[0], "tenant")) return parse_tenant(words, set);
   if (words.size() != 2 || !equals_ignore_case(words[0], "revoke"))
@@ -153,7 +185,7 @@ std::string format_users_file(const UserSet& set, std::uint64_t revision) {
   for (const Tenant& tenant : set.tenants.all()) {
     if (!tenant.is_removed) text += tenant.text() + "\n";
   }
-  for (const auto& [name, entry] : set.users) text += entry.user->text() + "\n";
+  for (const auto& [name, entry] : set.users) text += as_line_of_file(entry.user->text());
   for (const std::string& hash : set.revoked) text += fmt::format("revoke {}\n", hash);
   return text;
 }

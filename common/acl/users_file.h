@@ -11,7 +11,7 @@ namespace ringhold::acl {
 
 // `bytes` are in any encoding that read_text knows. Errors name the line and the cause, and never a password.
 Result<UserSet> parse_users_file(std::string_view bytes);
-// `revision`: 0 for none.
+// `revision`: 0 for none. A line that parse_users_file would not take as text is written with escapes.
 std::string format_users_file(const UserSet& set, std::uint64_t revision);
 
 // For people: the users and revocations in which two sets differ; empty if they mean the same.

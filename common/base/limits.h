@@ -308,8 +308,11 @@ inline constexpr std::uint32_t kRingPointsPerUnit = 160;
 inline constexpr std::uint32_t kRingPointsMax = 16000;
 inline constexpr std::uint32_t kWeightMax = 1000000;
 inline constexpr std::size_t kTopologyBytesMax = 8 * kMiB;
-// The users are a part of each topology: about 1,500 with a password and a few rules.
+// The users are a part of each topology: about 1,500 with a password and a few rules. Beyond this, rights
+// can only be taken away.
 inline constexpr std::size_t kUsersBytesMax = 256 * kKiB;
+// That part of a topology, with the room for taking rights away: see common/acl/limits.h.
+inline constexpr std::size_t kEncodedUsersBytesMax = 4 * kMiB;
 // Editors write in several steps; a file is read once it has been quiet for this long.
 inline constexpr auto kFileDebounce = std::chrono::milliseconds(100);
 // ... or once it has been changing for this long, so that continuous writing cannot delay it for ever.
@@ -501,6 +504,12 @@ inline constexpr auto kScriptSliceTime = std::chrono::milliseconds(10);
 inline constinit Knob kScriptSliceSteps = 100'000;
 // Commands wait this long for a running script, and are then refused: Redis's busy-reply-threshold.
 inline constexpr auto kScriptPatience = std::chrono::seconds(5);
+// A tenant's script is ended after this time if somebody else needs the shard: tenant-script-time-limit.
+inline constexpr auto kTenantScriptTime = kScriptPatience;
+// For as long again, that tenant's scripts get only this part of the time, and once so many have been ended,
+// none runs. So a pipeline of endless scripts holds up others for 6 s, however long it is.
+inline constexpr int kTenantProbationShare = 50;
+inline constexpr int kTenantScriptEndsMax = 10;
 // A script that a busy leader has had for this long is not sent to the next leader. Ordinary scripts take
 // milliseconds, also behind one that has paused a few times.
 inline constexpr auto kScriptLongAfter = std::chrono::seconds(1);

@@ -23,6 +23,7 @@
 //      deadlines on hash fields; the commands and options of Redis 7.2 and later; eviction policies
 //      tenants: databases 17 to 48, and their channels and scripts
 //  11  kept reads: reads with a stamp, whose replies are kept; kept replies that move ahead of a fence
+//  12  topologies whose users have more than 256 KB
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -68,7 +69,8 @@ inline constexpr ReleaseLevel kLevelOfRedis74 = 10;
 inline constexpr ReleaseLevel kLevelOfTenants = 10;
 inline constexpr ReleaseLevel kLevelOfKeptReads = 11;
 inline constexpr ReleaseLevel kLevelOfRepliesAhead = 11;
+inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
 
-inline constexpr ReleaseLevel kOwnLevel = 11;
+inline constexpr ReleaseLevel kOwnLevel = 12;
 
 }  // namespace ringhold

@@ -45,6 +45,8 @@ struct ClientState {
   std::shared_ptr<const Tenant> tenant;    // of its user, or null; shared with copies of this state
   TenantId tenant_id = kNoTenant;
   std::uint64_t user_created = 0;  // see acl::UserSet::Entry
+  MonoTime logged_in_at{};         // none: when it connected
+  std::string password_hash;       // with Login::kPassword: of the one that it gave
   std::string certificate_name;
   std::string certificate_key;  // PeerInfo::key_hash
   Login login = Login::kRole;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/sha256.h"
+
 namespace ringhold {
 
 namespace {
@@ -26,6 +28,34 @@ void set_unrestricted(ClientState& client, Login login, std::string_view name, R
 }
 
 }  // namespace
+
+void UserDirectory::take(acl::UserSetPtr users, const Clock& clock) {
+  // Wall times are whole milliseconds.
+  constexpr UnixMs kRounding = 2;
+  const std::optional<UnixMs> changed_at = users->time_of_change_after(users_->change);
+  outdated_since_ =
+      changed_at ? clock.turn_time() + std::chrono::milliseconds(*changed_at + kRounding - clock.wall_ms())
+                 : MonoTime::max();
+  users_ = std::move(users);
+}
+
+ClientState UserDirectory::as_with(acl::UserSetPtr users, ClientState client, const Clock& clock) const {
+  UserDirectory later = *this;
+  later.take(std::move(users), clock);
+  later.renew(client, /*are_first=*/false);
+  return client;
+}
+
+// `off` and a new password close no connection. But a process that hears of them late may have let a client
+// in after them.
+bool UserDirectory::was_login_outdated(const ClientState& client, const acl::User& user) const {
+  if (std::max(client.connected_at, client.logged_in_at) <= outdated_since_) return false;
+  const bool has_proof = client.login == Login::kCertificate ||
+                         (user.needs_no_password() && client.certificate_role != Role::kNone) ||
+                         (client.login == Login::kPassword &&
+                          std::ranges::count(user.password_hashes(), client.password_hash) > 0);
+  return !user.is_on() || !has_proof;
+}
 
 void UserDirectory::set_user(ClientState& client, Login login, const UserEntry& entry) const {
   const acl::User& user = *entry.user;
@@ -52,6 +82,7 @@ const UserEntry* UserDirectory::user_of_certificate(const ClientState& client) c
 
 void UserDirectory::log_in(ClientState& client) const {
   set_unrestricted(client, Login::kRole, acl::kDefaultUser, Role::kNone);
+  client.logged_in_at = client.last_active_at;
   if (client.certificate_role == Role::kNone || is_revoked(client)) return;
   const UserEntry& fallback = *users_->find(acl::kDefaultUser);
   if (const UserEntry* named = user_of_certificate(client)) {
@@ -76,6 +107,8 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
         !user.is_on())
       return false;
     set_user(client, Login::kPassword, found->second);
+    client.logged_in_at = client.last_active_at;
+    client.password_hash = sha256_hex(password);
     return true;
   }
   // Where there are no passwords, the default user has any, as in Redis: many clients have one left over in
@@ -119,7 +152,8 @@ bool UserDirectory::renew_user(ClientState& client, bool are_first) const {
       client.login == Login::kCertificate ? user_of_certificate(client) : users_->find(client.user);
   const bool is_same = client.login == Login::kLocal
                            ? !users_->users.contains(client.user)
-                           : entry != nullptr && entry->created == client.user_created;
+                           : entry != nullptr && entry->created == client.user_created &&
+                                 !was_login_outdated(client, *entry->user);
   if (!is_same || is_revoked(client)) return false;
   if (client.login != Login::kLocal) set_user(client, client.login, *entry);
   return true;

@@ -37,8 +37,8 @@ class UserDirectory {
   void await_users(std::chrono::milliseconds patience) { patience_ = patience; }
   const std::optional<std::chrono::milliseconds>& patience() const { return patience_; }
   // The owner then calls RespSession::on_users_changed.
-  void replace(acl::UserSetPtr users, bool are_first) {
-    users_ = std::move(users);
+  void replace(acl::UserSetPtr users, bool are_first, const Clock& clock) {
+    take(std::move(users), clock);
     meters_.keep_only(users_->tenants);
     if (are_first) patience_.reset();
   }
@@ -49,11 +49,15 @@ class UserDirectory {
   bool log_in(ClientState& client, std::string_view name, std::string_view password) const;
   // Gives the client its user's present rules. False if it must be disconnected; then it has no role.
   bool renew(ClientState& client, bool are_first) const;
+  // What replace() and renew() would make of the client. At any thread, on a copy of the directory.
+  ClientState as_with(acl::UserSetPtr users, ClientState client, const Clock& clock) const;
   bool is_revoked(const ClientState& client) const {
     return users_->revoked.contains(client.certificate_key);
   }
 
  private:
+  void take(acl::UserSetPtr users, const Clock& clock);
+  bool was_login_outdated(const ClientState& client, const acl::User& user) const;
   void set_user(ClientState& client, Login login, const acl::UserSet::Entry& entry) const;
   bool renew_user(ClientState& client, bool are_first) const;
   const acl::UserSet::Entry* user_of_certificate(const ClientState& client) const;
@@ -63,6 +67,7 @@ class UserDirectory {
   TenantMeters& meters_;
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
   std::optional<std::chrono::milliseconds> patience_;
+  MonoTime outdated_since_ = MonoTime::max();  // of the users before the present ones
 };
 
 }  // namespace ringhold

@@ -10,6 +10,20 @@
 
 namespace ringhold {
 
+std::string why_no_longer_allowed(const ClientState& client, const CommandRow& row, Args args,
+                                  Database database) {
+  const bool has_tenant = client.tenant != nullptr;
+  if (client.role == Role::kNone || has_tenant != database.is_for_tenants() ||
+      (client.role < row.role && !has_tenant))
+    return "NOPERM this connection has lost its rights; the command was not executed";
+  if (client.rules == nullptr) return {};
+  // Scripts, transactions and REST carry what the earlier rules allowed.
+  if (row.has(kInternal) || row.group == CommandGroup::kHttp)
+    return "TRYAGAIN the rules of this user have changed; the command was not executed";
+  const acl::Denial denial = client.rules->check({row, args, client.number_of(database)});
+  return denial ? denial.error(printable(client.user)) : std::string();
+}
+
 // Commands about the process do not wait: they tell why there is no topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
   if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;

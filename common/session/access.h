@@ -9,6 +9,11 @@
 
 namespace ringhold {
 
+// For a command that was allowed when its client sent it, and has not been executed: the error if the rights
+// that the client has now do not cover it; else empty. `row` may be an internal one.
+std::string why_no_longer_allowed(const ClientState& client, const CommandRow& row, Args args,
+                                  Database database);
+
 class ClientAccess {
  public:
   ClientAccess(const SessionEnvironment& environment, ClientState& client, ReplyStream& replies)

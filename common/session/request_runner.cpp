@@ -184,8 +184,9 @@ bool RequestRunner::on_users_changed() {
 bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (access_.must_wait(row, args)) return true;
   if (is_in_transaction() && transactions_->queues(row)) return false;
-  // Commands that are under way need the tenant that has sent them.
-  if (may_log_in(row) && !replies_.queue().empty() && !environment_.users.users().tenants.all().empty())
+  // Commands that are under way need the user that has sent them, and the rights that it had.
+  if (!replies_.queue().empty() &&
+      (may_log_in(row) ? !environment_.users.users().empty() : changes_users(row)))
     return true;
   const CommandRow* exec =
       row.id == CommandId::kExec && is_in_transaction() ? transactions_->exec_row() : nullptr;

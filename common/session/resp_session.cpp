@@ -61,7 +61,13 @@ void RespSession::set_bulk_bytes_max(std::size_t bytes_max) {
 void RespSession::on_users_changed(bool are_first) {
   if (replies_.is_closed()) return;
   if (broken(Bug::kDeletedUserStays) && !environment_.users.has_user(client_.user)) return;
+  const Role role = client_.role;
+  const TenantId tenant = client_.tenant_id;
+  const acl::UserPtr rules = client_.rules;
   const bool stays = environment_.users.renew(client_, are_first);
+  const bool keeps_rules =
+      client_.rules == nullptr || (rules != nullptr && client_.rules->allows_all_of(*rules));
+  if (client_.role < role || client_.tenant_id != tenant || !keeps_rules) on_rights_lost();
   if (!runner_.on_users_changed()) return kill();
   if (http_ != nullptr) http_->doubt_credentials();
   // Commands that are under way are still answered.

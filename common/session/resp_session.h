@@ -63,6 +63,8 @@ class RespSession : public SessionBackend,
  protected:
   // The connection is closed: deferred replies are no longer needed.
   virtual void on_gone() = 0;
+  // The client may do less than before, so its commands that are under way may no longer be allowed.
+  virtual void on_rights_lost() {}
   // Whether so many of the client's commands are in flight that no more requests are read.
   virtual bool overloaded() const { return false; }
   // Whether commands have been taken from the input but not sent yet. Then the stream is not read, so that

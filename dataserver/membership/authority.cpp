@@ -84,7 +84,7 @@ void Authority::handle(const EditMessage& message, const Done& done) {
       edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kUsers:
-      if (message.payload.empty()) return report_support_of_users(reply);
+      if (message.payload.empty()) return done(support_of_users(message.request));
       edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
     case EditAsk::kPromise:
@@ -170,12 +170,16 @@ void Authority::decide_users(const Edit& edit) {
          });
 }
 
-void Authority::report_support_of_users(const Reply& reply) const {
-  const std::string old =
-      shard_.state().level() < kLevelOfUsers ? "a replica of its shard" : hooks_.older_caller(kLevelOfUsers);
-  old.empty()
-      ? reply(EditStatus::kApplied, {})
-      : reply(EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old));
+EditResultMessage Authority::support_of_users(std::uint64_t request) const {
+  const auto older_than = [this](ReleaseLevel level) {
+    return shard_.state().level() < level ? "a replica of its shard" : hooks_.older_caller(level);
+  };
+  if (const std::string old = older_than(kLevelOfUsers); !old.empty()) {
+    return {request, EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old),
+            EditAsk::kUsers};
+  }
+  return {request, EditStatus::kApplied, "", EditAsk::kUsers,
+          older_than(kLevelOfLargeUsers).empty() ? kLevelOfLargeUsers : kLevelOfUsers};
 }
 
 // --- slots that have moved ---

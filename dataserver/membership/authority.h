@@ -59,7 +59,7 @@ class Authority {
   void decide_next();
   void decide_edit(Edit edit);
   void decide_users(const Edit& edit);
-  void report_support_of_users(const Reply& reply) const;
+  EditResultMessage support_of_users(std::uint64_t request) const;
   void bootstrap(const Topology& topology, const Reply& reply);
   std::chrono::microseconds until_settling() const;
   void settle_hand_overs();

@@ -40,6 +40,11 @@ void DataSession::on_gone() {
   if (std::exchange(submitted_, 0) > 0) shard_.forget(*this);
 }
 
+void DataSession::on_rights_lost() {
+  has_lost_rights_ = submitted_ > 0;
+  cluster_.on_rights_lost();
+}
+
 namespace {
 
 // Whether the command changes the protocol, the role or the database of its connection.
@@ -117,7 +122,8 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown) return shut_down(args, [&host = host_] { host.request_shutdown(); });
   if (changes_users(row))
-    return host_.user_keeper().change(row.id, {args.begin(), args.end()}, reply_later());
+    return host_.user_keeper().change(UsersCommand::of(row, args, client(), environment().users),
+                                      reply_later());
   admin_.execute({row, args, mutable_client(), replies(), cluster_, guard_});
 }
 
@@ -281,6 +287,7 @@ void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view tex
     send_moved();
     replies().release();
   }
+  has_lost_rights_ = false;
   resume();
 }
 
@@ -293,7 +300,11 @@ void DataSession::send_moved() {
     const std::vector<std::string_view> args = sink_arguments(one.arguments);
     const CommandRow& row = *find_command(args).row;
     const Shard* own = forwarder_.own_shard();
-    if (row.routing != Routing::kScatter || is_of_one_shard(row, client().database_of(row))) {
+    const Database database = client().database_of(row);
+    const std::string why = has_lost_rights_ ? why_no_longer_allowed(client(), row, args, database) : "";
+    if (!why.empty()) {
+      replies().complete_with(one.ticket, [&why](ReplyWriter& writer) { writer.error(why); });
+    } else if (row.routing != Routing::kScatter || is_of_one_shard(row, database)) {
       cluster_.submit(row, args, one.stamp, one.ticket);
     } else if (own != nullptr) {
       cluster_.submit_to_shard(row, args, one.stamp, own->name, one.ticket);

@@ -50,6 +50,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
   void prepare(std::span<const Args> requests) override;
   void on_gone() override;
+  void on_rights_lost() override;
   LargeBytes take(std::string_view bytes) override { return take_argument(bytes); }
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
@@ -84,6 +85,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool has_held_command_ = false;     // the next one has waited for the replica: a message, or several keys
   TopologyVersion pipeline_version_;  // the topology when the first of those in flight was forwarded
   std::size_t submitted_ = 0;         // commands that the replica has not answered yet
+  bool has_lost_rights_ = false;      // since one of those was submitted
   // Commands that another leader must execute. They are sent when the replica has answered all others.
   struct Moved {
     Ticket ticket;

@@ -79,7 +79,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    topology_.cluster().hex(),
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
-  if (hello.level < kLevelOfUsers && topology_.newest() != nullptr && !topology_.newest()->users.empty())
+  if (topology_.newest() != nullptr && hello.level < acl::level_of_users(topology_.newest()->users))
     return peer.refuse("this cluster has users, which the caller's release would not check: upgrade it");
   peer.has_greeted = true;
   peer.link = hello.link;

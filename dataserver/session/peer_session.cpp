@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/upstream/request.h"
+#include "common/acl/limits.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
@@ -210,6 +211,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
     control_.show_topology(peer_);
+    if (has_outdated_users(message.version)) return write_reply(message.request, ReplyStatus::kNotOwner);
   }
   Stamp stamp = stamp_of(message);
   if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
@@ -290,6 +292,17 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
       placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
     return refuse(kCrossSlot);
   return serves_keys(message, call) || send_back(ReplyStatus::kNotOwner);
+}
+
+// Whether the sender has allowed a command by users that have changed since. It checks the command again with
+// the new topology. The bound only rises, so later commands of the same client are sent back, too.
+bool PeerSession::has_outdated_users(TopologyVersion version) {
+  const MonoTime now = world_.clock.turn_time();
+  if (users_required_ <= version && version < placement_.users_since() && now >= keeps_required_until_) {
+    users_required_ = placement_.users_since();
+    keeps_required_until_ = now + limits::kUsersCheckPause;
+  }
+  return version < users_required_;
 }
 
 // A shard's name may have passed to another shard, and a lone server may have become part of a cluster.

@@ -92,6 +92,7 @@ class PeerSession final : private StreamHandler,
   // --- commands ---
   void handle_command(const PeerCommand& command, const CommandRow* row);
   bool accept(const CommandMessage& message, Call& call);
+  bool has_outdated_users(TopologyVersion version);
   bool is_meant(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
@@ -142,6 +143,8 @@ class PeerSession final : private StreamHandler,
   std::uint64_t consumed_ = 0;          // bytes of finished commands and other frames
   std::uint64_t last_position_ = 0;     // when finishing: frames from here on are not executed
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
+  TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
+  MonoTime keeps_required_until_{};
   ReadGate reads_;
   CommandTimer timer_;
   std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script

@@ -59,6 +59,13 @@ class Placement {
   bool remember(TopologyPtr remembered);
   // Call it when the topology has changed. True if trouble() has changed.
   bool on_topology_changed(const control::Self& identity);
+  // Likewise. `before` is the previous one, or null.
+  void record_users(const TopologyPtr& before) {
+    const Topology& now = *topology_.current();
+    if (now.users != (before != nullptr ? std::string_view(before->users) : "")) users_since_ = now.version;
+  }
+  // The first topology in which this server has seen the present users.
+  TopologyVersion users_since() const { return users_since_; }
   // Call it when the slots that the shard's state serves have changed.
   void update_ownership();
   // Logs what the newest topology means for this server. It is called at intervals, because a log that is
@@ -80,6 +87,7 @@ class Placement {
   TopologyHolder topology_;
   std::string trouble_;
   TopologyVersion logged_;
+  TopologyVersion users_since_;
   bool was_standalone_ = false;  // it served all slots before a topology that has not been logged yet
   bool is_confirmed_;
   bool is_any_closed_ = false;

@@ -5,6 +5,8 @@
 #include <map>
 #include <set>
 
+#include "common/acl/limits.h"
+#include "common/base/slot.h"
 #include "tests/sim/clients/scenarios.h"
 
 namespace ringhold::sim {
@@ -26,10 +28,29 @@ struct Registry {
   bool is_withdrawn(std::uint64_t user, const Door& door) const {
     const auto found = withdrawn.find(user);
     if (found == withdrawn.end()) return false;
+    if (const auto from = refused_from.find(user); from != refused_from.end() && site.now() >= from->second)
+      return true;
     return found->second == std::pair(door.process, door.process->life()) || informed.contains(door.process);
   }
 
+  // The authority's log has the change. So if it has the user's keys, every leader that will ever have them
+  // knows better than any door.
+  void record_withdrawal(std::uint64_t user, const Door& door, std::uint32_t life) {
+    withdrawn[user] = {door.process, life};
+    TopologyPtr newest;
+    for (const SimServer& server : site.cluster().servers()) {
+      const TopologyPtr known = server.program != nullptr ? server.program->topology() : nullptr;
+      if (known != nullptr && (newest == nullptr || newest->version < known->version)) newest = known;
+    }
+    if (site.plan().replicas == 0 || newest == nullptr ||
+        newest->users.find(fmt::format(" 0 user u{} ", user)) != std::string::npos ||
+        newest->owner(slot_of(fmt::format("u{}", user))).name != newest->authority)
+      return;
+    refused_from[user] = site.now() + 2 * limits::kUsersCheckPause.count();
+  }
+
   Site& site;
+  std::map<std::uint64_t, UnixMs> refused_from = {};  // at any door
   std::map<std::uint64_t, std::pair<const SimProcess*, std::uint32_t>> withdrawn =
       {};                                     // where, in which life
   std::set<const SimProcess*> informed = {};  // of all withdrawals
@@ -46,7 +67,10 @@ class Member final : public Talker {
 
  private:
   void on_open() override {
-    user_ = rng().one_in(2) ? registry_.next_user : rng().one_in(3) ? 0 : rng().below(kUserCount);
+    // Often the user that is the next to lose its rights, or has just lost them.
+    user_ = rng().one_in(2)   ? registry_.next_user - rng().below(2)
+            : rng().one_in(3) ? 0
+                              : rng().below(kUserCount);
     is_logged_in_ = false;
     if (rng().one_in(3)) return go_on();
     ask({{"AUTH", fmt::format("u{}", user_), fmt::format("p{}", user_)}}, [this](const Replies& replies) {
@@ -112,9 +136,7 @@ class Warden final : public Talker {
     const std::string name = fmt::format("u{}", user);
     change(rng().one_in(2) ? Command{"ACL", "DELUSER", name}
                            : Command{"ACL", "SETUSER", name, rng().one_in(2) ? "resetkeys" : "-set"},
-           [this, user, life = door_.process->life()] {
-             registry_.withdrawn[user] = {door_.process, life};
-           });
+           [this, user, life = door_.process->life()] { registry_.record_withdrawal(user, door_, life); });
   }
   void change(const Command& command, const std::function<void()>& on_made) {
     ask({command}, [this, on_made](const Replies& replies) {

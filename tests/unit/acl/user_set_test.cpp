@@ -2,7 +2,9 @@
 
 #include <doctest/doctest.h>
 
+#include "common/acl/limits.h"
 #include "common/acl/users_file.h"
+#include "common/base/sha256.h"
 
 namespace ringhold::acl {
 namespace {
@@ -16,6 +18,12 @@ UserSet file_of(const std::string& text) {
 std::string mistake_in(const std::string& text) {
   const Result<UserSet> set = parse_users_file(text);
   return set ? "" : set.error().message;
+}
+
+std::string users_with_passwords(int count) {
+  std::string text;
+  for (int i = 0; i < count; ++i) text += "user u" + std::to_string(i) + " on >secret ~app:* &* +@all\n";
+  return text;
 }
 
 TEST_CASE("users: the stored form of level 10 stays readable") {
@@ -54,9 +62,68 @@ TEST_CASE("users file: a mistake is named with its line, and never with a passwo
   CHECK(mistake_in("user a on # why") == "line 1: a comment needs a line of its own");
   CHECK(mistake_in("user a (+get") == "line 1: '(+get': the selector has no closing parenthesis");
   CHECK(mistake_in("user a on cert").starts_with("user 'a' has the rule cert"));
-  std::string many;
-  for (int i = 0; i < 3000; ++i) many += "user u" + std::to_string(i) + " >secret\n";
-  CHECK(mistake_in(many).ends_with("limited to 256 KB"));
+  CHECK(mistake_in("escaped user a ~\\x4").starts_with("line 1: in an escaped line, a backslash"));
+  CHECK(mistake_in("escaped user a\\x0ab").starts_with("line 1: Usernames can't contain"));
+  CHECK(mistake_in(users_with_passwords(10'000)).starts_with("all users together are limited to 256 KB"));
+}
+
+TEST_CASE("users: when they have filled their space, rights can only be taken away") {
+  const UserSet full = file_of(users_with_passwords(2400));
+  const auto fits = [&full](std::string_view name, std::string_view rules) {
+    UserSet next = full;
+    REQUIRE(next.set_user(name, words_of(rules)).ok());
+    return next.check_change_from(full).ok();
+  };
+  CHECK_FALSE(fits("new", "on"));
+  for (const std::string_view rules :
+       {"~other:*", "resetkeys ~ap* ~app:1:*", "(+get ~*)", ">another", "-flushall ~more"})
+    CHECK_MESSAGE(!fits("u1", rules), rules);
+  for (const std::string_view rules :
+       {"off", "-@dangerous -keys", "db=0,1", "resetkeys %R~app:eu:* ~app:1", "resetchannels &a &b",
+        "resetpass >another", "-@all +get +set +select|1", "-hotkeys"})
+    CHECK_MESSAGE(fits("u1", rules), rules);
+  CHECK(fits("default", "off"));
+  CHECK(fits("default", ">password"));
+  CHECK(file_of(users_with_passwords(2401)).check_change_from(full).error().message.ends_with("256 KB"));
+
+  UserSet revoking = full;
+  for (std::size_t i = 0; i < limits::kRevocationsMax; ++i)
+    revoking.revoked.insert("sha256:" + sha256_hex(std::to_string(i)));
+  CHECK(revoking.check_change_from(full).ok());
+  CHECK(revoking.encode().size() <= limits::kEncodedUsersBytesMax);
+}
+
+TEST_CASE("users: a rule for a command that only others have is kept, in a form that older releases take") {
+  const UserSet set = file_of("user a +@all -HOTKEYS +hotkeys|get -@array (+json.get -cluster|slot-stats)\n");
+  const User& user = *set.find("a")->user;
+  CHECK(user.text().ends_with(
+      "+@all -hotkeys +hotkeys|get -@array (resetchannels -@all +json.get -cluster|slot-stats)"));
+  CHECK(user.caller_text().starts_with("a resetchannels +@all +metrics|-hotkeys +metrics|+hotkeys/get"));
+  CHECK(UserSet::decode(set.encode()).find("a")->user->text() == user.text());
+  // As a release that has gained the command reads it, and one that has never heard of the name.
+  const UserSet later = UserSet::decode("change 1\n0 0 user a ~* +@all +metrics|-get +metrics|-unheard\n");
+  const std::string_view get[] = {"get", "key"};
+  CHECK(later.find("a")->user->check({command_row(CommandId::kGet), get}));
+  CHECK(later.find("a")->user->text().ends_with("+@all -get +metrics|-unheard"));
+  for (const std::string typo : {"-hotkey", "-@arrays", "-cluster|slotstats", "-jsno.get", "-config|gett"})
+    CHECK_MESSAGE(mistake_in("user a " + typo).find("Unknown command or category") != std::string::npos,
+                  typo);
+}
+
+TEST_CASE("users: the time of the first change that a process has missed") {
+  constexpr UnixMs kStart = 1'700'000'000'000;
+  UserSet set;
+  for (UnixMs i = 1; i <= 200; ++i)
+    set.record_request(UINT64_MAX - static_cast<std::uint64_t>(i), kStart + i);
+  set = UserSet::decode(set.encode());
+  CHECK(set.time_of_change_after(200) == std::nullopt);
+  CHECK(set.time_of_change_after(197) == kStart + 198);
+  CHECK(set.time_of_change_after(0) == kStart + 73);
+  // An older release records no time.
+  ++set.change;
+  set.requests.push_back(UINT64_MAX);
+  CHECK(set.time_of_change_after(200) == std::nullopt);
+  CHECK(set.time_of_change_after(199) == kStart + 200);
 }
 
 TEST_CASE("users file: it undoes neither a command nor a revocation") {
