@@ -48,6 +48,7 @@ struct Flags : ServerFlags {
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
   std::optional<std::uint64_t> max_memory;
   std::optional<std::uint64_t> script_memory;
+  std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
   std::string machine;
   std::string zone;
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
@@ -137,6 +138,7 @@ Result<void> serve(const Flags& flags) {
   options.process_memory = memory_limit;
   options.max_memory = budget.keys_bytes;
   options.script_memory = budget.script_bytes;
+  options.tenant_script_time = std::min(flags.tenant_script_time, std::chrono::milliseconds(INT32_MAX));
   DataServer server(reactor.world(), std::move(options));
   Result<void> outcome;
   const auto end_with = [&reactor, &outcome](const std::string& why) {
@@ -234,7 +236,10 @@ int run(int argc, char** argv) {
   line.size("max-memory", flags.max_memory,
             "The memory limit for keys and values; 0: none (default: by the cgroup's limit, else none)");
   line.size("script-memory", flags.script_memory,
-            "The memory limit of Lua (default: 2gb, or less by the cgroup's limit)");
+            "The memory limit of Lua and of the texts of scripts, for all tenants together (default: 2gb, or "
+            "less by the cgroup's limit)");
+  line.duration("tenant-script-time-limit", flags.tenant_script_time,
+                "After this time a tenant's script is ended if others wait for it");
   line.text("machine", flags.machine,
             "The machine that it runs on (default: the host of its advertised address)");
   line.text("zone", flags.zone,

@@ -31,13 +31,16 @@ class RecentlyUsed {
     items_.push_front({std::move(name), std::move(value), bytes});
     by_name_.emplace(items_.front().name, items_.begin());
     bytes_ += bytes;
-    while (items_.size() > 1 && (items_.size() > count_max_ || bytes_ > bytes_max_)) {
-      const Item& oldest = items_.back();
-      on_gone(oldest.name);
-      bytes_ -= oldest.bytes;
-      by_name_.erase(oldest.name);
-      items_.pop_back();
-    }
+    while (items_.size() > 1 && (items_.size() > count_max_ || bytes_ > bytes_max_)) drop_oldest(on_gone);
+  }
+  // Precondition: size() > 0.
+  template <typename OnGone>
+  void drop_oldest(OnGone&& on_gone) {
+    const Item& oldest = items_.back();
+    on_gone(oldest.name);
+    bytes_ -= oldest.bytes;
+    by_name_.erase(oldest.name);
+    items_.pop_back();
   }
   void erase(std::string_view name) {
     const auto found = by_name_.find(name);

@@ -41,6 +41,13 @@ class ScriptCache {
     if (!is_loaded(name)) recent_.add(std::move(name), std::move(value), bytes, on_gone);
   }
 
+  // Precondition: there is one that may be dropped.
+  template <typename OnGone>
+  void drop_oldest(OnGone&& on_gone) {
+    recent_.drop_oldest(on_gone);
+  }
+
+  std::size_t loaded_bytes() const { return loaded_bytes_; }
   bool can_load(std::string_view name, std::size_t bytes) const {
     return is_loaded(name) || (loaded_.size() < limits::kLoadedScriptsMax &&
                                loaded_bytes_ + bytes <= limits::kLoadedScriptBytesMax);

@@ -85,6 +85,7 @@ constexpr ShardParameter kShardParameters[] = {
     {"set-max-intset-entries", nullptr, 512},
     {"set-max-listpack-entries", "set-max-ziplist-entries", 128},
     {"set-max-listpack-value", "set-max-ziplist-value", 64},
+    {"tenant-script-time-limit", nullptr, 5000, kScriptTimeRange},
     {"zset-max-listpack-entries", "zset-max-ziplist-entries", 128},
     {"zset-max-listpack-value", "zset-max-ziplist-value", 64},
 };

@@ -92,5 +92,7 @@ void add_shard_parameters(ConfigTable& table);
 
 // list-max-listpack-size: -1 to -5 stand for 4 to 64 KiB, other numbers count items.
 inline constexpr IntegerRange kListSizeRange = {.min = INT32_MIN, .max = INT32_MAX};
+// tenant-script-time-limit, in milliseconds.
+inline constexpr IntegerRange kScriptTimeRange = {.min = 0, .max = INT32_MAX};
 
 }  // namespace ringhold

@@ -7,8 +7,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/byte_buffer.h"
@@ -30,6 +33,13 @@ class CommandWrites {
   std::uint64_t add(Args args);
   // That command has had no effect.
   void remove_last();
+  // The script, with its transaction if it is in one, is to have no effect, and this error as its reply.
+  void cancel(std::string error) { error_ = std::move(error); }
+  bool is_cancelled() const { return !error_.empty(); }
+  const std::string& error() const { return error_; }
+  void clear() { bytes_.clear(); }
+  // Whether the writes so far can be taken back without rebuilding the keys from the disk. May be empty.
+  std::function<bool()> can_undo;
   // If so, a script may not write any more.
   bool is_full() const { return bytes_.size() > bytes_max_; }
   std::string_view bytes() const { return bytes_.view(); }
@@ -41,6 +51,7 @@ class CommandWrites {
   std::size_t bytes_max_;
   ByteBuffer bytes_;
   std::size_t last_at_ = 0;
+  std::string error_;
 };
 
 // Reads the list.

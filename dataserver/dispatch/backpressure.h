@@ -23,8 +23,7 @@ class Backpressure final : public ShardObserver {
 
   // After a script has run for too long, commands wait no longer: they are refused.
   bool must_wait(const CommandRow& row, Database database) {
-    const LongWork& work = shard_.work();
-    return record((waits_for_script(work, row) && !work.is_long()) ||
+    return record((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
                   (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
   }
   // Whether must_wait() can be true for any command. A cheap check before a command is decoded.

@@ -173,6 +173,7 @@ int Interpreter::load(std::string_view text, const char* source) {
 
 std::string Interpreter::compile(const Script& script) {
   if (has(script.name)) return {};
+  is_killed_ = false;
   collect_if_due();
   std::string why;
   if (!protect([&] { why = add_script(script); })) why = kNoMemory;

@@ -37,6 +37,10 @@ class KeyspaceNotifications final : private KeyEventQueue {
   void insert(std::string_view name, KeyEventClass which, const HashedKey& key,
               std::size_t position) override;
   std::size_t size() const override { return events_.size(); }
+  void drop_from(std::size_t position) override {
+    for (; events_.size() > position; events_.pop_back())
+      bytes_ -= sizeof(Event) + events_.back().key.name.size();
+  }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
   bool is_enabled(KeyEventClass which) const;

@@ -41,6 +41,12 @@ class BatchAhead final : public OutcomeTaker {
   std::size_t commands() const { return commands_; }
   // The last command's reply.
   std::string_view reply() const { return outcomes_.back().text; }
+  // The last command's script was ended, and is to have no effect. That ends the batch. The state is spoiled
+  // from the command's first write until the writes are taken back.
+  void cancel_last() { is_last_cancelled_ = true; }
+  bool is_last_cancelled() const { return is_last_cancelled_; }
+  void set_spoiled(bool is_spoiled) { is_spoiled_ = is_spoiled; }
+  bool is_spoiled() const { return is_spoiled_; }
   // Records the slots that the command writes to.
   void touch(const CommandRow& row, std::span<const std::string_view> args, Database database) {
     if (row.is_read_only()) return;
@@ -79,6 +85,8 @@ class BatchAhead final : public OutcomeTaker {
   std::bitset<kAllSlots> touched_;
   std::size_t held_bytes_ = 0;
   std::size_t commands_ = 0;
+  bool is_last_cancelled_ = false;
+  bool is_spoiled_ = false;
 };
 
 }  // namespace ringhold

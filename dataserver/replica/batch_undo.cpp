@@ -64,10 +64,13 @@ void BatchUndo::after(const CommandRow& row) {
   if (!is_complete_ || !has_room(0) || row.routing == Routing::kShard) end();
 }
 
+bool BatchUndo::can_roll_back() const {
+  return is_complete_ && has_room(0) && state_.functions().version() == functions_version_ &&
+         state_.changed_keys().can_roll_back();
+}
+
 bool BatchUndo::roll_back() {
-  if (!is_complete_ || state_.functions().version() != functions_version_ ||
-      !state_.changed_keys().can_roll_back())
-    return false;
+  if (!can_roll_back()) return false;
   store_.stop_observing(*this);
   store_.keep_due_after(log_time_);
   // For clients, nothing has happened.

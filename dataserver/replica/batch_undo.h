@@ -1,5 +1,5 @@
-// BatchUndo: sets aside what a batch that runs ahead of the log changes in a ShardState, so that a deposed
-// leader can take it back without reading its disk.
+// BatchUndo: sets aside what a batch that runs ahead of the log changes in a ShardState, so that the leader
+// can take it back without reading its disk: when it is deposed, or a script is ended.
 //
 // A small value is copied before its first change; a large one gets a slow reader, as in a backup. Keys that
 // expire meanwhile are set aside too, because the log's time goes back. It gives up at a flush, at a change
@@ -29,7 +29,9 @@ class BatchUndo final : private KeyObserver {
   UnixMs log_time() const { return log_time_; }
   // Call it after each command of the batch.
   void after(const CommandRow& row);
-  // Returns to the state at begin(), and ends. False, with nothing changed, if not all was set aside.
+  // Whether all that has changed was set aside.
+  bool can_roll_back() const;
+  // Returns to the state at begin(), and ends. False, with nothing changed, unless can_roll_back().
   bool roll_back();
   // Frees what was set aside.
   void end();

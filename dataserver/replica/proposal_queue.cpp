@@ -59,6 +59,7 @@ void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client,
   batch.writer.add(command.command);
   batch.commands.push_back(outcomes_.begin(command, client, tag));
   batch.runs_ahead = batch.runs_ahead || command.runs_ahead;
+  batch.databases.add(command.command.database);
   if (command.growth != Growth::kNone) {
     batch.growth = std::max(batch.growth, command.growth);
     batch.growing.add(command.command.database);
@@ -288,16 +289,20 @@ void ProposalQueue::run_ahead(Proposal& batch) {
 void ProposalQueue::on_ran_ahead(std::string in_log) {
   INVARIANT(is_running_ahead());
   Proposal& batch = queued_.front();
+  const std::optional<std::string> cancelled = state_.cancelled_reply();
+  const std::size_t executed = state_.commands_ahead();
+  if (state_.is_spoiled()) state_.give_up_ahead();
   batch.is_running = false;
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     // A script that had to be ended must not block the next leader, too.
+    if (cancelled) outcomes_.end(batch.commands[executed - 1], CommandEnd::kDone, *cancelled);
     fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
     return pump_at_turn_end();
   }
   // The time for a majority starts after the scripts.
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
-  put_back(batch, state_.commands_ahead());
+  put_back(batch, executed);
   if (broken(Bug::kScriptRepliedBeforeCommit)) {
     taking_ = &batch;
     taken_ = 0;
@@ -316,12 +321,24 @@ void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
   BatchReader sent(*batch.payload);
   BatchCommand command;
   for (std::size_t index = 0; sent.next(command); ++index) {
-    if (index >= executed) rest.writer.add(command);
+    if (index < executed) continue;
+    rest.writer.add(command);
+    rest.databases.add(command.database);
   }
   bytes_ += rest.writer.bytes();
   const auto first = batch.commands.begin() + static_cast<std::ptrdiff_t>(executed);
   rest.commands.assign(std::make_move_iterator(first), std::make_move_iterator(batch.commands.end()));
   batch.commands.erase(first, batch.commands.end());
+}
+
+// A follower has to keep up with the log, whoever has written to it.
+void ProposalQueue::record_waiting() const {
+  TenantTimeLimit& limit = scripts_.work->time_limit();
+  if (!leads()) return limit.record_waiting(DatabaseSet::all());
+  for (const Proposals* proposals : {&queued_, &proposed_}) {
+    for (const Proposal& one : *proposals)
+      limit.record_waiting(one.is_batch() ? one.databases : DatabaseSet::all());
+  }
 }
 
 void ProposalQueue::end_script() {
@@ -420,6 +437,7 @@ void ProposalQueue::give_up_batches() {
 // What is in the log stays there, and its clients are told that the outcome is unknown. What has not begun to
 // enter it is dropped.
 void ProposalQueue::end_overdue() {
+  if (state_.is_busy()) record_waiting();
   if (was_held_up()) held_up_at_ = world_.clock.turn_time();
   const MonoTime since = world_.clock.turn_time() - deadline_;
   if (held_up_at_ > since) return;

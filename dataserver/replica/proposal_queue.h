@@ -103,6 +103,7 @@ class ProposalQueue {
     std::vector<PendingCommand> commands;
     bool runs_ahead = false;        // see must_run_ahead
     Growth growth = Growth::kNone;  // the most of its commands
+    DatabaseSet databases;          // of its commands
     DatabaseSet growing;            // the databases of those that have any
     bool is_running = false;        // it is running ahead, and is not in the log yet
     raft::Term term;                // in which it began to run
@@ -132,6 +133,7 @@ class ProposalQueue {
 
   void run_ahead(Proposal& batch);
   void on_ran_ahead(std::string in_log);
+  void record_waiting() const;
   void put_back(Proposal& batch, std::size_t executed);
 
   Proposal* find(std::uint64_t origin);

@@ -171,8 +171,9 @@ void Replica::rebuild_state() {
     }));
   }
   log::info(
-      "this replica lost the leadership while a script was running: rebuilding its keys from the log to undo "
-      "the script's writes");
+      "a script was ended, or this replica lost the leadership while it ran: rebuilding the keys from the "
+      "log "
+      "to undo its writes");
   queue_.give_up_batches();
   driver_.rebuild_state();
 }

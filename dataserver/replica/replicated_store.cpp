@@ -12,6 +12,7 @@
 #include "dataserver/backup/restore.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/commands/command_cost.h"
+#include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
 #include "dataserver/replica/entry_digest.h"
@@ -177,11 +178,15 @@ void ReplicatedStore::apply_batch(std::string_view payload) {
   BatchReader batch(payload);
   const BatchHead& head = batch.head();
   if (ahead_ != nullptr) return take_ahead(head) ? void() : lose_state();
+  run_batch(batch, payload, taker_.is_own(head) ? &taker_ : nullptr);
+}
+
+void ReplicatedStore::run_batch(BatchReader& batch, std::string_view payload, OutcomeTaker* taker) {
+  const BatchHead& head = batch.head();
   begin_batch(head);
   // All replicas go by the leader's setting, and each keeps its own.
   const std::uint64_t own_value_bytes_max = store_.options().value_bytes_max;
   store_.set_value_bytes_max(head.value_bytes_max);
-  OutcomeTaker* const taker = taker_.is_own(head) ? &taker_ : nullptr;
   std::uint64_t seed = head.seed;
   KeysAhead ahead(store_, BatchKeys(payload));
   for (BatchCommand command; batch.next(command);) {
@@ -275,6 +280,13 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     reply.error(no_room_error(*found.row));
   } else {
     state_.execute(*found.row, context, is_part ? &stamp : nullptr);
+  }
+  if (lead.writes != nullptr && lead.writes->is_cancelled()) {
+    const char* head_of_error =
+        is_transaction(*found.row) ? "EXECABORT Transaction discarded because of: " : "";
+    reply_.clear();
+    ReplyWriter(reply_, command.resp).error(head_of_error + lead.writes->error());
+    messages_.clear();
   }
   if (is_old_write && found.row->id == CommandId::kWatch)
     lagging_watches_.after_watch(std::span(args_).subspan(1), command.database,

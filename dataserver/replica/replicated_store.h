@@ -122,6 +122,10 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // How many of the batch's commands that was: it stops when they have written or replied much. Precondition:
   // is_ahead().
   std::size_t commands_ahead() const;
+  // If the last of them was a script that was ended without effect: its reply.
+  std::optional<std::string> cancelled_reply() const;
+  // Whether that script's writes could not be taken back. Then call give_up_ahead().
+  bool is_spoiled() const;
   // Whether the command that is being executed is the leader's own, to make room.
   bool is_evicting() const { return is_evicting_; }
   // Whether a script has paused. Committed entries are held back meanwhile.
@@ -165,6 +169,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
  private:
   void apply_payload(std::string_view payload);
   void apply_batch(std::string_view payload);
+  void run_batch(BatchReader& batch, std::string_view payload, OutcomeTaker* taker);
   void record_digest(std::string_view batch);
   void begin_batch(const BatchHead& head);
   void reclaim_if_grown();
@@ -202,6 +207,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
                     std::span<const std::string_view> args);
   // For the quota of `bounded`; or, without one, for the shard's bound.
   void evict_ahead(const BatchHead& head, std::optional<Database> bounded, BatchWriter& log);
+  // False if the batch cannot be taken back.
+  bool redo_ahead(std::string_view in_log);
   bool take_ahead(const BatchHead& head);
   std::unique_ptr<BatchAhead> end_ahead();
   void lose_state();

@@ -45,11 +45,37 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
   for (BatchCommand command; batch.next(command);) {
     run_one_ahead(head, command, log);
     ahead.count_command();
+    if (ahead.is_last_cancelled()) break;
     if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   INVARIANT(batch.ok());
-  return log.take();
+  std::string in_log = log.take();
+  if (ahead.is_spoiled()) ahead.set_spoiled(!redo_ahead(in_log));
+  return in_log;
+}
+
+// Takes the whole batch back, and applies what the log is to get of it, as any follower will. Replies and key
+// events stay those of the first time.
+bool ReplicatedStore::redo_ahead(std::string_view in_log) {
+  if (is_lost_ || !undo_.roll_back()) return false;
+  log_time_ = undo_.log_time();
+  undo_.begin(log_time_);
+  KeyEventQueue* const events = store_.event_queue();
+  store_.set_event_queue(nullptr);
+  BatchReader batch(in_log);
+  run_batch(batch, in_log, nullptr);
+  store_.set_event_queue(events);
+  return true;
+}
+
+std::optional<std::string> ReplicatedStore::cancelled_reply() const {
+  if (ahead_ == nullptr || !ahead_->is_last_cancelled()) return std::nullopt;
+  return std::string(ahead_->reply());
+}
+
+bool ReplicatedStore::is_spoiled() const {
+  return ahead_ != nullptr && ahead_->is_spoiled();
 }
 
 namespace {
@@ -97,6 +123,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MemoryBound quota = is_bounded ? quota_of(store_, command.database) : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites writes(seed, state_.level(), memory.script_writes_max());
+  writes.can_undo = [this] { return undo_.can_roll_back(); };
   Lead lead;
   if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
@@ -113,8 +140,15 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   // A repeated MSET gets past its stamp, since it may have slots left to write.
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
+  const std::size_t events = store_.event_queue() != nullptr ? store_.event_queue()->size() : 0;
   const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
   undo_.after(row);
+  if (writes.is_cancelled()) {
+    ahead_->cancel_last();
+    ahead_->set_spoiled(!writes.bytes().empty());
+    if (ahead_->is_spoiled() && store_.event_queue() != nullptr) store_.event_queue()->drop_from(events);
+    writes.clear();
+  }
   if (!is_executed) return log.add(command);
   const std::string_view reply = ahead_->reply();
   if (lead.writes == nullptr && !lead.is_refused && !is_error(reply, kOutOfMemory)) return log.add(command);

@@ -15,6 +15,7 @@ bool LongWork::run(std::function<void()> work, std::function<void()> done) {
   INVARIANT(!is_busy());
   if (fiber_ == nullptr) fiber_ = std::make_unique<lua::Fiber>(limits::kScriptStackBytes);
   begin_slice();
+  time_limit_.begin_work();
   if (fiber_->run(std::move(work))) return true;
   begun_ = world_.clock.turn_time();
   done_ = std::move(done);
@@ -27,11 +28,20 @@ void LongWork::pause() {
 }
 
 void LongWork::when_idle(std::function<void()> task) {
-  is_busy() ? when_idle_.push_back(std::move(task)) : task();
+  if (!is_busy()) return task();
+  time_limit_.record_waiting(DatabaseSet::all());
+  when_idle_.push_back(std::move(task));
 }
 
+// Until it is long, proxies hold commands back, and those of neighbours may be behind others that wait.
 bool LongWork::is_long() const {
-  return begun_ && world_.clock.turn_time() - *begun_ >= patience_;
+  return begun_ && (world_.clock.turn_time() - *begun_ >= patience_ ||
+                    (time_limit_.applies() && world_.clock.turn_time() - *begun_ >= time_limit_.limit()));
+}
+
+bool LongWork::hold_up(Database database) {
+  time_limit_.record_waiting(DatabaseSet(std::uint64_t{1} << database.number));
+  return !refuses(database);
 }
 
 void LongWork::report_waits(WaitReport& waits) const {

@@ -13,6 +13,7 @@
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "dataserver/lua/fiber.h"
+#include "dataserver/scripts/tenant_time_limit.h"
 
 namespace ringhold {
 
@@ -33,8 +34,16 @@ class LongWork {
   void when_idle(std::function<void()> task);
   // It has paused.
   bool is_busy() const { return begun_.has_value(); }
-  // For so long that nobody waits for it any more.
+  // For so long that commands are refused instead of waiting.
   bool is_long() const;
+  // The same for commands in one database. A tenant's neighbours go on waiting, since its script is about to
+  // be ended for them.
+  bool refuses(Database database) const {
+    return is_long() && !(time_limit_.is_neighbour(database) && time_limit_.limit() <= patience_);
+  }
+  // A command cannot pass the work. True if it is to wait; else it is refused.
+  bool hold_up(Database database);
+  TenantTimeLimit& time_limit() { return time_limit_; }
   void report_waits(WaitReport& waits) const;
   std::chrono::milliseconds patience() const { return patience_; }
   void set_patience(std::chrono::milliseconds patience) { patience_ = patience; }
@@ -46,6 +55,7 @@ class LongWork {
   World world_;
   std::unique_ptr<lua::Fiber> fiber_;  // null: nothing has been run yet
   std::chrono::milliseconds patience_ = limits::kScriptPatience;
+  TenantTimeLimit time_limit_{world_.clock};
   std::function<void()> done_;
   std::vector<std::function<void()>> when_idle_;
   std::optional<MonoTime> begun_;

@@ -38,6 +38,8 @@ class ScriptCalls final : public lua::ScriptHost {
   bool may_call(std::span<const std::string_view> args) override;
   std::int64_t now_ms() override { return now_ ? now_() : context_.now; }
   bool has_written() const { return has_written_; }
+  // Null on a cache.
+  const CommandWrites* writes() const { return context_.writes; }
 
  private:
   acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;

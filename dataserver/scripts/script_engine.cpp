@@ -11,13 +11,27 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/lookup_error.h"
+#include "dataserver/commands/command_writes.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
 
-ScriptEngine::ScriptEngine(Options options) : options_(std::move(options)) {}
+namespace {
 
-ScriptEngine::~ScriptEngine() = default;
+constexpr std::string_view kHeldUpOthers =
+    "ERR the script was ended, because it held up others for longer than tenant-script-time-limit allows";
+constexpr std::string_view kOnProbation =
+    "ERR too many scripts of this tenant have just been ended for holding up others; this one was not run";
+
+}  // namespace
+
+ScriptEngine::ScriptEngine(Options options) : options_(std::move(options)) {
+  memory_->add(held_);
+}
+
+ScriptEngine::~ScriptEngine() {
+  memory_->remove(held_);
+}
 
 ScriptEngine& ScriptEngine::of(TenantId tenant) {
   if (tenant == tenant_) return *this;
@@ -26,12 +40,19 @@ ScriptEngine& ScriptEngine::of(TenantId tenant) {
     engine = std::make_unique<ScriptEngine>(options_);
     engine->hooks_ = hooks_;
     engine->tenant_ = tenant;
+    engine->memory_ = memory_;
+    memory_->add(engine->held_);
   }
   return *engine;
 }
 
 void ScriptEngine::keep_only(const TenantTable& tenants) {
   std::erase_if(tenants_, [&tenants](const auto& one) { return tenants.find(one.first) == nullptr; });
+}
+
+void ScriptEngine::end_if_dropped(const TenantTable& tenants) {
+  const TenantId tenant = busy_engine().tenant_;
+  if (tenant != kNoTenant && tenants.find(tenant) == nullptr) end_now();
 }
 
 ScriptEngine& ScriptEngine::busy_engine() {
@@ -42,19 +63,30 @@ ScriptEngine& ScriptEngine::busy_engine() {
 }
 
 lua::Interpreter& ScriptEngine::interpreter() {
-  if (lua_ != nullptr) return *lua_;
-  lua_ = std::make_unique<lua::Interpreter>(options_.on_slice_end, options_.is_slice_over);
-  lua_->set_memory_max(options_.memory_bytes_max);
+  if (lua_ == nullptr)
+    lua_ = std::make_unique<lua::Interpreter>([this] { on_slice_end(); }, options_.is_slice_over);
   return *lua_;
+}
+
+void ScriptEngine::claim_memory() {
+  interpreter().set_memory_max(memory_->claim_for(held_));
+}
+
+void ScriptEngine::on_slice_end() {
+  options_.on_slice_end();
+  if (options_.time_limit == nullptr || !options_.time_limit->must_end()) return;
+  end_ = End::kHeldUpOthers;
+  lua_->kill();
 }
 
 ScriptEngine::Known ScriptEngine::add(lua::Script script, bool is_loaded) {
   const std::size_t bytes = script.text.size();
   auto known = std::make_shared<const lua::Script>(std::move(script));
-  if (is_loaded && known_.can_load(known->name, bytes)) {
+  if (is_loaded && memory_->can_load(held_, known->name, bytes)) {
     known_.load(known->name, known, bytes);
-  } else {
-    known_.add(known->name, known, bytes, [this](const std::string& name) { interpreter().forget(name); });
+  } else if (known_.find(known->name) == nullptr) {
+    memory_->drop_old_texts();
+    known_.add(known->name, known, bytes, [this](const std::string& name) { held_.forget_code(name); });
   }
   return known;
 }
@@ -62,22 +94,30 @@ ScriptEngine::Known ScriptEngine::add(lua::Script script, bool is_loaded) {
 Result<std::string> ScriptEngine::add_text(std::string_view text, bool is_loaded) {
   Result<lua::Script> script = lua::Script::read(text);
   if (!script) return script.error();
-  if (is_loaded && !known_.can_load(script->name, script->text.size())) {
+  if (is_loaded && !memory_->can_load(held_, script->name, script->text.size())) {
     return Error{fmt::format(
         "ERR loaded scripts are limited to {} and {} MB: use EVAL for generated scripts, or SCRIPT FLUSH",
-        limits::kLoadedScriptsMax, limits::kLoadedScriptBytesMax / limits::kMiB)};
+        limits::kLoadedScriptsMax, memory_->loaded_bytes_max() / limits::kMiB)};
   }
   if (std::string why = interpreter().compile(*script); !why.empty()) return Error{std::move(why)};
   return add(std::move(*script), is_loaded)->name;
 }
 
 Result<std::string> ScriptEngine::load(std::string_view text) {
+  claim_memory();
   return add_text(text, /*is_loaded=*/true);
 }
 
 bool ScriptEngine::has(std::string_view name) {
+  claim_memory();
+  return compiled(name) != nullptr;
+}
+
+// Compiling may pause, and the script may be dropped from known_ meanwhile.
+ScriptEngine::Known ScriptEngine::compiled(std::string_view name) {
   const Known* found = known_.find(name);
-  return found != nullptr && interpreter().compile(**found).empty();
+  Known script = found != nullptr ? *found : nullptr;
+  return script != nullptr && interpreter().compile(*script).empty() ? script : nullptr;
 }
 
 void ScriptEngine::learn(std::string_view text, bool is_loaded) {
@@ -108,8 +148,7 @@ ScriptEngine::Known ScriptEngine::find(CommandContext& context) {
     return nullptr;
   }
   // One that was learnt, and makes no sense, is as good as unknown.
-  const Known* found = known_.find(*name);
-  if (found != nullptr && interpreter().compile(**found).empty()) return *found;
+  if (Known found = compiled(*name)) return found;
   context.reply.error(kUnknownScript);
   return nullptr;
 }
@@ -128,6 +167,7 @@ Result<std::vector<LibraryFunction>> ScriptEngine::functions_of(std::string_view
     if (++slices > kSlicesMax) end();
   });
   end = [&apart] { apart.kill(); };
+  apart.set_memory_max(memory_->spare_bytes());
   std::vector<lua::Function> found;
   if (std::string why = apart.load_library({}, code, found); !why.empty()) return Error{std::move(why)};
   std::sort(found.begin(), found.end(),
@@ -212,30 +252,58 @@ acl::UserPtr ScriptEngine::caller_of(std::string_view text) {
 }
 
 void ScriptEngine::run(CommandContext& context) {
+  CommandWrites* const writes = context.writes;
+  // An earlier script of its transaction was ended.
+  if (writes != nullptr && writes->is_cancelled()) return context.reply.error(writes->error());
+  const Tenant* tenant = context.store.tenants().owner(context.store.database());
+  TenantTimeLimit* const limit = tenant != nullptr ? options_.time_limit : nullptr;
+  if (limit != nullptr && !limit->begin_script(tenant->id, tenant->all_databases()))
+    return context.reply.error(kOnProbation);
+  const std::size_t start = context.reply.out().size();
+  claim_memory();
+  const bool has_written = run_script(context);
+  const End end = std::exchange(end_, End::kNone);
+  if (limit != nullptr) limit->end_script(end == End::kHeldUpOthers);
+  // After SCRIPT KILL, a script that has not written ends with Lua's error, as in Redis.
+  if (end == End::kNone || (end == End::kKilled && !has_written)) return;
+  const std::string error = fmt::format(
+      "{}; {}", end == End::kKilled ? "ERR Script killed by user with SCRIPT KILL" : kHeldUpOthers,
+      writes != nullptr || !has_written ? "it has had no effect"
+                                        : "this shard is a cache, so its writes stay");
+  if (writes != nullptr) writes->cancel(error);
+  context.reply.out().truncate(start);
+  context.reply.error(error);
+}
+
+bool ScriptEngine::run_script(CommandContext& context) {
+  const auto refuse = [&context](std::string_view error) {
+    context.reply.error(error);
+    return false;
+  };
   const auto args = context.args;
   const CommandRow& row = *find_command(args).row;
-  if (names_no_script(row, args)) return context.reply.error(kUnknownScript);
+  if (names_no_script(row, args)) return refuse(kUnknownScript);
   std::vector<std::uint32_t> positions;
   if (const Result<void> keys = key_positions(row, args, positions); !keys)
-    return context.reply.error(keys.error().message);
+    return refuse(keys.error().message);
   // Compiling may pause, and other clients select their databases meanwhile.
   const Database database = context.store.database();
   const Known script = find(context);
   context.store.select(database);
-  if (script == nullptr) return;
+  if (script == nullptr) return false;
   if (script->has_flags && script->may_write && row.is_read_only())
-    return context.reply.error("ERR Can not execute a script with write flag using *_ro command.");
+    return refuse("ERR Can not execute a script with write flag using *_ro command.");
   ScriptCalls::Rights rights;
   if (context.caller != nullptr && !context.caller->empty()) {
     rights.user = caller_of(*context.caller);
     if (rights.user == nullptr)
-      return context.reply.error("NOPERM this user has rules of a later release: upgrade the data servers");
+      return refuse("NOPERM this user has rules of a later release: upgrade the data servers");
   }
   rights.may_write = script->may_write && !row.is_read_only();
   const bool is_full = rights.may_write && options_.is_full();
   rights.may_add = !is_full || (script->has_flags && script->may_run_without_memory);
   if (is_full && !script->may_run_without_memory)
-    return context.reply.error("OOM command not allowed when used memory > 'maxmemory'.");
+    return refuse("OOM command not allowed when used memory > 'maxmemory'.");
   if (!positions.empty()) rights.slot = slot_of(args[positions.front()]);
   ScriptCalls calls(context, std::move(rights), options_.now, *hooks_);
   running_ = &calls;
@@ -246,6 +314,7 @@ void ScriptEngine::run(CommandContext& context) {
   running_ = nullptr;
   // Others may have selected theirs meanwhile.
   context.store.select(database);
+  return calls.has_written();
 }
 
 void ScriptEngine::forget_all() {
@@ -258,11 +327,18 @@ void ScriptEngine::end_now() {
 }
 
 std::string ScriptEngine::kill() {
-  const ScriptCalls* running = busy_engine().running_;
-  if (running == nullptr) return "NOTBUSY No scripts in execution right now.";
-  if (running->has_written())
+  ScriptEngine& busy = busy_engine();
+  if (busy.running_ == nullptr) return "NOTBUSY No scripts in execution right now.";
+  // Any neighbour's command would end such a script, too.
+  const bool is_overdue = options_.time_limit != nullptr && options_.time_limit->is_overdue();
+  // A tenant must not have the shard's keys rebuilt whenever it likes.
+  const CommandWrites* writes = busy.running_->writes();
+  const bool may_take_back =
+      writes != nullptr && (tenant_ == kNoTenant || (writes->can_undo && writes->can_undo()));
+  if (busy.running_->has_written() && !may_take_back && !is_overdue)
     return "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either "
            "wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.";
+  if (busy.end_ == End::kNone) busy.end_ = End::kKilled;
   end_now();
   return {};
 }

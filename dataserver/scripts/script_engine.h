@@ -22,6 +22,8 @@
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"
 #include "dataserver/scripts/script_calls.h"
+#include "dataserver/scripts/script_memory.h"
+#include "dataserver/scripts/tenant_time_limit.h"
 
 namespace ringhold {
 
@@ -36,7 +38,8 @@ class ScriptEngine final : public ScriptRunner {
     std::function<UnixMs()> now;
     // Whether on_slice_end is due by the clock. See lua::Interpreter.
     std::function<bool()> is_slice_over;
-    std::size_t memory_bytes_max = 0;  // see lua::Heap
+    std::size_t memory_bytes_max = 0;       // see ScriptMemory
+    TenantTimeLimit* time_limit = nullptr;  // null: there is none
   };
   explicit ScriptEngine(Options options);
   ~ScriptEngine() override;
@@ -45,6 +48,8 @@ class ScriptEngine final : public ScriptRunner {
   ScriptEngine& of(TenantId tenant) override;
   // Destroys those of tenants that were dropped. Precondition: no script has paused.
   void keep_only(const TenantTable& tenants);
+  // Ends the script that has paused if its tenant was dropped: its databases may get another owner.
+  void end_if_dropped(const TenantTable& tenants);
 
   void run(CommandContext& context) override;
   Result<std::string> load(std::string_view text) override;
@@ -62,20 +67,29 @@ class ScriptEngine final : public ScriptRunner {
 
   std::size_t scripts() const { return known_.size(); }
   std::size_t script_bytes() const { return known_.bytes(); }
-  std::size_t memory_bytes() const { return lua_ == nullptr ? 0 : lua_->memory_bytes(); }
+  std::size_t memory_bytes() const { return held_.lua_bytes(); }
 
   ScriptCalls::Hooks hooks;
 
  private:
+  enum class End : std::uint8_t { kNone, kKilled, kHeldUpOthers };
+
+  // True if the script has written.
+  bool run_script(CommandContext& context);
+  void on_slice_end();
   // Null if the text has rules of a later release.
   acl::UserPtr caller_of(std::string_view text);
   lua::Interpreter& interpreter();
+  // Call it before Lua compiles or runs something.
+  void claim_memory();
   // The tenant's engine that is running a script, or else this one.
   ScriptEngine& busy_engine();
-  using Known = std::shared_ptr<const lua::Script>;  // shared with the one that is running
+  using Known = HeldScripts::Known;
   Known add(lua::Script script, bool is_loaded);
   // Compiles it and makes it known; returns its name.
   Result<std::string> add_text(std::string_view text, bool is_loaded);
+  // Null if it is unknown, or cannot be compiled.
+  Known compiled(std::string_view name);
   // Null: it cannot be run, and the client has been told why.
   Known find(CommandContext& context);
   Known find_function(CommandContext& context);
@@ -84,12 +98,16 @@ class ScriptEngine final : public ScriptRunner {
   Options options_;
   const ScriptCalls::Hooks* hooks_ = &hooks;  // in the engine of a tenant: those of the first engine
   TenantId tenant_ = kNoTenant;
+  ScriptMemory all_memory_{options_.memory_bytes_max};
+  ScriptMemory* memory_ = &all_memory_;  // likewise
   std::map<TenantId, std::unique_ptr<ScriptEngine>> tenants_;
-  ScriptCache<Known> known_;
-  std::unique_ptr<lua::Interpreter> lua_;
+  HeldScripts held_;
+  ScriptCache<Known>& known_ = held_.known;
+  std::unique_ptr<lua::Interpreter>& lua_ = held_.lua;
   std::map<std::string, acl::UserPtr, std::less<>> callers_;  // by their texts
   std::size_t caller_bytes_ = 0;
   const ScriptCalls* running_ = nullptr;
+  End end_ = End::kNone;              // why the present script is to end
   RunningFunction running_function_;  // without its duration
   UnixMs running_since_ = 0;
   struct KnownFunction {

@@ -94,7 +94,7 @@ bool DataSession::must_wait(const CommandRow& row) {
 // As in Redis: the transaction could not be executed now either.
 std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
   const bool needs_keys = dispatcher_.is_too_busy_for(row) || row.id == CommandId::kPing;
-  if (needs_keys && shard_.work().is_long()) return kBusy;
+  if (needs_keys && awaits_script()) return kBusy;
   return row.has(kDenyOom) && !shard_.work().is_busy() && !shard_.memory().make_room(args, client().database)
              ? kOutOfMemory
              : std::string_view();

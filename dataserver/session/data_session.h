@@ -42,7 +42,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool must_wait(const CommandRow& row) override;
   std::string_view why_not_queued(const CommandRow& row, Args args) override;
   bool is_sharded(Database database) const override { return placement_.is_sharded(database); }
-  bool awaits_script() const override { return shard_.work().is_long(); }
+  bool awaits_script() const override { return shard_.work().refuses(client().database); }
   UnixMs key_time() override { return shard_.log_time(); }
   Upstream& upstream() override { return cluster_; }
   bool overloaded() const override { return cluster_.overloaded(); }

@@ -80,6 +80,10 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
         [&shard] { return shard.work().patience().count(); },
         [&shard](std::int64_t ms) { shard.work().set_patience(std::chrono::milliseconds(ms)); }));
   }
+  TenantTimeLimit& time_limit = shard.work().time_limit();
+  config.add(config_integer(
+      "tenant-script-time-limit", kScriptTimeRange, [&time_limit] { return time_limit.limit().count(); },
+      [&time_limit](std::int64_t ms) { time_limit.set_limit(std::chrono::milliseconds(ms)); }));
   config.add(config_memory(
       "maxmemory", [&shard] { return shard.memory().configured_bytes(); },
       [&shard](std::uint64_t bytes) { shard.memory().set_bytes_max(bytes); }));

@@ -12,7 +12,9 @@ LocalShard::LocalShard(const World& world, const DataServerOptions& options)
                 .on_slice_end = [this] { work_.pause(); },
                 .now = [this] { return clock_.fresh(); },
                 .is_slice_over = [this] { return work_.is_slice_over(); },
-                .memory_bytes_max = options.script_memory}) {
+                .memory_bytes_max = options.script_memory,
+                .time_limit = &work_.time_limit()}) {
+  work_.time_limit().set_limit(options.tenant_script_time);
   work_.on_idle = [this] {
     observers_.notify(&ShardObserver::on_capacity);
     observers_.notify(&ShardObserver::on_load_changed);
@@ -26,7 +28,8 @@ void LocalShard::hold_writes(bool holds) {
 
 void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const bool has_new_role = placement_.on_topology_changed(identity());
-  if (!work_.is_busy()) scripts_.keep_only(placement_.ownership().tenants());
+  const TenantTable& tenants = placement_.ownership().tenants();
+  work_.is_busy() ? scripts_.end_if_dropped(tenants) : scripts_.keep_only(tenants);
   observers_.notify(&ShardObserver::on_topology_changed);
   // Deferred, because the session that brought the topology may be among those that resume then.
   if (has_new_role)

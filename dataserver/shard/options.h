@@ -36,9 +36,10 @@ struct DataServerOptions {
   std::string join;        // HOST:PORT of a replica whose shard it joins, if data_dir is empty
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;       // raft_io::DriverOptions
-  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;  // likewise
-  std::uint64_t max_memory = 0;                                       // of the store, in bytes; 0: no bound
+  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;              // raft_io::DriverOptions
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;         // likewise
+  std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;  // see TenantTimeLimit
+  std::uint64_t max_memory = 0;  // of the store, in bytes; 0: no bound
   // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.
   std::uint64_t process_memory = 0;
   std::uint64_t script_memory = 0;  // Lua's; 0: limits::kScriptMemoryBytesMax

@@ -90,6 +90,8 @@ class KeyEventQueue : public KeyObserver {
                       std::size_t position) = 0;
   // The number of events that wait to be sent. It grows during a command.
   virtual std::size_t size() const = 0;
+  // Drops the events from `position` on, whose writes have been taken back.
+  virtual void drop_from(std::size_t position) = 0;
   // Every expiry counts as kExpired here. Precondition: position < size()
   virtual KeyEventClass class_at(std::size_t position) const = 0;
 };

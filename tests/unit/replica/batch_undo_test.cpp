@@ -109,6 +109,40 @@ TEST_CASE("undo: what committed batches have deleted is counted, and does not pi
   CHECK(store.freeing_bytes() > 0);
 }
 
+TEST_CASE("undo: after a script is killed, the leader has what a follower makes of its entry") {
+  const Words endless = script(R"(
+    for _, key in ipairs({'l', 'h', 's', 'z', 'x', 't'}) do redis.call('rename', key, 'new') end
+    redis.call('incr', 'n') redis.call('sadd', 's', 'new') while true do end)");
+  const Words in_transaction = transaction(
+      {{"DEL", "z"}, {"SET", "z", "new"}, {"EVAL", endless[3], "0"}, {"DEL", "n"}}, {}, "TRANSACT_SCRIPTS");
+  for (const int items : {3, 2000}) {
+    for (const Words& killed : {endless, in_transaction}) {
+      TwoReplicas shard;
+      shard.stamps = true;
+      shard.apply({{"WATCH", "l"}});
+      fill_all_types(shard, items);
+      shard.now += 5000;
+      shard.leader->on_slice_end = [&shard] { CHECK(shard.leader->scripts.kill() == ""); };
+      const Replies replies =
+          shard.run_ahead({{"SPOP", "s"},
+                           {"GET", "soon"},
+                           script("redis.call('lpop', 'l') return redis.call('incr', 'n')"),
+                           killed,
+                           {"DEL", "n"}});
+      // The rest is for the next batch.
+      REQUIRE(replies.size() == 4);
+      CHECK(replies[2] == ":1\r\n");
+      CHECK(replies[3].starts_with(killed == endless ? "-ERR Script killed" : "-EXECABORT"));
+      for (ReplicaState* one : {&*shard.leader, &*shard.follower})
+        one->store.expire_slice(shard.now, SIZE_MAX);
+      CHECK(!shard.leader->state.is_lost());
+      CHECK(shard.agree());
+      CHECK(all_values(shard.leader->store) == all_values(shard.follower->store));
+      CHECK(shard.apply({{"GET", "n"}, {"EXISTS", "new"}}) == Replies{"$1\r\n1\r\n", ":0\r\n"});
+    }
+  }
+}
+
 TEST_CASE("undo: megabytes of kept replies do not keep a batch from being taken back") {
   TwoReplicas shard;
   shard.stamps = true;

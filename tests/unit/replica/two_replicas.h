@@ -63,7 +63,8 @@ struct ReplicaState final : ReplyTaker {
   Replies replies;
   Store store{{}};
   LongWork work;
-  ScriptEngine scripts{{.is_full = [] { return false; }, .on_slice_end = [] {}}};
+  std::function<void()> on_slice_end = [] {};
+  ScriptEngine scripts{{.is_full = [] { return false; }, .on_slice_end = [this] { on_slice_end(); }}};
   ShardState shard{store};
   ReplicatedStore state;
 };
