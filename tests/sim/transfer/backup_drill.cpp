@@ -271,7 +271,8 @@ class BackupDrill {
       if (!hand_overs_.empty() && rng_.percent(70))
         time = named_time(rng_.pick(hand_overs_) +
                           (rng_.one_in(2) ? 0 : rng_.between(-slack_ms_, slack_ms_ / 4)));
-      if (time < period.from || time > period.to || true_time(time) > until) continue;
+      // A log from its first entry on is listed from time 1, which a restore refuses.
+      if (time <= 1 || time < period.from || time > period.to || true_time(time) > until) continue;
       CutBounds bounds = bounds_at(true_time(time));
       if (following_.keep)
         bounds = {bounds.has_before - kOtherClockSlackMs, bounds.lacks_after + kOtherClockSlackMs};
