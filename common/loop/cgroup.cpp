@@ -71,6 +71,8 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
   CgroupLimits limits;
   for (const std::string& folder : cgroup_folders(root, "")) {
     lower_to(limits.memory_bytes, number_in_file(folder + "/memory.max"));
+    // Beyond it the kernel throttles the process, which then misses its heartbeats.
+    lower_to(limits.memory_bytes, number_in_file(folder + "/memory.high"));
     lower_to(limits.cores,
              cores_of_quota(number_in_file(folder + "/cpu.max"), number_in_file(folder + "/cpu.max", 1)));
   }

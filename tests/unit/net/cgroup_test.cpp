@@ -33,6 +33,19 @@ TEST_CASE("cgroup: in version 2, the lowest limit on the way to the top counts")
   CHECK(found.cores == 2);
 }
 
+TEST_CASE("cgroup: memory.high is a limit, too") {
+  const auto limit_with = [](const char* high, const char* max) {
+    return limits_with({{"proc/self/cgroup", "0::/"},
+                        {"proc/self/mountinfo", "35 25 0:30 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw"},
+                        {"sys/fs/cgroup/memory.high", high},
+                        {"sys/fs/cgroup/memory.max", max}})
+        .memory_bytes;
+  };
+  CHECK(limit_with("200000000", "max") == 200'000'000);
+  CHECK(limit_with("200000000", "300000000") == 200'000'000);
+  CHECK(limit_with("max", "300000000") == 300'000'000);
+}
+
 TEST_CASE("cgroup: in version 1, a container sees its own group as the top") {
   const CgroupLimits found = limits_with({
       {"proc/self/cgroup", "4:memory:/docker/1f\n2:cpu,cpuacct:/docker/1f\n0::/"},
