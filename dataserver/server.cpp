@@ -189,6 +189,7 @@ class DataServer::Impl final : private AcceptHandler,
 
   void report_waits() {
     process_.pause.report_waits(waits_, world_.clock.turn_time());
+    process_.links.report_waits(waits_);
     users_.report_waits(waits_);
     forwarder_.router().report_waits(waits_);
     shard_.work().report_waits(waits_);

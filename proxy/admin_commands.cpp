@@ -42,7 +42,10 @@ void gather(const std::shared_ptr<Gathering>& gathering) {
     } else {
       gathering->merged = std::move(report);
     }
-    gathering->remaining.empty() ? gathering->done(*gathering->merged) : gather(gathering);
+    if (!gathering->remaining.empty()) return gather(gathering);
+    gathering->done(*gathering->merged);
+    gathering->merged.reset();
+    worker.host().gatherings().end();
   });
 }
 
@@ -239,7 +242,9 @@ void ProxyAdminCommands::gather_and_answer(const Question& asked) {
     answer_about_process(asked, merged);
     replies_.release();
   });
-  gather(std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt}));
+  auto gathering =
+      std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt});
+  worker_.host().gatherings().add([gathering = std::move(gathering)] { gather(gathering); });
 }
 
 void ProxyAdminCommands::answer_about_process(const Question& asked, const WorkerReport& workers) {

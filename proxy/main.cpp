@@ -76,12 +76,25 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
 
 using Workers = std::vector<std::unique_ptr<Reactor>>;
 
+// Stacks count towards `ulimit -d` in full, and a worker needs far less than the usual 8 MB.
+void use_small_stacks() {
+  pthread_attr_t attributes;
+  pthread_attr_init(&attributes);
+  pthread_attr_setstacksize(&attributes, limits::kMiB);
+  pthread_setattr_default_np(&attributes);
+  pthread_attr_destroy(&attributes);
+}
+
 // Runs the workers' loops for as long as it lives.
 class WorkerThreads {
  public:
-  explicit WorkerThreads(Workers& workers) : workers_(workers) {
+  WorkerThreads(Workers& workers, bool share_arena) : workers_(workers) {
+    use_small_stacks();
     for (std::size_t i = 0; i < workers_.size(); ++i) {
-      threads_.emplace_back([&loop = workers_[i]->loop()] { loop.run(); });
+      threads_.emplace_back([&loop = workers_[i]->loop(), share_arena] {
+        if (share_arena) share_main_arena();
+        loop.run();
+      });
       pthread_setname_np(threads_.back().native_handle(), fmt::format("worker-{}", i + 1).c_str());
     }
   }
@@ -155,7 +168,7 @@ Result<void> serve(const Flags& flags) {
                     {.limit = limits::kStopTimeout + *parse_duration(flags.stop_delay)});
   proxy.on_shutdown_request([&stop] { stop.request(); });
 
-  const WorkerThreads threads(workers);
+  const WorkerThreads threads(workers, /*share_arena=*/buffer_bytes < limits::kBufferBytesTotal);
   announce_ready(*address);
   control.loop().run();
   return {};

@@ -23,6 +23,7 @@ class Proxy::Impl final : private WorkerHost {
         control_(world_,
                  ControlOptions{options_.servers_file, "proxy " + options_.addr.text(), options_.acl_file}) {
     INVARIANT(!worker_worlds.empty());
+    scripts_.count_in(world_.network.memory());
     WorkerHost& host = *this;
     const auto count = static_cast<std::uint32_t>(worker_worlds.size());
     for (std::uint32_t i = 0; i < count; ++i) {
@@ -188,6 +189,7 @@ class Proxy::Impl final : private WorkerHost {
   AclLog& acl_log() override { return acl_log_; }
   TenantMeters& tenant_meters() override { return tenant_meters_; }
   Pause& pause() override { return pause_; }
+  OneAtATime& gatherings() override { return gatherings_; }
   WaitWatch& wait_watch() override { return wait_watch_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
@@ -211,6 +213,7 @@ class Proxy::Impl final : private WorkerHost {
   AclLog acl_log_;
   TenantMeters tenant_meters_;
   Pause pause_;
+  OneAtATime gatherings_;
   WaitWatch wait_watch_;
   WaitReport waits_{world_.clock};  // of the control loop
   const std::unique_ptr<Timer> waits_timer_ = world_.scheduler.make_timer([this] { report_waits(); });

@@ -25,6 +25,7 @@
 #include "common/session/health_port.h"
 #include "common/session/resp_session.h"
 #include "proxy/cluster_change.h"
+#include "proxy/one_at_a_time.h"
 #include "proxy/proxy.h"
 #include "proxy/sentinel_port.h"
 
@@ -71,6 +72,8 @@ class WorkerHost {
   virtual AclLog& acl_log() = 0;
   virtual TenantMeters& tenant_meters() = 0;
   virtual Pause& pause() = 0;
+  // For gathering the reports of all workers, each of which may have a copy of every client's state.
+  virtual OneAtATime& gatherings() = 0;
   virtual WaitWatch& wait_watch() = 0;
 };
 

@@ -9,6 +9,8 @@ namespace ringhold {
 void CommandReader::forget() {
   if (next_ > 0) popped_ = window_[next_ - 1];
   next_ = count_ = 0;
+  constexpr std::size_t kArgumentsKept = 1024;
+  if (args_.capacity() > kArgumentsKept) args_ = std::vector<std::string_view>();
 }
 
 void CommandReader::read(std::string_view input) {
@@ -60,7 +62,7 @@ bool CommandReader::read_next(std::string_view input, const PeerCommand& before,
 }
 
 std::size_t CommandReader::add_arguments(std::string_view bytes) {
-  if (WireReader(bytes).varint() > limits::inner_arguments_max()) return 0;
+  if (WireReader(bytes).varint() > arguments_max_) return 0;
   WireReader in(bytes);
   return read_arguments(in, args_) ? bytes.size() - in.left() : 0;
 }

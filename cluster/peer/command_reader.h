@@ -7,6 +7,7 @@
 // It decodes a window of several commands at a time, so that their keys can be read ahead together.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <span>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "cluster/peer/messages.h"
+#include "common/base/limits.h"
 
 namespace ringhold {
 
@@ -28,6 +30,9 @@ struct PeerCommand {
 class CommandReader {
  public:
   static constexpr std::size_t kWindowMax = 16;
+
+  // A command with more arguments has none.
+  void limit_arguments(std::size_t count) { arguments_max_ = std::min(arguments_max_, count); }
 
   // The commands that are decoded and not popped yet. They point into the input.
   std::span<const PeerCommand> window() const { return {window_.data() + next_, count_ - next_}; }
@@ -48,6 +53,7 @@ class CommandReader {
   std::size_t add_arguments(std::string_view bytes);
 
   std::array<PeerCommand, kWindowMax> window_;
+  std::size_t arguments_max_ = limits::inner_arguments_max();
   std::size_t next_ = 0;
   std::size_t count_ = 0;
   PeerCommand popped_;                  // the last command of earlier windows, whose views are outdated

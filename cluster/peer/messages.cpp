@@ -567,12 +567,16 @@ bool read_message(std::string_view body, ReplyMessage& message) {
 }
 
 void write_message(ByteBuffer& out, const EventMessage& message) {
-  const FrameWriter frame(out, type_of(PeerMessage::kEvent));
+  write_event_head(out, message);
+  out.append(message.text);
+}
+
+void write_event_head(ByteBuffer& out, const EventMessage& message) {
+  const FrameWriter frame(out, type_of(PeerMessage::kEvent), message.text.size());
   WireWriter writer(out);
   writer.varint(message.requests.size());
   for (const std::uint64_t request : message.requests) writer.varint(request);
   writer.bytes(message.channel);
-  out.append(message.text);
 }
 
 bool read_message(std::string_view body, EventMessage& message) {

@@ -415,6 +415,8 @@ void write_message(ByteBuffer& out, const ReplyMessage& message);
 std::size_t write_reply_head(ByteBuffer& out, std::uint64_t request);
 void set_reply_status(ByteBuffer& out, std::size_t at, ReplyStatus status);
 void write_message(ByteBuffer& out, const EventMessage& message);
+// All of the frame but the text, which must follow.
+void write_event_head(ByteBuffer& out, const EventMessage& message);
 void write_message(ByteBuffer& out, const EditMessage& message);
 void write_message(ByteBuffer& out, const EditResultMessage& message);
 

@@ -46,6 +46,11 @@ bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) 
   return names > 0 && unknown == names;
 }
 
+void release_positions(std::vector<std::uint32_t>& positions) {
+  constexpr std::size_t kPositionsKept = 256;
+  if (positions.capacity() > kPositionsKept) positions = std::vector<std::uint32_t>();
+}
+
 }  // namespace
 
 ClientPipeline::ClientPipeline(Router& router, std::uint64_t client) : router_(router), client_(client) {}
@@ -205,6 +210,7 @@ void ClientPipeline::become_busy() {
 
 void ClientPipeline::become_idle() {
   if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);
+  release_positions(key_positions_);
 }
 
 UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, ReplySink& sink,
@@ -234,6 +240,14 @@ UpstreamRequest& ClientPipeline::make_request(const ClientCommand& command, Repl
   request.sink = &sink;
   request.tag = tag;
   request.order = next_order_++;
+  if (command.args.size() > 3) {
+    // A buffer that grows could take twice what is counted.
+    std::size_t bytes = kVarintBytesMax;
+    for (const std::string_view argument : command.args)
+      bytes += argument.size() + (argument.size() < 128 ? 1 : 5);
+    request.arguments.prepare(bytes + kVarintBytesMax);
+    release_positions(key_positions_);
+  }
   encode_arguments(request.arguments, command.args);
   if (request.arguments.size() > limits::kMiB) router_.allow_for_transfer(request);
   link(request);
@@ -268,6 +282,7 @@ void ClientPipeline::end_wait(std::uint64_t tag) {
 
 std::vector<std::uint64_t> ClientPipeline::leave_waits_to(ReplySink& sink) {
   on_sent_ = nullptr;
+  reserve_ = nullptr;
   std::vector<std::uint64_t> tags;
   if (requests_ != waits_.size() || !stand_ins_.empty()) return tags;
   for (const auto& [tag, request] : waits_) {

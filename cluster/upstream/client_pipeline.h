@@ -23,6 +23,7 @@
 
 #include "cluster/upstream/request.h"
 #include "common/base/limits.h"
+#include "common/reactor/limits.h"
 
 namespace ringhold {
 
@@ -75,6 +76,8 @@ class ClientPipeline {
   void set_tenant(TenantId tenant) { tenant_ = tenant; }
   // `on_sent` is called when a wave has left no command unsent. It may submit further ones.
   void set_on_sent(std::function<void()> on_sent) { on_sent_ = std::move(on_sent); }
+  // `reserve` is asked before a command is copied for many shards, or their replies are gathered.
+  void set_reserve(std::function<bool(std::size_t bytes)> reserve) { reserve_ = std::move(reserve); }
   ClientPipeline(const ClientPipeline&) = delete;
   ClientPipeline& operator=(const ClientPipeline&) = delete;
 
@@ -115,6 +118,11 @@ class ClientPipeline {
   bool has_unsent() const { return !held_.empty() || has_chain(); }
   // The arguments' size of all commands that are not answered yet.
   std::size_t argument_bytes() const { return argument_bytes_; }
+  // All that it holds for its client.
+  std::size_t held_bytes() const {
+    return argument_bytes_ + gathered_bytes_ + requests_ * limits::kUpstreamRequestBytes;
+  }
+  std::size_t requests() const { return requests_; }
   // Whether all commands were sent, by the router's present topology, and none has to be sent again.
   // Then a command that is sent to another shard cannot overtake one of them.
   bool settled() const;
@@ -170,6 +178,7 @@ class ClientPipeline {
   Kind& add_stand_in(const UpstreamRequest& request) {
     return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
   }
+  bool reserve(std::size_t bytes) const { return !reserve_ || reserve_(bytes); }
   void remove_stand_in(const StandIn& stand_in);
   // The stamp of a new flush, without a sequence number; and the number of its next part.
   Stamp next_flush_stamp();
@@ -230,6 +239,7 @@ class ClientPipeline {
   std::size_t outstanding_ = 0;       // those that are parked or in flight, but not waiting
   std::size_t parked_ = 0;            // those that are parked
   std::size_t argument_bytes_ = 0;    // of all requests
+  std::size_t gathered_bytes_ = 0;    // that its Scatters hold
   std::size_t last_run_bytes_ = 0;    // the next run gets that much room at once
   std::uint64_t route_changes_ = 0;   // Router::route_changes() when the outstanding ones were sent
   std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // by tag: those that may wait
@@ -245,6 +255,7 @@ class ClientPipeline {
   int gathered_waves_ = 0;
   std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
   std::function<void()> on_sent_;
+  std::function<bool(std::size_t)> reserve_;
   RightsCheck rights_check_;
   std::uint64_t checks_below_ = 0;  // an order
   Wave* wave_ = nullptr;            // that is being sent

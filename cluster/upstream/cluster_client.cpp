@@ -40,6 +40,7 @@ std::optional<std::string_view> loaded_script(std::string_view reply, std::strin
 void ClusterClient::make_pipeline() {
   pipeline_ = std::make_unique<ClientPipeline>(router_, client_.id);
   pipeline_->set_on_sent([this] { replies_.resume(); });
+  pipeline_->set_reserve([this](std::size_t bytes) { return replies_.reserve_held(bytes); });
 }
 
 void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket) {
@@ -160,9 +161,27 @@ TrackedKeys& ClusterClient::tracked_keys() {
   return router_.tracked_keys();
 }
 
+std::size_t ClusterClient::bytes_to_subscribe(ChannelKind kind, Args names) const {
+  constexpr std::size_t kOtherWordsBytes = 32;
+  const std::size_t shards = router_.topology() == nullptr ? 1 : router_.topology()->shards.size();
+  std::size_t bytes = 0;
+  for (const std::string_view name : names) {
+    bytes += (RemoteSubscriptions::is_everywhere(kind, name) ? shards : 1) *
+             RemoteSubscriptions::bytes_for(1, name.size() + kOtherWordsBytes);
+  }
+  return bytes;
+}
+
+std::size_t ClusterClient::subscribed_bytes() const {
+  std::size_t bytes = subscriptions_ != nullptr ? subscriptions_->held_bytes() : 0;
+  for (const auto& [kind, feed] : feeds_) bytes += feed.held_bytes();
+  return bytes;
+}
+
 void ClusterClient::on_topology_changed() {
   for (auto& [kind, feed] : feeds_) feed.on_topology_changed();
   if (subscriptions_ != nullptr) subscriptions_->on_topology_changed();
+  if (subscribed_bytes() > 0) replies_.report_held();
 }
 
 // With a copy of the client, since AbandonedWaits may keep the pipeline.

@@ -44,7 +44,7 @@ class ClusterClient : public Upstream, private ReplySink {
   // Whether the session must not begin this command yet. Commands on keys and messages may queue behind
   // unsent ones; others act on the connection or the process, or let the connection close under them.
   bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
-  std::size_t bytes_in_flight() const { return pipeline_ == nullptr ? 0 : pipeline_->argument_bytes(); }
+  std::size_t bytes_in_flight() const { return pipeline_ == nullptr ? 0 : pipeline_->held_bytes(); }
 
   // Executes WAIT or WAITAOF. `is_durable_alone`: this process has a log, which counts without a topology.
   void wait(const CommandRow& row, Args args, bool is_durable_alone = false);
@@ -63,6 +63,8 @@ class ClusterClient : public Upstream, private ReplySink {
                  SubscriptionHandler& handler) override;
   void close_feed(std::uint64_t id, ChannelKind kind) override;
   TrackedKeys& tracked_keys() override;
+  std::size_t bytes_to_subscribe(ChannelKind kind, Args names) const override;
+  std::size_t subscribed_bytes() const override;
 
  protected:
   const ClientState& client() const { return client_; }

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/resp/reply_element.h"
 #include "common/resp/reply_parser.h"
 
 namespace ringhold {
@@ -51,15 +52,22 @@ bool in_order(std::span<const GatherPart> parts, ReplyWriter& writer) {
   return true;
 }
 
+// The elements are not looked at: a view of each could take more memory than the replies do.
 bool concat(std::span<const GatherPart> parts, ReplyWriter& writer) {
-  std::vector<std::string_view> whole;
+  std::vector<std::string_view> bodies;
+  std::size_t elements = 0;
   for (const GatherPart& part : parts) {
-    const auto elements = split_aggregate(part.reply);
-    if (!elements) return false;
-    whole.insert(whole.end(), elements->begin(), elements->end());
+    std::size_t searched = 0;
+    const ElementRead head = read_element(part.reply, 0, searched);
+    ReplyParser parser;
+    if ((head.element.type != '*' && head.element.type != '~') ||
+        parser.next(part.reply) != ReplyParser::Status::kReply)
+      return false;
+    elements += head.element.children;
+    bodies.push_back(std::string_view(part.reply).substr(head.element.end));
   }
-  writer.array(whole.size());
-  for (const std::string_view element : whole) writer.raw(element);
+  writer.array(elements);
+  for (const std::string_view body : bodies) writer.raw(body);
   return true;
 }
 

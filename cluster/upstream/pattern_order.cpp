@@ -10,7 +10,11 @@
 namespace ringhold {
 
 PatternOrder::PatternOrder(Router& router, ClientPipeline& pipeline, SubscriptionHandler& handler)
-    : router_(router), pipeline_(pipeline), handler_(handler), drained_(router.topology()) {}
+    : router_(router),
+      pipeline_(pipeline),
+      handler_(handler),
+      drained_(router.topology()),
+      reserved_(router.world().network.memory()) {}
 
 bool PatternOrder::is_needed() const {
   return drained_ != router_.topology() || !unanswered_.empty();
@@ -25,7 +29,8 @@ void PatternOrder::take(std::uint64_t id, const std::string& shard, Slot slot, s
   if (!is_owner && unanswered_.contains(shard)) return;
   held_.push_back({id, shard, slot, std::string(channel), std::string(text), router_.topology()->version});
   bytes_ += held_.back().bytes();
-  if (bytes_ > limits::kHeldMessageBytesMax) release(router_.topology()->version);
+  if (bytes_ > limits::kHeldMessageBytesMax || !reserved_.try_resize(bytes_))
+    release(router_.topology()->version);
   if (missing_ == 0) ask_shards();
 }
 
@@ -56,6 +61,7 @@ void PatternOrder::on_reply(std::uint64_t tag, std::string_view reply, std::stri
 
 void PatternOrder::release(TopologyVersion up_to) {
   bytes_ = 0;
+  reserved_.resize(0);
   for (const Held& held : std::exchange(held_, {})) {
     held.version <= up_to ? handler_.on_subscription_message(held.id, held.channel, held.text)
                           : take(held.id, held.shard, held.slot, held.channel, held.text);

@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "cluster/upstream/client_pipeline.h"
+#include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
 
@@ -55,6 +56,7 @@ class PatternOrder final : private ReplySink {
   std::set<std::string> unanswered_;  // shards whose older messages may still be on their way
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
+  BufferMemory::Reservation reserved_;
 };
 
 }  // namespace ringhold

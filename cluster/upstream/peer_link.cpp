@@ -50,6 +50,7 @@ void PeerLink::connect() {
   stream_ = ip_.empty()
                 ? world_.network.connect(options_.via.value_or(options_.address), Protocol::kPeer, *this)
                 : world_.network.connect_at(options_.address, ip_, Protocol::kPeer, *this);
+  stream_->set_carries_commands();
   // Nothing answers at an address that is no longer in use.
   if (options_.address.is_named()) timer_->start(kSightingLookInterval);
 }
@@ -111,10 +112,17 @@ void PeerLink::ping(std::uint64_t number) {
 
 void PeerLink::on_input() {
   heard_at_ = world_.clock.turn_time();
+  take_frames();
+}
+
+void PeerLink::take_frames() {
+  if (stream_ != nullptr) gate_.drop_skipped(*stream_);
   while (stream_ != nullptr) {
     switch (parser_.next(stream_->input().view())) {
       case FrameParser::Status::kNeedMore:
-        handler_.on_link_drained(*this);
+        gate_.settle(*stream_);
+        if (!gate_.admits(*stream_, parser_.missing())) skip_frame();
+        if (stream_ != nullptr) handler_.on_link_drained(*this);
         return;
       case FrameParser::Status::kError:
         fail(parser_.error());
@@ -127,6 +135,48 @@ void PeerLink::on_input() {
     // NOLINTNEXTLINE(clang-analyzer-cplusplus.Move): it does not see that the comparison looks for just that
     if (stream_ != nullptr) stream_->input().consume(consumed);
   }
+}
+
+// Tells those who wait for the frame, as soon as its beginning says who they are.
+void PeerLink::skip_frame() {
+  const std::string_view input = stream_->input().view();
+  if (input.size() < kFrameHeaderBytes + kVarintBytesMax) return;
+  const std::string_view body = input.substr(kFrameHeaderBytes);
+  const std::size_t missing = parser_.missing();
+  const auto type = static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]);
+  if (!up() || (type != PeerMessage::kReply && type != PeerMessage::kReplies && type != PeerMessage::kEvent))
+    return fail(fmt::format("unexpected message of type {}", static_cast<int>(type)));
+  if (type == PeerMessage::kReply) {
+    handler_.on_link_reply_skipped(*this, WireReader(body).varint());
+  } else if (!(type == PeerMessage::kEvent ? skip_event(body) : skip_replies(body, missing))) {
+    return;
+  }
+  if (stream_ == nullptr) return;
+  gate_.skip(*stream_, missing);
+  gate_.drop_skipped(*stream_);
+}
+
+// Only the last reply of a frame can be large.
+bool PeerLink::skip_replies(std::string_view body, std::size_t missing) {
+  WireReader in(body);
+  RepliesMessage before{in.varint(), {}};
+  std::size_t length = in.u32();
+  for (; in.ok() && length <= in.left(); length = in.u32()) before.replies.push_back(in.raw(length));
+  if (!in.ok() || length != in.left() + missing) {
+    if (body.size() > limits::kSmallFrameBytesMax) fail("a frame of replies is malformed");
+    return false;
+  }
+  handler_.on_link_replies(*this, before);
+  if (stream_ != nullptr) handler_.on_link_reply_skipped(*this, before.first + before.replies.size());
+  return true;
+}
+
+bool PeerLink::skip_event(std::string_view body) {
+  WireReader in(body);
+  std::vector<std::uint64_t> requests;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) requests.push_back(in.varint());
+  if (in.ok()) handler_.on_link_event_skipped(*this, requests);
+  return in.ok();
 }
 
 void PeerLink::on_drained() {
@@ -259,6 +309,7 @@ void PeerLink::fail(const std::string& reason) {
 void PeerLink::retire() {
   timer_->stop();
   state_ = State::kRetired;
+  gate_.reset();
   if (stream_ == nullptr) return;
   stream_->abort();
   retired_ = std::move(stream_);
@@ -273,6 +324,7 @@ void PeerLink::go_down(const std::string& reason) {
   const bool was_up = state_ == State::kUp;
   if (!was_up && !ip_.empty()) failed_ip_ = ip_;
   state_ = State::kDown;
+  gate_.reset();
   refuses_keys_ = refuses_data_ = false;
   retired_ = std::move(stream_);
   if (was_up) down_since_ = world_.clock.turn_time();
@@ -290,7 +342,7 @@ void PeerLink::go_down(const std::string& reason) {
 
 bool PeerLink::receiving() const {
   constexpr std::size_t kLargeBytes = limits::kMiB;
-  return stream_ != nullptr && stream_->input().size() > kLargeBytes &&
+  return stream_ != nullptr && (stream_->input().size() > kLargeBytes || gate_.holds_up_link()) &&
          world_.clock.turn_time() - heard_at_ < limits::kTransferPatience;
 }
 

@@ -11,8 +11,10 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
+#include "cluster/peer/frame_gate.h"
 #include "cluster/peer/messages.h"
 #include "cluster/peer/reply_frames.h"
 #include "cluster/peer/topology_holder.h"
@@ -36,6 +38,9 @@ class PeerLinkHandler {
   // Only on a connection that has carried a run.
   virtual void on_link_replies(PeerLink& /*link*/, const RepliesMessage& /*message*/) {}
   virtual void on_link_event(PeerLink& /*link*/, const EventMessage& /*event*/) {}
+  // There was no memory for the reply to that request, or for the channel and text of an event.
+  virtual void on_link_reply_skipped(PeerLink& /*link*/, std::uint64_t /*request*/) {}
+  virtual void on_link_event_skipped(PeerLink& /*link*/, std::span<const std::uint64_t> /*requests*/) {}
   virtual void on_link_pong(PeerLink& /*link*/, const PongMessage& /*message*/) {}
   // remembered() is known.
   virtual void on_link_remembered(PeerLink& /*link*/) {}
@@ -106,6 +111,7 @@ class PeerLink final : private StreamHandler {
   ByteBuffer& output() { return stream_->output(); }
   void flush() { stream_->flush(); }
   void send(std::string_view bytes) { stream_->send(bytes); }
+  [[nodiscard]] bool reserve(std::size_t bytes) { return stream_->reserve(bytes); }
   std::size_t unsent() const { return stream_ ? stream_->unsent() : 0; }
   // Whether a large message is being received, and has made progress a moment ago.
   bool receiving() const;
@@ -130,11 +136,16 @@ class PeerLink final : private StreamHandler {
   bool has_server_moved(MonoTime now) const;
   void on_connected() override;
   void on_input() override;
+  void take_frames();
   void on_drained() override;
   void on_closed(const Error& why) override;
   void on_timer();
   // An error is the reason to drop the connection.
   Result<void> handle(const Frame& frame);
+  void skip_frame();
+  // These get the beginning of a frame's body. False: more of it is needed.
+  bool skip_replies(std::string_view body, std::size_t missing);
+  bool skip_event(std::string_view body);
   Result<void> handle_welcome(std::string_view body);
   Result<void> handle_topology(std::string_view body);
   Result<void> handle_remembered(std::string_view body);
@@ -153,6 +164,7 @@ class PeerLink final : private StreamHandler {
   std::unique_ptr<Stream> retired_;  // closed inside its own callback; freed with the next attempt
   State state_ = State::kDelayed;
   FrameParser parser_;
+  FrameGate gate_{world_, [this] { take_frames(); }};
   RepliesMessage replies_;  // scratch
   std::uint64_t link_;
   std::uint64_t generation_ = 0;

@@ -6,6 +6,7 @@
 
 #include "cluster/upstream/router.h"
 #include "common/command/command_table.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -24,8 +25,7 @@ void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_
   Subscription& subscription = all_[id];
   subscription.name = name;
   subscription.kind = kind;
-  subscription.is_everywhere = kind == ChannelKind::kPattern || is_feed(kind) ||
-                               (kind == ChannelKind::kChannel && is_about_keys(name));
+  subscription.is_everywhere = is_everywhere(kind, name);
   if (kind == ChannelKind::kPattern && pattern_order_ == nullptr && router_.topology() != nullptr)
     pattern_order_ = std::make_unique<PatternOrder>(router_, pipeline_, handler_);
   if (subscription.is_everywhere && router_.topology() != nullptr) return ask_everywhere(id, subscription);
@@ -137,11 +137,16 @@ void RemoteSubscriptions::on_reply(std::uint64_t tag, std::string_view reply,
   const auto part = find_tag(subscription.tags, tag);
   const std::string shard = part->first;
   subscription.tags.erase(part);
+  if (reply == kNoBufferMemory || reply == kRequestBeyondBufferMemory) return handler_.on_subscription_lost();
   record_answer(id, subscription, tag, reply);
   const auto still = all_.find(id);
   // Keep retrying until the shard is back, however long that takes.
   if (still != all_.end() && still->second.is_everywhere && router_.topology()->find_shard(shard) != nullptr)
     ask(id, still->second, shard, /*keeps_retrying=*/true);
+}
+
+void RemoteSubscriptions::on_event_skipped(std::uint64_t tag) {
+  if (by_tag_.contains(tag)) handler_.on_subscription_lost();
 }
 
 void RemoteSubscriptions::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {

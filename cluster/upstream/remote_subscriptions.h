@@ -33,6 +33,18 @@ class RemoteSubscriptions final : private ReplySink {
   // Registers subscriptions at new shards.
   void on_topology_changed();
 
+  // Whether every shard has to know the subscription.
+  static bool is_everywhere(ChannelKind kind, std::string_view name) {
+    return kind == ChannelKind::kPattern || is_feed(kind) ||
+           (kind == ChannelKind::kChannel && is_about_keys(name));
+  }
+  // The memory of so many registrations at shards, here and in the session, with names of so many bytes.
+  static std::size_t bytes_for(std::size_t registrations, std::size_t name_bytes) {
+    return registrations * (limits::kUpstreamRequestBytes + limits::kKiB / 2) +
+           name_bytes * limits::kKeptCommandCopies;
+  }
+  std::size_t held_bytes() const { return bytes_for(pipeline_.requests(), pipeline_.argument_bytes()); }
+
  private:
   struct Subscription {
     std::string name;
@@ -51,6 +63,7 @@ class RemoteSubscriptions final : private ReplySink {
   void on_waiting(std::uint64_t tag) override;
   void on_interrupted(std::uint64_t tag) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
+  void on_event_skipped(std::uint64_t tag) override;
 
   Router& router_;
   // A separate pipeline, so that the client's commands do not wait for a shard that is down.

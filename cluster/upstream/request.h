@@ -61,6 +61,8 @@ class ReplySink {
   virtual void on_interrupted(std::uint64_t /*tag*/) {}
   // A waiting command has an event, and keeps waiting.
   virtual void on_event(std::uint64_t /*tag*/, std::string_view /*channel*/, std::string_view /*text*/) {}
+  // The same, but there was no memory for the event.
+  virtual void on_event_skipped(std::uint64_t /*tag*/) {}
 };
 
 // Decodes the arguments that a ReplySink was given, into views.

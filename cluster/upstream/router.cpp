@@ -27,9 +27,11 @@ Router::Router(World world, RouterOptions options, TopologyHolder& topology)
     : world_(world),
       options_(std::move(options)),
       topology_(topology),
+      free_max_(limits::spare_requests_max(world.network.memory().limit())),
       deadline_timer_(world.scheduler.make_timer([this] { expire_requests(); })),
       release_timer_(world.scheduler.make_timer([this] { release_pipelines(); })),
       lanes_(options_.conns) {
+  tracked_keys_.count_in(world.network.memory(), options_.tracking_tables);
   sync_upstreams();
 }
 
@@ -292,13 +294,28 @@ void Router::free_request(UpstreamRequest& request) {
   if (request.stamps != nullptr)
     std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence, request.commands());
   if (request.is_run()) request.run.clear();
-  if (request.many_slots) request.several_slots = {};
+  if (request.many_slots) request.several_slots = std::vector<Slot>();
   request.id = 0;
   request.state = UpstreamRequest::State::kFree;
   request.pipeline = nullptr;
   request.arguments.clear();
   if (request.arguments.capacity() > kKeptArgumentBytes) request.arguments.release_if_empty();
   free_.push_back(&request);
+  // Later, because callers still look at requests that they have freed.
+  if (free_.size() == free_max_) world_.scheduler.defer(guard_.wrap([this] { drop_spare_requests(); }));
+}
+
+void Router::drop_spare_requests() {
+  if (free_.size() < free_max_) return;
+  std::erase_if(deadlines_, [](const Deadline& entry) { return entry.request->id != entry.id; });
+  if (longest_held() == nullptr) longest_held_ = {};
+  free_ = std::vector<UpstreamRequest*>();
+  std::erase_if(memory_, [this](const std::unique_ptr<UpstreamRequest>& request) {
+    if (request->state != UpstreamRequest::State::kFree) return false;
+    if (free_.size() >= free_max_ / 2) return true;
+    free_.push_back(request.get());
+    return false;
+  });
 }
 
 namespace {
@@ -343,7 +360,7 @@ void Router::route(UpstreamRequest& request) {
     } else {
       route_to_owner(request);
     }
-    args_ = std::move(args);
+    if (args.capacity() <= limits::kCountedStepBytes / sizeof(std::string_view)) args_ = std::move(args);
     return;
   }
   route_to_owner(request);

@@ -149,6 +149,7 @@ class Router final : private ShardUpstreamHandler {
   // Whether the request is a waiting command that outlasts a temporary failure of its shard.
   bool keeps_retrying(const UpstreamRequest& request) const;
   void free_request(UpstreamRequest& request);
+  void drop_spare_requests();
   ShardUpstream& upstream_at(std::size_t index);
   std::unique_ptr<ShardUpstream> make_upstream(const Shard& shard, bool has_clients = false);
   void sync_upstreams();
@@ -192,8 +193,9 @@ class Router final : private ShardUpstreamHandler {
   std::vector<std::unique_ptr<ShardUpstream>>
       retired_;                           // of shards that left: kept until their replies are in
   std::map<std::string, Stamps> stamps_;  // by shard; they outlive its pools
-  std::vector<std::unique_ptr<UpstreamRequest>> memory_;  // every request ever made
+  std::vector<std::unique_ptr<UpstreamRequest>> memory_;  // those in use, and the free ones
   std::vector<UpstreamRequest*> free_;
+  std::size_t free_max_;                   // at this number, half of them are destroyed
   std::deque<UpstreamRequest*> unrouted_;  // waiting for the first topology
   std::deque<Deadline> deadlines_;         // ascending
   Deadline longest_held_{};  // the first request that was still held at its deadline, and when it came

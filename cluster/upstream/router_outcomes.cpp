@@ -9,6 +9,7 @@
 #include "cluster/upstream/scatter.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -17,6 +18,12 @@ namespace {
 // The reply of a waiting command whose time is over.
 std::string_view nothing(RespVersion resp) {
   return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+}
+
+// Whether the shard has no memory to hold a command that cannot have taken an element.
+bool was_only_waiting(const UpstreamRequest& request, std::string_view reply) {
+  if (reply != kNoBufferMemory || !request.may_wait()) return false;
+  return request.state == UpstreamRequest::State::kWaiting || request.row->has(kPubSub);
 }
 
 }  // namespace
@@ -28,7 +35,9 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
     case ReplyStatus::kDone:
       // A shard may report a lack of memory before it checks whether the write was executed already.
       if (request.may_have_run &&
-          (message.reply.starts_with("-OOM") || message.reply.starts_with("-EXECABORT"))) {
+          (message.reply.starts_with("-OOM") || message.reply.starts_with("-EXECABORT") ||
+           message.reply == kRequestBeyondBufferMemory) &&
+          !was_only_waiting(request, message.reply)) {
         fail(request, not_executed(request, "the shard's memory is full"));
       } else if (request.may_have_run && message.reply.starts_with("-BUSY ")) {
         fail(request, not_executed(request, "the shard is busy with a script"));

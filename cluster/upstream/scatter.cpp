@@ -13,13 +13,11 @@
 #include "common/base/slot.h"
 #include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
 namespace {
-
-constexpr std::string_view kTooLarge =
-    "-ERR the gathered reply is larger than 512 MB; ask for less at a time\r\n";
 
 // What a part gets instead of a reply, if it was not executed, and if that is unknown.
 constexpr std::string_view kOutdated = "-CLUSTERDOWN the shard has just left the cluster; try again\r\n";
@@ -128,6 +126,10 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
     if (is_asked) shards.push_back(shard.name);
   }
   if (shards.empty()) return router.fail_without_shard(request);
+  // Each part has the arguments, and so has its link.
+  const std::size_t copies = 2 * (shards.size() - 1) * request.arguments.size();
+  if (copies > limits::kCountedStepBytes && !request.may_have_run && !request.pipeline->reserve(copies))
+    return router.fail(request, text_of_error(kNoBufferMemory));
   const bool is_numbered = is_flush(*request.row) && !request.is_stamped();
   if (is_numbered && !broken(Bug::kScatterOvertaken)) request.stamp = request.pipeline->next_flush_stamp();
   Scatter& scatter = request.pipeline->add_stand_in<Scatter>(request);
@@ -174,6 +176,9 @@ void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* c
   pipeline_.on_done(request);
   if (request.arguments.size() <= kKeptArgumentBytes || row_.routing == Routing::kScatter)
     arguments_ = std::move(request.arguments);
+  std::size_t elements = 0;
+  for (const GatherPart& part : parts_) elements += part.elements.capacity();
+  hold(bytes_ + arguments_.size() + elements * sizeof(std::uint32_t));
   router_.give_way_to_parts(request);
   pipeline_.route_all(requests);
 }
@@ -232,13 +237,27 @@ void Scatter::settle_functions() {
     std::erase_if(parts_, [](const GatherPart& part) { return part.reply == kNoSuchLibrary; });
 }
 
+void Scatter::hold(std::size_t bytes) {
+  pipeline_.gathered_bytes_ += bytes - std::exchange(held_, bytes);
+}
+
+// The merge returns the error of a part.
+std::string_view Scatter::fitted(std::string_view reply) {
+  const std::size_t bytes_max =
+      std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
+  if (reply.size() > limits::kSmallReplyBytes &&
+      (bytes_ + reply.size() > bytes_max || !pipeline_.reserve(reply.size())))
+    return reply_too_large(row_.is_read_only());
+  bytes_ += reply.size();
+  hold(held_ + reply.size());
+  return reply;
+}
+
 void Scatter::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
   is_outdated_ = is_outdated_ || (row_.routing == Routing::kScatter && is_outdated(reply));
   may_have_run_ =
       may_have_run_ || (row_.is_write() && (!reply.starts_with('-') || reply == kOutdatedInDoubt));
-  // Replies beyond the limit are not kept: the merge returns an error for them.
-  bytes_ += reply.size();
-  parts_[tag].reply = bytes_ > limits::kGatherBytesMax ? kTooLarge : reply;
+  parts_[tag].reply = fitted(reply);
   if (--missing_ > 0) return;
   if (is_by_shard()) {
     if (ask_new_shards()) return;
@@ -249,6 +268,8 @@ void Scatter::on_reply(std::uint64_t tag, std::string_view reply, std::string_vi
   ByteBuffer whole;
   if (const std::string why = row_.is_read_only() ? std::string() : why_half_done(parts_); !why.empty()) {
     ReplyWriter(whole, resp_).error(why);
+  } else if (bytes_ > limits::kCountedStepBytes && !pipeline_.reserve(bytes_)) {
+    whole.append(reply_too_large(row_.is_read_only()));
   } else if (row_.gather == Gather::kRandom) {
     choose_key(parts_, router_.world().rng.next(), resp_, whole);
   } else {

@@ -24,6 +24,7 @@ class Scatter final : public StandIn {
   static void by_shard(Router& router, UpstreamRequest& request, std::span<const std::string_view> args);
 
   Scatter(Router& router, const UpstreamRequest& request);
+  ~Scatter() override { hold(0); }
 
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
 
@@ -41,6 +42,10 @@ class Scatter final : public StandIn {
   Stamp stamp_of_part(const std::string& shard);
   bool is_by_shard() const;
   void send_again();
+  // Makes the pipeline count so many bytes for this command.
+  void hold(std::size_t bytes);
+  // The reply itself if there is room to keep it, else an error.
+  std::string_view fitted(std::string_view reply);
   // False: all shards have been asked.
   bool ask_new_shards();
   void settle_functions();
@@ -57,6 +62,7 @@ class Scatter final : public StandIn {
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;
   std::size_t bytes_ = 0;  // of the replies so far
+  std::size_t held_ = 0;
 };
 
 }  // namespace ringhold

@@ -9,8 +9,30 @@
 
 namespace ringhold {
 
+void ScriptTexts::count_in(BufferMemory& memory) {
+  bytes_max_ = limits::script_texts_share(memory.limit());
+  reserved_.emplace(memory);
+}
+
+void ScriptTexts::fit() {
+  for (;;) {
+    std::size_t bytes = 0;
+    Cache* largest = nullptr;
+    for (auto& [tenant, cache] : caches_) {
+      bytes += cache.bytes();
+      if (largest == nullptr || cache.bytes() > largest->bytes()) largest = &cache;
+    }
+    if (reserved_) reserved_->resize(bytes);
+    if (largest == nullptr || bytes <= bytes_max_) return;
+    // Loaded scripts go last. The shards still have them.
+    const bool had_name = largest->seen.drop_oldest();
+    if (!largest->texts.drop_oldest() && !had_name) largest->texts.clear();
+  }
+}
+
 // Many clients send the text each time: SHA-1 would take longer than all else that is done for them here.
 void ScriptTexts::remember(TenantId tenant, std::string_view text) {
+  if (text.size() > bytes_max_) return;
   const XXH128_hash_t hash = XXH3_128bits(text.data(), text.size());
   std::string fast(sizeof hash, '\0');
   std::memcpy(fast.data(), &hash, sizeof hash);
@@ -28,6 +50,7 @@ void ScriptTexts::remember(TenantId tenant, std::string_view text) {
   } else {
     cache.texts.add(std::move(name), std::move(kept), text.size(), nothing);
   }
+  fit();
 }
 
 void ScriptTexts::keep_loaded(TenantId tenant, std::string_view text) {
@@ -73,12 +96,14 @@ void ScriptTexts::forget_all(TenantId tenant) {
   ++generation_;
   cache.texts.clear();
   cache.seen.clear();
+  fit();
 }
 
 void ScriptTexts::keep_only(const TenantTable& tenants) {
   const std::lock_guard lock(mutex_);
   std::erase_if(
       caches_, [&](const auto& one) { return one.first != kNoTenant && tenants.find(one.first) == nullptr; });
+  fit();
 }
 
 }  // namespace ringhold

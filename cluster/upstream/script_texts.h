@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,11 +21,14 @@
 #include "common/base/recently_used.h"
 #include "common/base/script_cache.h"
 #include "common/base/tenants.h"
+#include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
 
 class ScriptTexts {
  public:
+  // Keeps the scripts of all tenants within their share of `memory`. Call it before anything else.
+  void count_in(BufferMemory& memory);
   void remember(TenantId tenant, std::string_view text);
   // The shards have accepted SCRIPT LOAD of this text: other texts do not displace it.
   void keep_loaded(TenantId tenant, std::string_view text);
@@ -46,12 +50,22 @@ class ScriptTexts {
  private:
   using Text = std::shared_ptr<const std::string>;  // shared with links that are sending it
 
+  // Drops scripts of the tenant that has most, until all fit. Precondition: the mutex is locked.
+  void fit();
+
+  std::size_t bytes_max_ = SIZE_MAX;
+  std::optional<BufferMemory::Reservation> reserved_;
   std::atomic<std::uint64_t> generation_ = 1;
   std::mutex mutex_;
   struct Cache {
     ScriptCache<Text> texts;
     // Their names, by a faster hash.
     RecentlyUsed<std::string> seen{limits::kScriptsMax, limits::kScriptTextBytesMax};
+
+    std::size_t bytes() const {
+      constexpr std::size_t kNodeBytes = 256;
+      return texts.bytes() + (texts.size() + seen.size()) * kNodeBytes;
+    }
   };
   std::map<TenantId, Cache> caches_;
 };

@@ -12,6 +12,7 @@
 #include "common/base/tracking_flags.h"
 #include "common/command/script_names.h"
 #include "common/reactor/wait_report.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -146,7 +147,14 @@ ShardUpstream::Lane* ShardUpstream::lane_of(const PeerLink& link) {
 }
 
 bool ShardUpstream::congested(const Lane& lane) const {
-  return lane.link->unsent() > limits::kUpstreamQueueBytesMax / lanes_.size() ||
+  // What is in a link stays there when its client goes. A parked request counts for its client.
+  const auto is_memory_short = [this] {
+    const BufferMemory& memory = world_.network.memory();
+    return memory.in_common() > limits::link_share(memory.limit());
+  };
+  const std::size_t unsent = lane.link->unsent();
+  return (unsent > limits::kOutputHighBytes && is_memory_short()) ||
+         unsent > limits::kUpstreamQueueBytesMax / lanes_.size() ||
          lane.in_flight.size() >= limits::kUpstreamQueueRequestsMax ||
          (lane.link->was_busy_lately() && is_held_up(lane));
 }
@@ -348,7 +356,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     const std::string told = request.tenant == kNoTenant ? name : fmt::format("{} {}", name, request.tenant);
     if (lane.scripts.contains(told)) return;
     const auto text = options_.scripts->find(request.tenant, name);
-    if (text == nullptr) return;
+    if (text == nullptr || !lane.link->reserve(text->size())) return;
     write_message(lane.link->output(),
                   ScriptMessage{*text, options_.scripts->is_loaded(request.tenant, name), request.tenant});
     if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
@@ -493,6 +501,27 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
       found->second->sink->on_event(found->second->tag, event.channel, event.text);
   }
+}
+
+void ShardUpstream::on_link_event_skipped(PeerLink& link, std::span<const std::uint64_t> requests) {
+  if (requests.empty()) return handler_.on_invalidations({});
+  const Lane& lane = *lane_of(link);
+  for (const std::uint64_t number : requests) {
+    if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
+      found->second->sink->on_event_skipped(found->second->tag);
+  }
+}
+
+void ShardUpstream::on_link_reply_skipped(PeerLink& link, std::uint64_t number) {
+  const Lane& lane = *lane_of(link);
+  const UpstreamRequest* request = in_flight_at(lane, number);
+  // The frame may have said that the command waits.
+  if (request != nullptr && request->may_wait()) end_wait(*request);
+  if (const auto found = lane.waiting.find(number); found != lane.waiting.end()) request = found->second;
+  if (request == nullptr) return;
+  const CommandRow* row =
+      request->is_run() ? request->run.commands()[number - request->link_number].row : request->row;
+  on_link_reply(link, {number, ReplyStatus::kDone, reply_too_large(row->is_read_only())});
 }
 
 void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {

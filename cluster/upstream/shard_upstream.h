@@ -107,6 +107,7 @@ struct RouterOptions {
   bool lazy = false;                         // connect to a shard only at the first request for it
   ScriptTexts* scripts = nullptr;            // outlives the router; null: scripts are not sent to servers
   std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
+  std::size_t tracking_tables = 2;  // of the whole process; a data server has one more, for its shard
 };
 
 class ShardUpstream final : private PeerLinkHandler {
@@ -239,6 +240,8 @@ class ShardUpstream final : private PeerLinkHandler {
   void on_link_reply(PeerLink& link, const ReplyMessage& message) override;
   void on_link_replies(PeerLink& link, const RepliesMessage& message) override;
   void on_link_event(PeerLink& link, const EventMessage& event) override;
+  void on_link_reply_skipped(PeerLink& link, std::uint64_t number) override;
+  void on_link_event_skipped(PeerLink& link, std::span<const std::uint64_t> requests) override;
   void on_link_drained(PeerLink& link) override;
 
   World world_;

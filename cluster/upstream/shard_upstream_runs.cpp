@@ -20,7 +20,8 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
 }
 
-void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
+// In a large batch, GCC reaches its limit of growth before it inlines the deque here.
+[[gnu::flatten]] void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
   Lane& lane = lanes_[request.lane];
   ++pending_;
   lane.in_flight.push_back(&request);

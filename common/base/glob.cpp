@@ -55,6 +55,20 @@ Result<Glob> Glob::parse(std::string_view pattern, GlobCase letter_case) {
   return glob;
 }
 
+std::size_t Glob::bytes_for(std::string_view pattern) {
+  const auto count = [pattern](char c) {
+    return static_cast<std::size_t>(std::count(pattern.begin(), pattern.end(), c));
+  };
+  const std::size_t parts = count('*') + 1;
+  const std::size_t sets = count('?') + count('[');
+  const std::size_t searched = parts > 2 ? std::min({parts - 2, sets, limits::kPatternSearchMax}) : 0;
+  const std::size_t words =
+      searched == 0 ? 0 : searched + std::min(pattern.size(), limits::kPatternSearchMax) / kBitsPerWord;
+  // Vectors grow by doubling.
+  return sizeof(Glob) + 2 * (3 * pattern.size() + parts * sizeof(Part) + sets * sizeof(ByteSet) +
+                             words * kByteValues * sizeof(std::uint64_t));
+}
+
 // A class, from its '[' at `at` on, which ends at its ']'. One that is never closed ends with the pattern.
 Glob::ByteSet Glob::read_class(std::string_view pattern, std::size_t& at, GlobCase letter_case) {
   ++at;

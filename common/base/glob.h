@@ -24,6 +24,9 @@ class Glob {
   // An error, for the client, if the pattern is beyond limits::kPatternBytesMax or kPatternSearchMax.
   static Result<Glob> parse(std::string_view pattern, GlobCase letter_case = GlobCase::kExact);
 
+  // An upper bound of the memory that the parsed pattern takes.
+  static std::size_t bytes_for(std::string_view pattern);
+
   // Whether the whole text matches.
   bool matches(std::string_view text) const;
 

@@ -101,9 +101,9 @@ inline constexpr std::size_t kOutputAheadBytesMax = 8 * kMiB;
 inline constexpr auto kOverrunTime = std::chrono::seconds(2);
 // The consumed part of a large buffer is freed in pieces of this size, each in less than a millisecond.
 inline constexpr std::size_t kConsumedBytesMax = 16 * kMiB;
-// All input and output buffers of one process's clients together, with commands and replies that wait. When
-// they exceed it, those that hold most are disconnected, with a log line that names them.
+// The default of --buffer-memory, and its least value. Its shares are in common/reactor/limits.h.
 inline constexpr std::size_t kBufferBytesTotal = 2 * kGiB;
+inline constexpr std::size_t kBufferBytesMin = kMiB;
 inline constexpr auto kHandshakeTimeout = std::chrono::seconds(10);
 inline constexpr auto kConnectTimeout = std::chrono::seconds(2);
 // A look-up of a host name that takes longer returns the last known addresses.
@@ -135,8 +135,6 @@ inline constexpr std::size_t kTurnBytesMax = kMiB;
 inline constexpr std::size_t kTurnHandshakeStepsMax = 32;
 // After this time, sessions with more work continue in a later turn (TurnShare).
 inline constexpr auto kTurnTime = std::chrono::milliseconds(2);
-// Over budget (kBufferBytesTotal), streams that hold less than this are left alone.
-inline constexpr std::size_t kBufferedMuchBytes = kMiB;
 // A larger append is split into disk requests of this size, because a log's writes wait behind them, because
 // an abandoned file can be closed only after the current one, and because the threads for file operations are
 // shared.

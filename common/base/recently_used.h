@@ -42,6 +42,12 @@ class RecentlyUsed {
     by_name_.erase(oldest.name);
     items_.pop_back();
   }
+  // False if there is none.
+  bool drop_oldest() {
+    if (items_.empty()) return false;
+    erase(items_.back().name);
+    return true;
+  }
   void erase(std::string_view name) {
     const auto found = by_name_.find(name);
     if (found == by_name_.end()) return;

@@ -65,6 +65,8 @@ class ScriptCache {
     recent_.for_each([&visit](const Value& value) { visit(value, false); });
   }
 
+  // Drops the least recently used script that is not loaded. False if there is none.
+  bool drop_oldest() { return recent_.drop_oldest(); }
   void clear() {
     loaded_.clear();
     loaded_bytes_ = 0;

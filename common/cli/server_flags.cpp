@@ -47,7 +47,7 @@ Result<void> check(const ServerFlags& flags) {
     return Error{
         fmt::format("--advertise {} is not an address that others can connect to", flags.advertise->text())};
   }
-  if (flags.buffer_memory && *flags.buffer_memory < limits::kBufferedMuchBytes)
+  if (flags.buffer_memory && *flags.buffer_memory < limits::kBufferBytesMin)
     return Error{"--buffer-memory must be at least 1mb"};
   for (const auto& [name, path] : {std::pair{"--cert", &flags.tls.cert_file},
                                    {"--key", &flags.tls.key_file},

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
 
@@ -15,6 +16,7 @@ HttpStream::HttpStream(World& world, std::unique_ptr<Stream> outer, const HttpOp
       options_(options),
       timer_(world.scheduler.make_timer([this] { on_time(); })),
       progress_at_(world.clock.turn_time()) {
+  set_body_bytes_max(options.body_bytes_max);
   outer_->set_handler(this);
   // Whoever had it may have paused it, and what is paused from here on is known here.
   outer_->resume_reading();
@@ -22,6 +24,10 @@ HttpStream::HttpStream(World& world, std::unique_ptr<Stream> outer, const HttpOp
 }
 
 HttpStream::~HttpStream() = default;
+
+void HttpStream::set_body_bytes_max(std::size_t bytes_max) {
+  options_.body_bytes_max = std::min(bytes_max, world_.network.memory().message_bytes_max());
+}
 
 // --- the outer stream's callbacks ---
 
@@ -211,9 +217,19 @@ void HttpStream::end_if_written() {
   outer_->close();
 }
 
+void HttpStream::report_held() {
+  outer_->set_held(held() + input().capacity() + output().capacity() + chunks_.capacity() + parser_.held());
+}
+
+void HttpStream::count_memory() {
+  report_held();
+  outer_->count_memory();
+}
+
 void HttpStream::update_outer() {
   if (outer_closed_) return;
-  outer_->set_held(held() + input().size() + output().size() + chunks_.size() + parser_.held());
+  input().release_if_empty();
+  report_held();
   const bool waits_for_session = state_ == State::kReplying || state_ == State::kPreparing ||
                                  (state_ == State::kBody && session_paused_);
   const bool pause = state_ == State::kEnd || outer_->unsent() > limits::kOutputHighBytes ||

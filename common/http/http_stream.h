@@ -42,12 +42,14 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   const PeerInfo& peer() const override { return outer_->peer(); }
   void flush() override;
   std::size_t unsent() const override;
+  bool reserve(std::size_t bytes) override { return outer_->reserve(bytes); }
+  void count_memory() override;
   void pause_reading() override;
   void resume_reading() override;
   void close() override;
   void abort() override { outer_->abort(); }
 
-  void set_body_bytes_max(std::size_t bytes_max) { options_.body_bytes_max = bytes_max; }
+  void set_body_bytes_max(std::size_t bytes_max);
   // The next request logs in anew, even if it has the credentials of the last one.
   void doubt_credentials() { is_login_stale_ = true; }
   // Schedules the processing of bytes that have already arrived, for later in this turn.
@@ -96,6 +98,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   ResponseContext context(bool close) const;
   bool wants_close() const;
   void end_if_written();
+  void report_held();
   void update_outer();
   void wait_for_client();
   std::optional<std::chrono::microseconds> patience() const;

@@ -320,24 +320,35 @@ bool ReplyTranslator::begin_long_item(std::string_view rest, std::string& piece,
   if (!rest.starts_with('$') || line == std::string_view::npos) return false;
   const auto size = parse_uint64(rest.substr(1, line - 1));
   if (!size || *size < limits::kLargeBytesMin) return false;
-  append_separator(piece);
-  piece += is_name() ? "\"base64:" : "{\"base64\":\"";
-  bytes_left_ = *size;
+  begin_slices(*size, /*is_text=*/false, piece);
   consumed += line + 2;
-  stage_ = Stage::kLongItem;
   return true;
+}
+
+void ReplyTranslator::begin_slices(std::size_t bytes, bool is_text, std::string& piece) {
+  append_separator(piece);
+  piece += is_text ? "\"" : is_name() ? "\"base64:" : "{\"base64\":\"";
+  bytes_left_ = bytes;
+  is_long_text_ = is_text;
+  stage_ = Stage::kLongItem;
 }
 
 bool ReplyTranslator::write_long_item(std::string_view rest, std::string& piece, std::size_t& consumed,
                                       std::size_t out_bytes_max) {
   std::size_t size = std::min({bytes_left_, rest.size(), out_bytes_max});
-  if (size < bytes_left_) size -= size % 3;  // so that no padding stands in the middle
-  piece += base64(rest.substr(0, size));
+  if (is_long_text_) {
+    std::string quoted;
+    append_json_text(quoted, rest.substr(0, size));
+    piece.append(quoted, 1, quoted.size() - 2);
+  } else {
+    if (size < bytes_left_) size -= size % 3;  // so that no padding stands in the middle
+    piece += base64(rest.substr(0, size));
+  }
   bytes_left_ -= size;
   consumed += size;
   if (bytes_left_ > 0 || rest.size() < size + 2) return false;
   consumed += 2;
-  piece += is_name() ? "\"" : "\"}";
+  piece += is_name() || is_long_text_ ? "\"" : "\"}";
   pass_item();
   stage_ = Stage::kItems;
   return true;
@@ -377,6 +388,12 @@ ReplyTranslator::Progress ReplyTranslator::write_items(ByteBuffer& reply, ByteBu
     if (read.status == ElementStatus::kError) return break_off(reply);
     goes_on = read.status == ElementStatus::kElement;
     if (!goes_on) break;
+    // In JSON, a text can be six times as long.
+    if (const std::string_view item = read.element.payload; item.size() > limits::kWriteSliceBytes) {
+      begin_slices(item.size(), is_utf8(item) && !(is_name() && item.starts_with("base64:")), piece);
+      consumed = static_cast<std::size_t>(item.data() - reply.view().data());
+      continue;
+    }
     append_separator(piece);
     is_name() ? append_json_name(piece, read.element.payload)
               : append_json_bytes(piece, read.element.payload);

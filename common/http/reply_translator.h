@@ -54,6 +54,7 @@ class ReplyTranslator {
   Progress copy_bytes(ByteBuffer& reply, ByteBuffer& out, std::size_t out_bytes_max);
   Progress write_items(ByteBuffer& reply, ByteBuffer& out, std::size_t out_bytes_max);
   bool begin_long_item(std::string_view rest, std::string& piece, std::size_t& consumed);
+  void begin_slices(std::size_t bytes, bool is_text, std::string& piece);
   bool write_long_item(std::string_view rest, std::string& piece, std::size_t& consumed,
                        std::size_t out_bytes_max);
   bool is_name() const;
@@ -79,6 +80,7 @@ class ReplyTranslator {
   };
   std::optional<Part> part_;  // set if the following bytes are a part of the value
   std::size_t bytes_left_ = 0;
+  bool is_long_text_ = false;  // else the long item is written as base64
   std::size_t items_left_ = 0;
   std::size_t items_done_ = 0;
   std::size_t searched_ = 0;  // see read_element

@@ -1,8 +1,7 @@
-// ProcessResources: shared by the loops of a process: the limit of buffered bytes, and the ports that several
-// loops listen on. Thread-safe. Main creates one and passes it to every loop's network.
+// ProcessResources: shared by the loops of a process: the account of their buffers, and the ports that
+// several loops listen on. Thread-safe. Main creates one and passes it to every loop's network.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -11,6 +10,7 @@
 
 #include "common/base/limits.h"
 #include "common/reactor/address.h"
+#include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
 
@@ -42,17 +42,9 @@ struct SharedPort {
 class ProcessResources {
  public:
   explicit ProcessResources(std::size_t buffer_bytes_max = limits::kBufferBytesTotal)
-      : buffer_bytes_max_(buffer_bytes_max) {}
+      : memory_(std::make_shared<BufferMemory>(buffer_bytes_max)) {}
 
-  // Updates the bytes that a connection has buffered. Links between servers have a separate limit.
-  void change_buffered(std::size_t from, std::size_t to, bool is_link) {
-    (is_link ? of_links_ : of_clients_).fetch_add(to - from, std::memory_order_relaxed);
-  }
-  std::size_t buffered() const {
-    return of_clients_.load(std::memory_order_relaxed) + of_links_.load(std::memory_order_relaxed);
-  }
-  bool over_budget() const { return of_clients_.load(std::memory_order_relaxed) > buffer_bytes_max_; }
-  std::size_t buffer_bytes_max() const { return buffer_bytes_max_; }
+  const std::shared_ptr<BufferMemory>& memory() const { return memory_; }
 
   // The port at `address` if a loop of this process listens there and shares it, else null.
   std::shared_ptr<SharedPort> shared_port(const Address& address);
@@ -60,9 +52,7 @@ class ProcessResources {
   std::shared_ptr<SharedPort> share_port(const Address& address);
 
  private:
-  std::atomic<std::size_t> of_clients_{0};
-  std::atomic<std::size_t> of_links_{0};
-  std::size_t buffer_bytes_max_;
+  const std::shared_ptr<BufferMemory> memory_;
   std::mutex mutex_;
   std::map<Address, std::weak_ptr<SharedPort>> ports_;
 };

@@ -13,7 +13,10 @@
 
 namespace ringhold {
 
-StreamCore::StreamCore(StreamHub& hub, TlsContextPtr context) : hub_(hub), context_(std::move(context)) {
+StreamCore::StreamCore(StreamHub& hub, TlsContextPtr context)
+    : hub_(hub),
+      context_(std::move(context)),
+      account_(hub.memory(), hub.loop(), [&hub] { hub.close_chosen_soon(); }) {
   hub_.add(*this);
 }
 
@@ -26,6 +29,7 @@ void StreamCore::orphan() {
   handler_ = nullptr;
   observer_ = nullptr;
   if (state_ != State::kClosed) dispose();
+  account_.close();
 }
 
 void StreamCore::close() {
@@ -36,14 +40,6 @@ void StreamCore::close() {
 
 void StreamCore::abort(Error why) {
   if (state_ != State::kClosed) finish(std::move(why));
-}
-
-void StreamCore::evict() {
-  log::warn(
-      "{}: closing the connection: it uses {} MiB of buffers, and the process has exceeded its limit of {} "
-      "MiB",
-      peer_.address.text(), buffered_ / limits::kMiB, hub_.resources().buffer_bytes_max() / limits::kMiB);
-  abort(Error{"too much data was buffered for this connection"});
 }
 
 void StreamCore::close_if_untrusted(TrustCheck& trust) {
@@ -70,7 +66,7 @@ void StreamCore::end(Error why) {
 // Goes as far towards the end as the kernel lets it.
 void StreamCore::closing_step() {
   if (write_broken_) return finish(why_);
-  const bool output_left = intact_ && stream_ != nullptr && !stream_->output().empty();
+  const bool output_left = intact_ && stream_ != nullptr && (!stream_->output().empty() || !chain_.empty());
   if (output_left || write_ != nullptr) return;
   if (goodbye_due_) {
     goodbye_due_ = false;
@@ -93,6 +89,7 @@ void StreamCore::finish(Error why) {
   why_ = std::move(why);
   dispose();
   if (HandshakeObserver* observer = std::exchange(observer_, nullptr)) {
+    account_.close();
     observer->on_gone(*this);
     return;
   }
@@ -104,11 +101,12 @@ void StreamCore::finish(Error why) {
       buffer->clear();
       buffer->release_if_empty();
     }
+    self->account_.close();
     if (StreamHandler* handler = std::exchange(self->handler_, nullptr)) handler->on_closed(self->why_);
   });
 }
 
-// Lets go of everything that the loop or the process counts.
+// Lets go of everything that the loop or the process counts, but for the user's buffers.
 void StreamCore::dispose() {
   state_ = State::kClosed;
   end_busy_signal();
@@ -124,8 +122,8 @@ void StreamCore::dispose() {
   context_.reset();
   queued_.clear();
   queued_.release_if_empty();
+  chain_ = {};
   admission_.reset();
-  set_buffered(0);
 }
 
 }  // namespace ringhold

@@ -23,6 +23,7 @@
 #include <optional>
 #include <string>
 
+#include "common/net/output_chain.h"
 #include "common/net/stream_hub.h"
 #include "common/net/tcp_connect.h"
 #include "common/reactor/stream.h"
@@ -81,7 +82,11 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void schedule_flush();
   void send(std::string_view bytes);
   void set_busy_signal(std::string_view message);
+  bool send_shared(std::span<const std::string_view> pieces);
   std::size_t unsent() const;
+  std::size_t unsent_shared() const { return chain_.shared_bytes(); }
+  bool reserve(std::size_t bytes);
+  void count_memory();
   void pause_reading();
   void resume_reading();
   void close();
@@ -92,9 +97,9 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   // For StreamHub and its HandshakeQueue.
   void flush_now();
   void resume_turn();
-  std::size_t buffered() const { return buffered_; }
   bool is_link() const { return peer_.protocol == Protocol::kPeer; }  // between servers
-  void evict();
+  // True if BufferMemory had chosen it.
+  bool close_if_chosen();
   // Also if it is not established yet, because its handshake goes by the CAs that were trusted before.
   void close_if_untrusted(TrustCheck& trust);
 
@@ -138,8 +143,15 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void start_write(ByteBuffer& rest);
   void on_written(int status);
   void write_failed(int code);
-  void count_buffers();
-  void set_buffered(std::size_t bytes);
+  // Whether bytes that are written now go straight to the kernel.
+  bool is_clear() const {
+    return state_ == State::kOpen && intact_ && write_ == nullptr && !write_broken_ && chain_.empty();
+  }
+
+  // Memory: stream_memory.cpp.
+  BufferMemory::Use memory_use() const;
+  void send_early();
+  bool waits_for_memory();
 
   // The end: stream_core.cpp.
   void end(Error why);
@@ -168,7 +180,8 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   std::unique_ptr<BusySignals::Line> line_;  // null: no other thread uses the session
 
   Error why_;  // set from kClosing on, or after a failed write
-  std::size_t buffered_ = 0;
+  OutputChain chain_;
+  BufferMemory::Account account_;
   std::uint64_t turn_ = 0;
   std::size_t turn_bytes_ = 0;  // read in that turn
   bool paused_ = false;         // by the user

@@ -98,12 +98,14 @@ void StreamCore::advance_handshake() {
     refuse(session_->failure());
   } else if (status == TlsSession::Status::kOk) {
     established();
+  } else {
+    count_memory();
   }
 }
 
 void StreamCore::established() {
   Address address = std::move(peer_.address);
-  set_buffered(0);  // a link counts elsewhere
+  account_.count(BufferMemory::Use::kClient, 0, 0);  // the memory of the handshake is free
   peer_ = session_->peer();
   peer_.address = std::move(address);
   if (std::string why = reason_to_refuse(); !why.empty()) {

@@ -55,21 +55,19 @@ void StreamHub::flush_all() {
     INVARIANT(scratch_.empty());
   }
   flushing_.clear();
-  if (resources_->over_budget()) enforce_budget();
+  if (memory_.is_tight()) memory_.make_room(loop_.turn_time());
   if (!urgent_.empty() || !gathered_.empty() || !dirty_.empty()) loop_.want_turn();
 }
 
-// Closes this loop's client with the most, if that is much; the other loops do the same in their turns. Links
-// between servers stay: each has a bound of its own, and the commands of many clients are on it.
-void StreamHub::enforce_budget() {
-  StreamCore* largest = nullptr;
-  for (StreamCore* core : cores_) {
-    if (core->is_link()) continue;
-    if (largest == nullptr || core->buffered() > largest->buffered()) largest = core;
+void StreamHub::close_chosen_soon() {
+  if (!closes_soon_.exchange(true)) loop_.post([this] { close_chosen(); });
+}
+
+void StreamHub::close_chosen() {
+  closes_soon_ = false;
+  for (StreamCore* core : std::vector<StreamCore*>(cores_.begin(), cores_.end())) {
+    if (cores_.contains(core) && core->close_if_chosen()) ++figures_.evictions;
   }
-  if (largest == nullptr || largest->buffered() < limits::kBufferedMuchBytes) return;
-  ++figures_.evictions;
-  largest->evict();
 }
 
 }  // namespace ringhold

@@ -2,6 +2,7 @@
 // ciphertext, time-outs, and the limits of buffered bytes and of handshakes.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -44,6 +45,7 @@ class StreamHub {
   HandshakeQueue& handshakes() { return handshakes_; }
   BusySignals& busy_signals() { return busy_signals_; }
   ProcessResources& resources() const { return *resources_; }
+  BufferMemory& memory() const { return memory_; }
   NetworkFigures& figures() { return figures_; }
   const NetworkFigures& figures() const { return figures_; }
   const NetTimeouts& timeouts() const { return timeouts_; }
@@ -64,16 +66,20 @@ class StreamHub {
   void record_read() { gathering_.record_read(); }
   // Calls core.resume_turn() at the end of this turn.
   void schedule_resume(StreamCore& core) { resting_.push_back(&core); }
+  // From any thread: closes the streams that BufferMemory has chosen, in the next turn.
+  void close_chosen_soon();
 
  private:
   void flush_all();
-  void enforce_budget();
+  void close_chosen();
 
   Loop& loop_;
   Resolver resolver_;
   HandshakeQueue handshakes_;
   BusySignals busy_signals_{loop_};
   std::shared_ptr<ProcessResources> resources_;
+  BufferMemory& memory_ = *resources_->memory();
+  std::atomic<bool> closes_soon_{false};
   NetTimeouts timeouts_;
   ByteBuffer scratch_;
   std::uint64_t turn_ = 0;

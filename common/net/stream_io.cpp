@@ -15,8 +15,6 @@ namespace {
 
 // After a failed write: how long the read side has to tell why (an alert that is still in the socket).
 constexpr auto kLastWordsTimeout = std::chrono::milliseconds(200);
-// The budget counts in steps of this, so that small buffers of busy connections cost no shared counter.
-constexpr std::size_t kCountedStep = 16 * limits::kKiB;
 // Where libuv has codes, which are negative: a TLS goodbye.
 constexpr int kGoodbye = 0;
 
@@ -140,7 +138,7 @@ void StreamCore::update_reading() {
 // With an empty buffer, libuv reads nothing and reports UV_ENOBUFS.
 void StreamCore::lend_buffer(uv_handle_t* socket, std::size_t /*hint*/, uv_buf_t* buffer) {
   auto* self = static_cast<StreamCore*>(socket->data);
-  const bool waits = self != nullptr && self->waits_for_handshake_step();
+  const bool waits = self != nullptr && (self->waits_for_memory() || self->waits_for_handshake_step());
   *buffer = waits ? uv_buf_t{} : Loop::of(socket->loop).read_buffer();
 }
 
@@ -204,7 +202,7 @@ void StreamCore::read_plaintext() {
   // The user may have closed, or destroyed, the stream.
   if (state_ != State::kOpen) return;
   input.release_if_empty();
-  count_buffers();
+  count_memory();
   if (status == TlsSession::Status::kFailed) {
     give_up_session(session_->failure());
   } else if (status == TlsSession::Status::kGoodbye) {
@@ -255,19 +253,19 @@ void StreamCore::schedule_flush() {
 
 void StreamCore::send(std::string_view bytes) {
   ByteBuffer& output = stream_->output();
-  const bool is_clear = state_ == State::kOpen && intact_ && write_ == nullptr && !write_broken_;
-  if (!is_clear || bytes.size() < limits::kSendAtOnceBytesMin ||
+  const bool was_clear = is_clear();
+  if (!was_clear || bytes.size() < limits::kSendAtOnceBytesMin ||
       output.size() + bytes.size() > limits::kWriteSliceBytes) {
     output.append(bytes);
   } else if (!send_slice(output.size(), bytes)) {
     return finish(session_->failure());
   }
-  if (is_clear && is_link() && !std::exchange(dirty_, true)) hub_.schedule_gathered_flush(*this);
+  if (was_clear && is_link() && !std::exchange(dirty_, true)) hub_.schedule_gathered_flush(*this);
   schedule_flush();
 }
 
 std::size_t StreamCore::unsent() const {
-  std::size_t bytes = queued_.size();
+  std::size_t bytes = queued_.size() + chain_.size();
   if (stream_ != nullptr) bytes += stream_->output().size();
   if (write_ != nullptr)
     bytes += uv_stream_get_write_queue_size(reinterpret_cast<const uv_stream_t*>(socket_));
@@ -280,7 +278,7 @@ void StreamCore::flush_now() {
   if (state_ == State::kClosing) closing_step();
   if (state_ == State::kClosed) return;
   if (stream_ != nullptr) stream_->input().release_if_empty();
-  count_buffers();
+  count_memory();
 }
 
 // Encrypts and sends as much of the output as the kernel takes, within this stream's share of the turn.
@@ -291,9 +289,12 @@ void StreamCore::pump() {
   // A busy link keeps its buffer, which would else grow and be copied in each turn. A ping frees it.
   const bool keeps_buffer =
       is_link() && output.capacity() <= std::min(16 * output.size(), limits::kTurnBytesMax);
-  for (std::size_t share = limits::kTurnBytesMax; !output.empty() && write_ == nullptr && !write_broken_;) {
+  for (std::size_t share = limits::kTurnBytesMax;
+       output.size() + chain_.size() > 0 && write_ == nullptr && !write_broken_;) {
     if (share == 0) return schedule_flush();
-    const std::size_t slice = std::min({output.size(), limits::kWriteSliceBytes, share});
+    std::size_t slice = std::min({output.size() + chain_.size(), limits::kWriteSliceBytes, share});
+    if (slice > limits::kTightWriteSliceBytes && !is_link() && hub_.memory().is_tight())
+      slice = limits::kTightWriteSliceBytes;
     if (!send_slice(slice)) return finish(session_->failure());
     share -= slice;
   }
@@ -305,20 +306,27 @@ void StreamCore::pump() {
   }
 }
 
-// Sends the first `bytes` of the output, and then `behind`. False if the session has failed.
+// Sends the first `bytes` of the chain and the output, and then `behind`. False if the session has failed.
 bool StreamCore::send_slice(std::size_t bytes, std::string_view behind) {
   const SessionUse use(*this);
   ByteBuffer& output = stream_->output();
   const auto fails = [this](std::string_view plain) {
     return !plain.empty() && session_->write(plain, hub_.scratch()) == TlsSession::Status::kFailed;
   };
-  if (fails(output.view().substr(0, bytes)) || fails(behind)) {
+  bool has_failed = false;
+  while (!chain_.empty() && bytes > 0 && !has_failed) {
+    const std::string_view piece = chain_.front().substr(0, bytes);
+    has_failed = fails(piece);
+    bytes -= piece.size();
+    chain_.consume(piece.size());
+  }
+  if (has_failed || fails(output.view().substr(0, bytes)) || fails(behind)) {
     hub_.scratch().clear();
     intact_ = false;
     return false;
   }
   output.consume(bytes);
-  is_between_flushes_ = output.empty();
+  is_between_flushes_ = output.empty() && chain_.empty();
   // One side has finished sending, but the peer is still reading. (Not for links: lost requests are repeated,
   // and a stopping server does not wait for them.)
   if (end_pending_ || (state_ == State::kClosing && !is_link())) start_timer(hub_.timeouts().close);
@@ -347,10 +355,15 @@ void StreamCore::send_scratch() {
   scratch.clear();
 }
 
-// Takes the content of `rest`.
+// Takes the content of `rest`, which the caller clears.
 void StreamCore::start_write(ByteBuffer& rest) {
   auto* request = new WriteRequest;
-  request->bytes = std::move(rest);
+  // A slow reader must not keep a large scratch buffer for a few bytes.
+  if (rest.size() < rest.capacity() / 2) {
+    request->bytes.append(rest.view());
+  } else {
+    request->bytes = std::move(rest);
+  }
   request->loop = &hub_.loop();
   request->core = this;
   request->uv.data = request;
@@ -392,19 +405,6 @@ void StreamCore::write_failed(int code) {
     why_ = Error{fmt::format("the connection broke: {}", uv_strerror(code))};
     start_timer(kLastWordsTimeout);
   }
-}
-
-// Tells the process's budget how much this stream holds.
-void StreamCore::count_buffers() {
-  std::size_t now = queued_.capacity();
-  if (stream_ != nullptr) now += stream_->input().capacity() + stream_->output().capacity() + stream_->held();
-  if (write_ != nullptr) now += write_->bytes.capacity();
-  now -= now % kCountedStep;
-  if (now != buffered_) set_buffered(now);
-}
-
-void StreamCore::set_buffered(std::size_t bytes) {
-  hub_.resources().change_buffered(std::exchange(buffered_, bytes), bytes, is_link());
 }
 
 }  // namespace ringhold

@@ -11,6 +11,7 @@ namespace ringhold {
 UvNetwork::UvNetwork(Loop& loop, std::shared_ptr<ProcessResources> resources, TlsContextPtr context,
                      NetTimeouts timeouts)
     : hub_(loop, std::move(resources), timeouts) {
+  use_memory(hub_.resources().memory());
   if (context != nullptr) use(std::move(context));  // a tool that neither connects nor listens has none
 }
 
@@ -39,7 +40,7 @@ std::unique_ptr<Stream> UvNetwork::connect_at(const Address& address, const std:
 
 NetworkFigures UvNetwork::figures() const {
   NetworkFigures figures = hub_.figures();
-  figures.buffered_bytes = hub_.resources().buffered();
+  figures.buffered_bytes = hub_.memory().used();
   return figures;
 }
 

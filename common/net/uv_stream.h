@@ -23,6 +23,10 @@ class UvStream final : public Stream {
   const PeerInfo& peer() const override { return core_->peer(); }
   void flush() override { core_->schedule_flush(); }
   void send(std::string_view bytes) override { core_->send(bytes); }
+  bool send_shared(std::span<const std::string_view> pieces) override { return core_->send_shared(pieces); }
+  std::size_t unsent_shared() const override { return core_->unsent_shared(); }
+  bool reserve(std::size_t bytes) override { return core_->reserve(bytes); }
+  void count_memory() override { core_->count_memory(); }
   void set_busy_signal(std::string_view message) override { core_->set_busy_signal(message); }
   std::size_t unsent() const override { return core_->unsent(); }
   void pause_reading() override { core_->pause_reading(); }

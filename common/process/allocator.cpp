@@ -53,6 +53,10 @@ void give_memory_back_aside() {
   tell_jemalloc("background_thread", true);
 }
 
+void share_main_arena() {
+  if (mallctl != nullptr) tell_jemalloc("thread.arena", 0U);
+}
+
 void keep_freed_memory(std::chrono::milliseconds time) {
   if (mallctl == nullptr) return;
   tell_jemalloc("arenas.dirty_decay_ms", static_cast<ssize_t>(time.count()));  // of those to come

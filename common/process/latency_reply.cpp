@@ -50,6 +50,7 @@ void write_latency_histograms(ReplyWriter& reply, const ServerStats& stats,
   }
   reply.map(shown.size());
   for (const CommandRow* row : shown) {
+    if (reply.is_beyond_end()) return;
     reply.bulk(row->name);
     write_histogram(reply, stats.command(row->id));
   }

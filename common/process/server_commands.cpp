@@ -11,6 +11,7 @@
 #include "common/process/client_filter.h"
 #include "common/process/latency_reply.h"
 #include "common/process/memory_reply.h"
+#include "common/process/own_reply.h"
 #include "common/process/protocol_examples.h"
 #include "common/process/tenant_view.h"
 
@@ -102,7 +103,9 @@ void config_resetstat(ServerCommandContext& context) {
 }
 
 void latency_histogram(ServerCommandContext& context) {
-  write_latency_histograms(context.reply, context.process.workers.stats, context.args.subspan(2));
+  write_own_reply(context.reply, context.args, [&context] {
+    write_latency_histograms(context.reply, context.process.workers.stats, context.args.subspan(2));
+  });
 }
 
 void slowlog_get(ServerCommandContext& context) {

@@ -5,10 +5,13 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "common/reactor/stream.h"
 
 namespace ringhold {
+
+class BufferMemory;
 
 class AcceptHandler {
  public:
@@ -40,7 +43,7 @@ struct NetworkFigures {
   std::uint64_t handshakes_resumed = 0;
   std::uint64_t handshakes_failed = 0;
   std::uint64_t connections_rejected = 0;  // because of limits
-  std::uint64_t evictions = 0;             // closed because of limits::kBufferBytesTotal
+  std::uint64_t evictions = 0;             // closed because of --buffer-memory
   std::uint64_t buffered_bytes = 0;
 
   // Adds the figures of another loop of the process.
@@ -70,6 +73,13 @@ class Network {
   }
   // The figures of this loop.
   virtual NetworkFigures figures() const { return {}; }
+  // The account of the process's connections. Without use_memory(), it is this network's own.
+  BufferMemory& memory();
+  // Call it before anything else.
+  void use_memory(std::shared_ptr<BufferMemory> memory) { memory_ = std::move(memory); }
+
+ private:
+  std::shared_ptr<BufferMemory> memory_;
 };
 
 }  // namespace ringhold

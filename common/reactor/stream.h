@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -67,9 +68,17 @@ class Stream {
   ByteBuffer& input() { return input_; }
   ByteBuffer& output() { return output_; }
   // The bytes that the owner keeps elsewhere for this connection, for instance replies that wait for an
-  // earlier one. They count towards limits::kBufferBytesTotal from the next flush() on.
+  // earlier one. They count towards --buffer-memory from the next flush() on.
   void set_held(std::size_t bytes) { held_ = bytes; }
   std::size_t held() const { return held_; }
+  // Makes a link count towards --buffer-memory. Links between replicas have limits of their own.
+  void set_carries_commands() { carries_commands_ = true; }
+  bool carries_commands() const { return carries_commands_; }
+  // Call it before `bytes` more are taken for this connection. False: there is no room. By the end of the
+  // turn, what is kept of them must be in input(), output() or held().
+  [[nodiscard]] virtual bool reserve(std::size_t /*bytes*/) { return true; }
+  // Counts the buffers and held() now rather than at the end of the turn, which ends all reservations.
+  virtual void count_memory() {}
   // The approximate limit of input() while reading is paused, from the next pause_reading() on.
   void set_input_room(std::size_t bytes) { input_room_ = bytes; }
   std::size_t input_room() const { return input_room_; }
@@ -83,6 +92,15 @@ class Stream {
     output_.append(bytes);
     flush();
   }
+  // Sends the pieces of a message that other connections may get too: the process keeps one copy of each
+  // large piece. False if there is no room; then nothing is sent. output() may leave at once, as with send().
+  [[nodiscard]] virtual bool send_shared(std::span<const std::string_view> pieces) {
+    for (const std::string_view piece : pieces) output_.append(piece);
+    flush();
+    return true;
+  }
+  // The part of unsent() that is in such copies.
+  virtual std::size_t unsent_shared() const { return 0; }
   // While a turn of this loop takes long, another thread sends `message` every limits::kBusyAfter, for at
   // most limits::kBusyMax. It goes between two flushes, never into one, and may overtake any output but that
   // which was written before the first call. None is sent while earlier bytes wait for the peer to read.
@@ -110,6 +128,7 @@ class Stream {
  private:
   std::size_t held_ = 0;
   std::size_t input_room_ = limits::kReadChunkBytes;
+  bool carries_commands_ = false;
 };
 
 }  // namespace ringhold

@@ -80,6 +80,10 @@ class RequestParser {
   // else 0.
   std::size_t bytes_expected() const { return bytes_expected_; }
 
+  // The memory for the arguments of a request that is read by itself.
+  std::size_t held_bytes() const {
+    return (parts_.capacity() + own_args_.capacity()) * sizeof(std::string_view) + unquoted_.capacity();
+  }
   // Frees memory that was used for a large request; args() is empty afterwards. For connections that become
   // idle.
   void release_memory();

@@ -26,6 +26,8 @@ class SubscriptionHandler {
   virtual void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
   // Messages may be missed from now on, or have been until now.
   virtual void on_subscription_gap(std::uint64_t /*id*/) {}
+  // Some process has had no memory for the subscription, or for one of its messages.
+  virtual void on_subscription_lost() = 0;
 };
 
 // One client's blocked command and subscriptions at the shards. Callbacks may run before a call returns.
@@ -45,6 +47,10 @@ class Upstream {
                          SubscriptionHandler& handler) = 0;
   virtual void close_feed(std::uint64_t id, ChannelKind kind) = 0;
   virtual TrackedKeys& tracked_keys() = 0;
+  // An upper bound of the memory that subscribing to these names, or opening such feeds, takes.
+  virtual std::size_t bytes_to_subscribe(ChannelKind /*kind*/, Args /*names*/) const { return 0; }
+  // The same of all that it has subscribed to.
+  virtual std::size_t subscribed_bytes() const { return 0; }
 };
 
 class SessionBackend {
@@ -61,6 +67,8 @@ class SessionBackend {
   virtual bool is_sharded(Database /*database*/) const { return false; }
   // Whether a script keeps the selected database busy for too long. If so, PING comes to execute().
   virtual bool awaits_script() const { return false; }
+  // How often a command for a shard is copied: for retries, and into its link.
+  virtual std::size_t request_copies() const { return 2; }
   // The time for TIME, for expiring keys, and for the deadlines of stamps.
   virtual UnixMs key_time() = 0;
   virtual Upstream& upstream() = 0;

@@ -51,7 +51,7 @@ void BlockedCommand::leave(const std::function<void()>& done) {
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
-  args_.clear();
+  args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
   replies_.release(/*resume=*/false);
   if (!is_nothing(reply)) return reply;

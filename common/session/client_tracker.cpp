@@ -5,6 +5,7 @@
 #include "common/base/bug.h"
 #include "common/base/text.h"
 #include "common/base/tracking_flags.h"
+#include "common/resp/memory_errors.h"
 #include "common/session/resp_session.h"
 #include "common/tracking/invalidations.h"
 #include "common/tracking/read_keys.h"
@@ -29,6 +30,14 @@ void ClientTracker::execute(const CommandRow& row, Args args) {
 void ClientTracker::change(Args args) {
   const Result<TrackingOptions> next = options_.after(args);
   if (!next) return replies_.error(next.error().message);
+  std::vector<std::string_view> added;
+  for (const std::string& prefix : next->prefixes) {
+    if (!options_.prefixes.contains(prefix)) added.emplace_back(prefix);
+  }
+  if (!added.empty() &&
+      !replies_.reserve_subscriptions(upstream_.subscribed_bytes(),
+                                      upstream_.bytes_to_subscribe(ChannelKind::kPrefix, added)))
+    return replies_.error(text_of_error(kNoBufferMemory));
   ticket_ = replies_.defer();
   replies_.hold();
   const auto go_on = guard_.wrap([this, options = *next](bool has_target) {
@@ -146,14 +155,14 @@ void ClientTracker::invalidate_all() {
 void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_view /*channel*/,
                                             std::string_view text) {
   const std::vector<Invalidation> all = decode_invalidations(text);
-  InvalidationQueue::Keys keys;
+  std::vector<std::string_view> keys;
   for (const auto& [database, key, writer] : all) {
     const int number = client_.number_of(database);
     const bool is_visible =
         client_.sees(database) && (client_.rules == nullptr || client_.rules->may_read(key, number));
     if (is_visible && writer != client_.id) keys.emplace_back(key);
   }
-  if (all.empty() || !keys.empty()) queue_.add(std::move(keys), last_read_);
+  if (all.empty() || !keys.empty()) queue_.add(keys, last_read_);
 }
 
 void ClientTracker::on_subscription_gap(std::uint64_t /*id*/) {

@@ -36,6 +36,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
     if (is_exception_) set_exception(false);
   }
   void on_replies() { queue_.on_replies(); }
+  std::size_t held_bytes() const { return queue_.held_bytes(); }
 
  private:
   void change(Args args);
@@ -45,11 +46,12 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   void set_exception(bool is_exception);
   void describe() const;
 
-  void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({std::string(key)}, mark); }
+  void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({&key, 1}, mark); }
   void invalidate_all() override;
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
   void on_subscription_gap(std::uint64_t id) override;
+  void on_subscription_lost() override { replies_.close_for_memory(); }
 
   const SessionEnvironment& environment_;
   ClientState& client_;

@@ -144,6 +144,7 @@ void handle_command_docs(ConnectionContext& context) {
   }
   context.reply.map(rows.size());
   for (const CommandRow* row : rows) {
+    if (context.reply.is_beyond_end()) return;
     context.reply.bulk(row->name);
     write_docs(context.reply, *row);
   }

@@ -166,6 +166,7 @@ void handle_command_info(ConnectionContext& context) {
   const std::span<const std::string_view> names = context.args.subspan(2);
   context.reply.array(names.size());
   for (const std::string_view name : names) {
+    if (context.reply.is_beyond_end()) return;
     const CommandRow* row = find_row(name);
     if (row == nullptr) {
       context.reply.null();

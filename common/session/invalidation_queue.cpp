@@ -9,42 +9,40 @@ namespace ringhold {
 
 namespace {
 
-using Keys = InvalidationQueue::Keys;
-
-std::size_t bytes_of_message(const Keys& keys) {
-  std::size_t bytes = 3 * sizeof(Keys);  // with its node
-  for (const std::string& key : keys) bytes += sizeof(std::string) + key.size();
-  return bytes;
-}
-
 // In RESP2, only a connection that listens to channels can tell a message from a reply.
-void push_invalidations(const ClientState& client, ReplyStream& replies, const std::vector<Keys>& messages) {
+void push_invalidations(const ClientState& client, ReplyStream& replies,
+                        const std::vector<SharedText>& messages) {
   const bool is_resp2 = client.version == RespVersion::k2;
   if (is_resp2 && client.subscriptions() == 0) return;
-  ByteBuffer out;
-  ReplyWriter writer(out, client.version);
-  for (const Keys& keys : messages) {
-    writer.push(is_resp2 ? 3 : 2);
-    if (is_resp2) writer.bulk("message");
-    writer.bulk(is_resp2 ? "__redis__:invalidate" : "invalidate");
-    keys.empty() ? writer.null() : writer.array(keys.size());
-    for (const std::string& key : keys) writer.bulk(key);
+  const std::string_view head =
+      is_resp2 ? "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n" : ">2\r\n$10\r\ninvalidate\r\n";
+  const std::string_view every_key = is_resp2 ? "$-1\r\n" : "_\r\n";
+  for (const SharedText& keys : messages) {
+    const std::string_view pieces[] = {head, keys != nullptr ? std::string_view(*keys) : every_key};
+    replies.push(pieces);
   }
-  replies.push(out.view());
 }
 
 }  // namespace
 
 void InvalidationQueue::add(Keys keys, std::uint64_t mark) {
   if (replies_.is_closed()) return;
+  SharedText text;
+  const bool has_room = bytes_ <= limits::kMessagesWaitingHigh && replies_.reserve_held(kNodeBytes);
+  if (has_room && !keys.empty()) {
+    ByteBuffer array;
+    ReplyWriter writer(array, RespVersion::k2);
+    writer.array(keys.size());
+    for (const std::string_view key : keys) writer.bulk(key);
+    text = environment_.world.network.memory().share(array.view(), BufferMemory::Use::kClient);
+  }
   // One message can stand for all.
-  if (bytes_ > limits::kMessagesWaitingHigh) {
+  if (!has_room && !waiting_.empty()) {
     mark = std::max(mark, waiting_.rbegin()->first);
-    keys.clear();
     clear();
   }
-  bytes_ += bytes_of_message(keys);
-  waiting_.emplace(broken(Bug::kInvalidationBeforeReply) ? 0 : mark, std::move(keys));
+  bytes_ += bytes_of(text);
+  waiting_.emplace(broken(Bug::kInvalidationBeforeReply) ? 0 : mark, std::move(text));
   on_replies();
 }
 
@@ -65,17 +63,18 @@ void InvalidationQueue::on_replies() {
 
 void InvalidationQueue::send_ready() {
   sends_soon_ = false;
-  std::vector<Keys> messages;
+  std::vector<SharedText> messages;
   while (has_ready()) {
     messages.push_back(std::move(waiting_.extract(waiting_.begin()).mapped()));
-    bytes_ -= bytes_of_message(messages.back());
+    bytes_ -= bytes_of(messages.back());
   }
+  replies_.report_held();
   if (messages.empty()) return;
   client_.tracking_redirect > 0 ? redirect(std::move(messages))
                                 : push_invalidations(client_, replies_, messages);
 }
 
-void InvalidationQueue::redirect(std::vector<Keys> messages) {
+void InvalidationQueue::redirect(std::vector<SharedText> messages) {
   const auto deliver = [user = client_.user, messages = std::move(messages)](RespSession& target) {
     if (!target.is_of_user(user)) return false;
     push_invalidations(target.client(), target.replies(), messages);
@@ -86,8 +85,9 @@ void InvalidationQueue::redirect(std::vector<Keys> messages) {
       static_cast<std::uint64_t>(id), deliver, guard_.wrap([this, id](bool is_delivered) {
         if (is_delivered || id != client_.tracking_redirect) return;
         client_.is_redirect_broken = true;
-        if (client_.version == RespVersion::k3)
-          replies_.push(fmt::format(">2\r\n$21\r\ntracking-redir-broken\r\n:{}\r\n", id));
+        const std::string message = fmt::format(">2\r\n$21\r\ntracking-redir-broken\r\n:{}\r\n", id);
+        const std::string_view pieces[] = {message};
+        if (client_.version == RespVersion::k3) replies_.push(pieces);
       }));
 }
 

@@ -25,7 +25,7 @@ void Monitor::on_subscription_changed(std::uint64_t id, std::string_view error) 
 
 void Monitor::on_subscription_message(std::uint64_t /*id*/, std::string_view /*channel*/,
                                       std::string_view text) {
-  if (replies_.queue().has_passed(ticket_ + 1)) replies_.push(text);
+  if (replies_.queue().has_passed(ticket_ + 1)) replies_.push({&text, 1});
 }
 
 }  // namespace ringhold

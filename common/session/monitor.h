@@ -17,6 +17,7 @@ class Monitor final : private SubscriptionHandler {
  private:
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
+  void on_subscription_lost() override { replies_.close_for_memory(); }
 
   ClientState& client_;
   ReplyStream& replies_;

@@ -81,7 +81,8 @@ void ReplyQueue::release_ready(ByteBuffer& out) {
       out.append({small_.data_at(place.small_at), place.small_bytes});
       if (--small_count_ == 0) small_.clear();
     } else if (place.own != nullptr) {
-      out.append(std::exchange(place.own, nullptr)->view());
+      const std::unique_ptr<ByteBuffer> own = std::move(place.own);
+      out.empty() && own->size() > kSharedBytesMax ? std::swap(out, *own) : out.append(own->view());
     }
   }
   bytes_ -= out.size() - before;

@@ -6,6 +6,7 @@
 #include "common/base/bug.h"
 #include "common/base/log.h"
 #include "common/command/command_traits.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -14,6 +15,17 @@ namespace {
 // The time that a command spends blocked does not count as work.
 std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
   return command.row->has(kBlocking) ? 0 : (now - command.since).count();
+}
+
+// By the row that the client has sent. A script or transaction may have written.
+bool changes_nothing(const CommandRow& row) {
+  return row.has(kReadOnly) || (!row.is_for_shards() && row.id != CommandId::kExec && !is_script(row));
+}
+
+std::size_t size_of_pieces(std::span<const std::string_view> pieces) {
+  std::size_t bytes = 0;
+  for (const std::string_view piece : pieces) bytes += piece.size();
+  return bytes;
 }
 
 }  // namespace
@@ -39,8 +51,14 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
 }
 
 void ReplyStream::deliver(Ticket ticket, std::string_view reply, MonoTime now) {
-  const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && queue_.is_next(ticket);
-  if (is_sent) stream_->send(reply);
+  bool is_sent = false;
+  if (reply.size() >= limits::kSendAtOnceBytesMin) {
+    const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
+    if (!waiting.muted && !stream_->reserve(reply.size()))
+      reply = reply_too_large(changes_nothing(*waiting.row));
+    is_sent = queue_.is_next(ticket);
+    if (is_sent) stream_->send(reply);
+  }
   const ReplyQueue::Waiting command =
       queue_.complete(ticket, is_sent ? std::string_view() : reply, stream_->output());
   bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
@@ -94,7 +112,7 @@ void ReplyStream::write_slow_piece() {
   stats_.record_output(out.size() - before);
   if (slow_ != nullptr || after_slow_.empty()) return;
   out.append(after_slow_.view());
-  after_slow_.clear();
+  after_slow_ = ByteBuffer();
 }
 
 ByteBuffer& ReplyStream::begin_compound() {
@@ -115,31 +133,50 @@ void ReplyStream::end_compound() {
   buffer_ = nullptr;
   release(/*resume=*/false);
   complete(ended->ticket, ended->reply.view());
-  if (closed_ || ended->messages.empty()) return;
-  (slow_ != nullptr ? after_slow_ : stream_->output()).append(ended->messages.view());
-  stream_->flush();
+  const std::string_view messages[] = {ended->messages.view()};
+  send_messages(messages);
 }
 
-ByteBuffer& ReplyStream::message_buffer() {
-  if (compound_ != nullptr) return compound_->messages;
-  return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? after_slow_ : stream_->output();
+// Where messages wait for the end of a reply; null if they can leave.
+ByteBuffer* ReplyStream::message_buffer() {
+  if (compound_ != nullptr) return &compound_->messages;
+  return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? &after_slow_ : nullptr;
 }
 
-void ReplyStream::send_messages(std::string_view messages) {
-  if (closed_ || messages.empty()) return;
-  if (compound_ != nullptr) return compound_->messages.append(messages);
-  (slow_ != nullptr ? after_slow_ : stream_->output()).append(messages);
-  stream_->flush();
+void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
+  if (closed_ || size_of_pieces(pieces) == 0) return;
+  ByteBuffer* waiting = message_buffer();
+  if (!(waiting == nullptr ? stream_->send_shared(pieces) : reserve_held(size_of_pieces(pieces))))
+    return close_for_memory();
+  if (waiting == nullptr) return;
+  for (const std::string_view piece : pieces) waiting->append(piece);
 }
 
-void ReplyStream::push(std::string_view messages) {
+void ReplyStream::push(std::span<const std::string_view> pieces) {
   if (closed_) return;
   // A large reply that is on its way says nothing about how the client reads.
-  pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + messages.size();
-  stats_.record_output(messages.size());
-  if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(messages);
+  pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + size_of_pieces(pieces);
+  stats_.record_output(size_of_pieces(pieces));
+  if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(pieces);
   log::warn("client {} id={}: closing the connection: it does not read its messages", client_.address.text(),
             client_.id);
+  kill();
+}
+
+bool ReplyStream::reserve_held(std::size_t bytes) {
+  if (!stream_->reserve(bytes)) return false;
+  stream_->set_held(stream_->held() + bytes);
+  return true;
+}
+
+bool ReplyStream::reserve_subscriptions(std::size_t present, std::size_t added) {
+  return present + added <= limits::subscriptions_share(memory_.limit()) && reserve_held(added);
+}
+
+void ReplyStream::close_for_memory() {
+  if (closed_) return;
+  log::warn("client {} id={}: closing the connection: --buffer-memory has no room for what it has asked for",
+            client_.address.text(), client_.id);
   kill();
 }
 
@@ -148,8 +185,8 @@ std::size_t ReplyStream::unsent_with_messages() const {
 }
 
 std::size_t ReplyStream::held_bytes() const {
-  return queue_.bytes() + (slow_ != nullptr ? slow_->held() : 0) +
-         (compound_ != nullptr ? compound_->reply.size() : 0);
+  return queue_.bytes() + (slow_ != nullptr ? slow_->held() + after_slow_.capacity() : 0) +
+         (compound_ != nullptr ? compound_->reply.capacity() + compound_->messages.capacity() : 0);
 }
 
 void ReplyStream::clear() {

@@ -10,6 +10,7 @@
 #include "common/process/client_state.h"
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
+#include "common/reactor/buffer_memory.h"
 #include "common/reactor/stream.h"
 #include "common/resp/reply_source.h"
 #include "common/session/backend.h"
@@ -35,6 +36,8 @@ class ReplyStream {
     virtual void on_completed() = 0;
     virtual void resume() = 0;
     virtual void kill() = 0;
+    // Tells the stream what is held for the client now.
+    virtual void report_held() = 0;
 
    protected:
     ~Owner() = default;
@@ -43,8 +46,14 @@ class ReplyStream {
   static constexpr Ticket kPartTicket = std::numeric_limits<Ticket>::max();
 
   ReplyStream(Stream& stream, const ClientState& client, const Clock& clock, ServerStats& stats,
-              Slowlog& slowlog, Owner& owner)
-      : stream_(&stream), client_(client), clock_(clock), stats_(stats), slowlog_(slowlog), owner_(owner) {}
+              Slowlog& slowlog, const BufferMemory& memory, Owner& owner)
+      : stream_(&stream),
+        client_(client),
+        clock_(clock),
+        stats_(stats),
+        slowlog_(slowlog),
+        memory_(memory),
+        owner_(owner) {}
 
   // --- within a command: call either write() or defer(), once ---
   ReplyWriter write() {
@@ -121,11 +130,20 @@ class ReplyStream {
   void end_compound();
 
   // --- pub/sub messages ---
-  ByteBuffer& message_buffer();
-  void send_messages(std::string_view messages);
-  // The same; but a client that has left too much unread is disconnected.
-  void push(std::string_view messages);
+  // Sends messages, given in pieces. A client for which they have no room is disconnected.
+  void send_messages(std::span<const std::string_view> pieces);
+  // The same; but so is a client that has left too much unread.
+  void push(std::span<const std::string_view> pieces);
   std::size_t unsent_with_messages() const;
+
+  // --- memory ---
+  // Stream::reserve, for memory that counts as held until the owner next reports that.
+  [[nodiscard]] bool reserve_held(std::size_t bytes);
+  // Whether a client whose subscriptions have `present` bytes may add so many.
+  [[nodiscard]] bool reserve_subscriptions(std::size_t present, std::size_t added);
+  // For memory that no error reply can stand for.
+  void close_for_memory();
+  void report_held() { owner_.report_held(); }
 
   // --- the connection ---
   Stream& stream() const { return *stream_; }
@@ -136,6 +154,7 @@ class ReplyStream {
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
     return queue_.size() >= limits::kInFlightCommandsMax ||
+           (queue_.size() >= limits::kTightInFlightCommandsMax && memory_.is_tight()) ||
            (queue_.size() + 1) * bytes_expected_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;
   }
@@ -158,6 +177,7 @@ class ReplyStream {
     ByteBuffer messages;  // that have come meanwhile
   };
 
+  ByteBuffer* message_buffer();
   void deliver(Ticket ticket, std::string_view reply, MonoTime now);
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
     return ticket == kPartTicket ? compound_->part : queue_.waiting(ticket);
@@ -168,6 +188,7 @@ class ReplyStream {
   const Clock& clock_;
   ServerStats& stats_;
   Slowlog& slowlog_;
+  const BufferMemory& memory_;
   Owner& owner_;
   ReplyQueue queue_;
   // The expected size of this client's deferred replies: rises at once to the largest, and falls slowly.

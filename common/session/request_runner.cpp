@@ -11,6 +11,8 @@
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
+#include "common/process/own_reply.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -33,6 +35,15 @@ bool may_log_in(const CommandRow& row) {
 const CommandRow& waiting_row(const CommandRow& row) {
   return command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
 }
+
+// Whether the process may keep the words of the command, each by itself, until it is answered.
+bool is_kept_as_strings(const CommandRow& row) {
+  if (row.has(kBlocking) || row.has(kMayBlock) || row.id == CommandId::kWatch) return true;
+  return !row.is_for_shards() && !is_script(row) && !is_message(row) && row.id != CommandId::kEcho &&
+         row.id != CommandId::kPing && row.id != CommandId::kExec;
+}
+
+constexpr std::size_t kRewrittenWordsKept = 256;
 
 }  // namespace
 
@@ -87,7 +98,7 @@ bool RequestRunner::run(Args args) {
   if (row == nullptr || !is_plain(*row) ||
       (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
       row->is_short_form() || row->is_audited() || !access_.is_plainly_allowed(*row, args) ||
-      only_listens() || environment_.pause.is_possible())
+      only_listens() || environment_.pause.is_possible() || parser_.consumed() >= limits::kCountedStepBytes)
     return run_other(args);
   if (backend_.must_wait(*row)) return false;
   begin_request();
@@ -125,14 +136,46 @@ bool RequestRunner::run_other(Args args) {
                             row->name));
   } else if (const std::string why = why_refused(*row, args); !why.empty()) {
     refuse(row, why);
+  } else if (!reserve(*row, args)) {
+    refuse(row, text_of_error(kNoBufferMemory));
   } else {
     std::string types;
     accept(*row, with_hidden_types(*row, args, types));
   }
+  if (replies_.queue().mark() < command_mark_) command_mark_ = 0;  // it was answered at once
   const bool is_about_client = row != nullptr && row->name.starts_with("client|");
   if (tracker_ != nullptr && !is_about_client && !is_in_transaction()) tracker_->end_command();
   end_request();
+  if (rewritten_.capacity() > kRewrittenWordsKept) rewritten_ = std::vector<std::string_view>();
   return true;
+}
+
+bool RequestRunner::reserve(const CommandRow& row, Args args) {
+  keeps_memory_ = keeps_memory_ || !is_plain(row) || !row.is_for_shards() || is_kept_as_strings(row);
+  const bool is_queued = is_in_transaction() && transactions_->queues(row);
+  const bool is_kept = !is_queued && is_kept_as_strings(row);
+  const std::size_t copies = is_kept ? limits::kKeptCommandCopies : is_queued ? 1 : backend_.request_copies();
+  std::size_t bytes = copies * parser_.consumed() +
+                      (is_kept ? limits::kKeptBytesPerArgument : limits::kBytesPerArgument) * args.size();
+  if (row.id == CommandId::kExec && is_in_transaction()) bytes += transactions_->bytes_to_exec();
+  if (bytes < limits::kCountedStepBytes) return true;
+  if (!replies_.stream().reserve(bytes)) return false;
+  if (!is_kept) return true;
+  // There is one at a time: the client's next command waits, unless this one is answered at once.
+  command_bytes_ = bytes;
+  command_mark_ = replies_.queue().mark() + 1;
+  return true;
+}
+
+std::size_t RequestRunner::kept_bytes() const {
+  // CLIENT LIST and INFO copy every client's names.
+  constexpr std::size_t kNameCopies = 4;
+  const bool keeps_command = !replies_.queue().has_passed(command_mark_);
+  return (keeps_command ? command_bytes_ : 0) + backend_.upstream().subscribed_bytes() +
+         kNameCopies * (client_.name.size() + client_.lib_name.size() + client_.lib_version.size()) +
+         (transactions_ != nullptr ? transactions_->held_bytes() : 0) +
+         (subscriber_ != nullptr ? subscriber_->held_bytes() : 0) +
+         (tracker_ != nullptr ? tracker_->held_bytes() : 0);
 }
 
 std::string RequestRunner::why_refused(const CommandRow& row, Args args) {
@@ -211,7 +254,8 @@ void RequestRunner::accept(const CommandRow& row, Args args) {
   if (is_plain(row)) return dispatch(row, args, row);
   if (is_queued) {
     if (row.id == CommandId::kClientCaching && tracker_ != nullptr) tracker_->on_caching_queued(args);
-    if (const std::string why = transactions_->queue(row, args); !why.empty()) refuse(&row, why);
+    const std::size_t bytes_max = environment_.world.network.memory().message_bytes_max();
+    if (const std::string why = transactions_->queue(row, args, bytes_max); !why.empty()) refuse(&row, why);
     return;
   }
   const bool waits_for_entries = row.has(kMayBlock) && asks_to_wait(args);
@@ -337,7 +381,7 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
                             now,
                             backend_.key_time(),
                             environment_.world};
-  execute_connection_command(context);
+  write_own_reply(writer, args, [&context] { execute_connection_command(context); });
   if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
   if (row.id == CommandId::kReset) reset();
   if (!follow_tenant()) {
@@ -400,8 +444,12 @@ void RequestRunner::finish() {
 // Before it has authenticated, a client may send just enough for AUTH and HELLO.
 void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
   bulk_bytes_max_ = bytes_max;
-  parser_.set_limits(client_.role == Role::kNone ? RequestLimits::before_auth()
-                                                 : RequestLimits{.bulk_bytes_max = bytes_max});
+  if (client_.role == Role::kNone) return parser_.set_limits(RequestLimits::before_auth());
+  const BufferMemory& memory = environment_.world.network.memory();
+  parser_.set_limits(
+      {.bulk_bytes_max = bytes_max,
+       .arguments_max = std::min(limits::kArgumentsMax, limits::message_arguments_max(memory.limit())),
+       .request_bytes_max = std::min(limits::kRequestBytesMax, memory.message_bytes_max())});
 }
 
 void RequestRunner::set_monitoring(bool monitors) {

@@ -50,7 +50,8 @@ class RequestRunner {
   }
   // The session is ending: see BlockedCommand::finish.
   void finish();
-  std::size_t held_bytes() const { return transactions_ != nullptr ? transactions_->held_bytes() : 0; }
+  // All that is kept for the client beside its replies and its commands at the shards.
+  std::size_t held_bytes() const { return keeps_memory_ ? kept_bytes() : 0; }
   // Sets the parser's limit for clients that have authenticated.
   void set_bulk_bytes_max(std::size_t bytes_max);
   std::size_t bulk_bytes_max() const { return bulk_bytes_max_; }
@@ -63,6 +64,9 @@ class RequestRunner {
   bool is_plain(const CommandRow& row) const;
   bool run_other(Args args);
   bool must_wait(const CommandRow& row, Args args);
+  // Reserves what executing the command takes, beside a reply from a shard. False if there is no room.
+  bool reserve(const CommandRow& row, Args args);
+  std::size_t kept_bytes() const;
   void begin_request();
   void end_request();
   // The error for a command that the client may not use; for EXEC, also for one in its queue. Else empty.
@@ -114,6 +118,11 @@ class RequestRunner {
   TenantId tenant_ = kNoTenant;              // as of follow_tenant()
   std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
+  // The memory of the last command that the process keeps or answers itself, until the reply before this
+  // mark.
+  std::size_t command_bytes_ = 0;
+  Ticket command_mark_ = 0;
+  bool keeps_memory_ = false;   // a command has been more than plain
   bool monitors_ = false;       // the last command was a monitoring one; or HTTP, and none yet
   bool has_new_rules_ = false;  // since MULTI
   bool is_finishing_ = false;

@@ -15,7 +15,8 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
     : environment_(environment),
       stream_(std::move(stream)),
       timer_(environment_.world.clock, environment_.stats, environment_.slowlog),
-      replies_(*stream_, client_, environment_.world.clock, environment_.stats, environment_.slowlog, *this),
+      replies_(*stream_, client_, environment_.world.clock, environment_.stats, environment_.slowlog, memory_,
+               *this),
       runner_(environment_, client_, parser_, timer_, replies_, *this) {
   const PeerInfo& peer = stream_->peer();
   client_.id = id;
@@ -172,6 +173,8 @@ void RespSession::resume() {
   }
   stream_->set_held(held());
   if (!stream_->output().empty()) stream_->flush();
+  // Other sessions may be resumed before the turn ends.
+  if (stream_->output().size() > limits::kOutputHighBytes) stream_->count_memory();
   close_if_done();
 }
 
@@ -181,7 +184,7 @@ void RespSession::on_completed() {
   const std::size_t held_before = stream_->held();
   stream_->set_held(held());
   // Also flush when a large command has ended without a reply: held memory is counted with a flush.
-  if (!stream_->output().empty() || std::max(held_before, replies_.queue().bytes()) > limits::kOutputLowBytes)
+  if (!stream_->output().empty() || std::max(held_before, stream_->held()) >= limits::kCountedStepBytes)
     stream_->flush();
   // A paused stream may have an empty input() although much data is waiting.
   if (finishing_ || client_.close_after_reply || paused_ || !stream_->input().empty()) resume();
@@ -267,6 +270,7 @@ bool RespSession::knows_protocol() {
 }
 
 void RespSession::execute_received() {
+  if (memory_.is_making_room() && !finishing_) return wait_for_turn();
   timer_.begin();
   std::optional<MonoTime> checked_at;
   while (!must_pause()) {

@@ -47,7 +47,7 @@ class RespSession : public SessionBackend,
   void unblock(bool with_error);
   // Reports to the stream how much memory is kept for it, for instance by a large reply. Call it at
   // intervals.
-  void report_held();
+  void report_held() final;
   // Gives the client its new rules, or disconnects it. `are_first`: see UserKeeper.
   void on_users_changed(bool are_first);
   // Changed by CONFIG SET at run time.
@@ -108,7 +108,13 @@ class RespSession : public SessionBackend,
   bool must_pause() const;
   // The limit of unread replies up to which commands are executed.
   std::size_t output_max() const;
-  std::size_t held() const { return replies_.held_bytes() + bytes_in_flight() + runner_.held_bytes(); }
+  std::size_t held() const {
+    return replies_.held_bytes() + bytes_in_flight() + runner_.held_bytes() + parser_bytes();
+  }
+  // What the parser keeps between small requests is a part of the connection.
+  std::size_t parser_bytes() const {
+    return parser_.held_bytes() < limits::kCountedStepBytes ? 0 : parser_.held_bytes();
+  }
   void wait_for_client();
   void wait_for_turn();
   void begin_closing();
@@ -116,6 +122,7 @@ class RespSession : public SessionBackend,
   void start_close_timeout();
 
   SessionEnvironment environment_;
+  const BufferMemory& memory_ = environment_.world.network.memory();
   std::unique_ptr<Stream> stream_;
   HttpStream* http_ = nullptr;  // stream_, if it speaks HTTP
   ClientState client_;

@@ -7,6 +7,7 @@
 #include "common/base/bug.h"
 #include "common/base/log.h"
 #include "common/base/text.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -63,6 +64,9 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
   if (count(kind) + names.size() > limits::kSubscriptionsMax)
     return replies_.error(
         fmt::format("ERR a client can subscribe to at most {} channels", limits::kSubscriptionsMax));
+  if (!replies_.reserve_subscriptions(upstream_.subscribed_bytes(),
+                                      upstream_.bytes_to_subscribe(kind, names)))
+    return replies_.error(text_of_error(kNoBufferMemory));
   ReplyWriter writer = begin_change();
   std::vector<std::pair<std::uint64_t, std::string_view>> added;
   for (const std::string_view name : names) {
@@ -153,7 +157,8 @@ void Subscriber::end_change() {
     upstream_.unsubscribe(id, *this);
   }
   replies_.complete(ended->ticket, ended->error.empty() ? ended->reply.view() : ended->error);
-  replies_.send_messages(ended->messages.view());
+  const std::string_view messages[] = {ended->messages.view()};
+  replies_.send_messages(messages);
 }
 
 void Subscriber::on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) {
@@ -161,20 +166,25 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   if (replies_.is_closed() || found == names_.end()) return;
   if (client_.rules != nullptr && is_hidden_from(*client_.rules, channel)) return;
   const ChannelName& name = *found->second;
-  const bool is_early = change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation);
-  ByteBuffer& out = is_early ? change_->messages : replies_.message_buffer();
-  const std::size_t before = out.size();
-  ReplyWriter writer(out, client_.version);
+  ByteBuffer head;
+  ReplyWriter writer(head, client_.version);
   const bool is_pattern = name.kind == ChannelKind::kPattern;
   writer.push(is_pattern ? 4 : 3);
   writer.bulk(with_prefix(name.kind, "message"));
   if (is_pattern) writer.bulk(name.text);
   writer.bulk(channel);
-  writer.bulk(text);
-  stats_.record_output(out.size() - before);
+  writer.bulk_head(text.size());
+  const std::string_view pieces[] = {head.view(), text, "\r\n"};
+  const std::size_t bytes = head.size() + text.size() + 2;
+  stats_.record_output(bytes);
   const std::size_t waiting =
-      replies_.unsent_with_messages() + (change_ != nullptr ? change_->messages.size() : 0);
-  if (!is_too_slow_for(waiting)) return replies_.stream().flush();
+      bytes + replies_.unsent_with_messages() + (change_ != nullptr ? change_->messages.size() : 0);
+  if (!is_too_slow_for(waiting)) {
+    if (change_ == nullptr || broken(Bug::kMessageBeforeConfirmation)) return replies_.send_messages(pieces);
+    if (!replies_.reserve_held(bytes)) return replies_.close_for_memory();
+    for (const std::string_view piece : pieces) change_->messages.append(piece);
+    return;
+  }
   log::warn("client {} id={}: closing the connection: it does not read its messages, and {} MiB are waiting",
             client_.address.text(), client_.id, waiting / limits::kMiB);
   replies_.kill();

@@ -26,6 +26,10 @@ class Subscriber final : private SubscriptionHandler {
 
   bool has_subscriptions() const { return !ids_.empty(); }
   bool is_allowed_by(const acl::User& user) const;
+  // Its names count in Upstream::subscribed_bytes.
+  std::size_t held_bytes() const {
+    return change_ == nullptr ? 0 : change_->reply.capacity() + change_->messages.capacity();
+  }
   // Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.
@@ -60,6 +64,7 @@ class Subscriber final : private SubscriptionHandler {
   bool is_too_slow_for(std::size_t waiting);
   void on_subscription_changed(std::uint64_t id, std::string_view error) override;
   void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) override;
+  void on_subscription_lost() override { replies_.close_for_memory(); }
 
   const Clock& clock_;
   ServerStats& stats_;

@@ -1,5 +1,6 @@
 #include "common/session/transaction.h"
 
+#include <algorithm>
 #include <bitset>
 #include <set>
 
@@ -69,13 +70,15 @@ std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, A
   return std::nullopt;
 }
 
-std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded) {
+std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded,
+                             std::size_t bytes_max) {
+  bytes_max = std::min(bytes_max, limits::kTransactionBytesMax);
   const std::optional<Place> place = place_of(row, args, is_sharded);
   if (!place) return std::string(kNotAllowed);
   std::size_t size = bytes_.size();
   for (const std::string_view arg : args) size += arg.size();
   // What the session answers, it answers in one turn.
-  if (size > limits::kTransactionBytesMax || commands_.size() >= limits::kTransactionCommandsMax ||
+  if (size > bytes_max || commands_.size() >= limits::kTransactionCommandsMax ||
       ends_.size() + args.size() > limits::transaction_words_max() ||
       (*place == Place::kSession && session_commands_ >= limits::kInFlightCommandsMax))
     return std::string(kTransactionTooLarge);
@@ -90,7 +93,7 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
     const std::string_view first = keys_.empty() ? args[positions.front()] : argument(keys_.front());
     if (is_sharded && slot_of(args[at], database) != slot_of(first, database)) return std::string(kCrossSlot);
   }
-  if (size + key_bytes > limits::kTransactionBytesMax) return std::string(kTransactionTooLarge);
+  if (size + key_bytes > bytes_max) return std::string(kTransactionTooLarge);
   key_bytes_ = key_bytes;
   if (*place == Place::kShard) {
     used_ = database;
@@ -109,6 +112,24 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   }
   commands_.push_back({first, static_cast<std::uint32_t>(args.size()), row.id, *place});
   return {};
+}
+
+std::size_t Transaction::held_bytes() const {
+  constexpr std::size_t kWatchedKeyBytes = 192;  // its node and its state
+  return bytes_.capacity() + (ends_.capacity() + keys_.capacity()) * sizeof(std::uint32_t) +
+         commands_.capacity() * sizeof(Command) + all_.capacity() * sizeof(std::string_view) +
+         watched_bytes_ + watched_bytes_ / 4 + watched_.size() * kWatchedKeyBytes;
+}
+
+std::size_t Transaction::combined_bytes() const {
+  constexpr std::size_t kStateBytes = 48;
+  return bytes_.size() + key_bytes_ + 2 * watched_bytes_ + watched_.size() * kStateBytes;
+}
+
+// A view for each word, in a vector that grows by doubling, and a text for each command's length.
+std::size_t Transaction::bytes_to_combine() const {
+  const std::size_t words = ends_.size() + keys_.size() + commands_.size() + 3 * watched_.size();
+  return words * 3 * sizeof(std::string_view) + commands_.size() * sizeof(std::string);
 }
 
 bool Transaction::has_room_to_watch(Args keys) const {
@@ -149,7 +170,7 @@ Transaction::Args Transaction::command(std::size_t index) {
 
 std::string_view Transaction::argument(std::size_t index) const {
   const std::size_t from = index == 0 ? 0 : ends_[index - 1];
-  return std::string_view(bytes_).substr(from, ends_[index] - from);
+  return bytes_.view().substr(from, ends_[index] - from);
 }
 
 const CommandRow& Transaction::row() const {

@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/byte_buffer.h"
 #include "common/base/database.h"
 #include "common/command/command_table.h"
 
@@ -37,12 +38,18 @@ class Transaction {
   bool is_aborted() const { return is_aborted_; }
   // Queues a command, which is in its full form. Returns an error if it is not allowed in a transaction, else
   // an empty text. `is_sharded`: keys of different slots may be on different shards.
-  std::string add(const CommandRow& row, Args args, Database database, bool is_sharded);
+  // `bytes_max` bounds the queued commands, with their keys twice.
+  std::string add(const CommandRow& row, Args args, Database database, bool is_sharded,
+                  std::size_t bytes_max);
   // A SELECT has been queued: the database of the commands behind it.
   void select(Database database) { selected_ = database; }
   std::optional<Database> selected() const { return selected_; }
   std::size_t commands() const { return commands_.size(); }
-  std::size_t bytes() const { return bytes_.size(); }
+  // The memory of the queued commands and the watched keys.
+  std::size_t held_bytes() const;
+  // The size of the combined command, and the memory that making it takes.
+  std::size_t combined_bytes() const;
+  std::size_t bytes_to_combine() const;
   // Ends the transaction, and stops watching keys.
   void end() { *this = {}; }
 
@@ -103,7 +110,7 @@ class Transaction {
   bool changes_ = false;             // some command may write, or must see all earlier writes
   bool has_scripts_ = false;         // or other commands that may use any key of the database
   bool needs_room_ = false;          // some command has kDenyOom
-  std::string bytes_;                // all arguments, concatenated
+  ByteBuffer bytes_;                 // all arguments, concatenated
   std::vector<std::uint32_t> ends_;  // the end of each argument in bytes_
   std::vector<Command> commands_;
   std::vector<std::uint32_t> keys_;  // indexes of the arguments that are keys

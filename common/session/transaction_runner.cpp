@@ -1,5 +1,6 @@
 #include "common/session/transaction_runner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -16,10 +17,11 @@ bool TransactionRunner::queues(const CommandRow& row) const {
          row.id != CommandId::kQuit;
 }
 
-std::string TransactionRunner::queue(const CommandRow& row, Args args) {
+std::string TransactionRunner::queue(const CommandRow& row, Args args, std::size_t bytes_max) {
   if (const std::string_view why = backend_.why_not_queued(row, args); !why.empty()) return std::string(why);
   const Database database = next_database();
-  if (std::string why = transaction_.add(row, args, database, backend_.is_sharded(database)); !why.empty())
+  if (std::string why = transaction_.add(row, args, database, backend_.is_sharded(database), bytes_max);
+      !why.empty())
     return why;
   if (row.id == CommandId::kSelect) {
     // An invalid number is reported when SELECT is executed.
@@ -54,6 +56,11 @@ bool TransactionRunner::has_queued(bool (*test)(const CommandRow&, Args)) {
     if (test(*find_command_row(args), args)) return true;
   }
   return false;
+}
+
+std::size_t TransactionRunner::held_bytes() const {
+  return transaction_.held_bytes() +
+         (steps_ != nullptr ? steps_->transaction.held_bytes() + steps_->shard_reply.capacity() : 0);
 }
 
 void TransactionRunner::end() {
@@ -199,8 +206,17 @@ bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
   return replies_.has_written() || steps.is_answered;
 }
 
+bool TransactionRunner::reserve_reply(std::size_t bytes) {
+  const std::size_t before = std::exchange(steps_->reserved, std::max(steps_->reserved, bytes));
+  if (bytes <= before || replies_.reserve_held(bytes - before)) return true;
+  replies_.close_for_memory();
+  return false;
+}
+
 void TransactionRunner::complete_step(std::string_view reply) {
   Steps& steps = *steps_;
+  // The shard's reply is set aside, and its elements are copied from there.
+  if (!reserve_reply(steps.reply.size() + (steps.row == nullptr ? 2 : 1) * reply.size())) return;
   steps.reply.append(reply);
   if (steps.row != nullptr) stats_.record_reply(steps.row->id, reply);
   steps.is_answered = true;
@@ -234,7 +250,8 @@ void TransactionRunner::continue_steps() {
     }
     const Args args = steps.transaction.command(index);
     steps.row = find_command(args).row;
-    if (!execute_step(*steps.row, args)) return;
+    // No more than one reply of the process is written before it is reserved.
+    if (!execute_step(*steps.row, args) || !reserve_reply(steps.reply.size())) return;
   }
   end_steps();
 }

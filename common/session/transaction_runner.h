@@ -38,7 +38,7 @@ class TransactionRunner final : private ReplyFilter {
   // Whether the command is queued rather than executed.
   bool queues(const CommandRow& row) const;
   // Queues a command and replies; or returns the error to refuse it with.
-  std::string queue(const CommandRow& row, Args args);
+  std::string queue(const CommandRow& row, Args args, std::size_t bytes_max);
   // The database of the next command that is queued.
   Database next_database() const { return transaction_.selected().value_or(client_.database); }
   // The first error that `check` has for a queued command; empty if it has none.
@@ -65,7 +65,11 @@ class TransactionRunner final : private ReplyFilter {
   // MULTI, DISCARD, UNWATCH, and EXEC with nothing to execute.
   void answer(const CommandRow& row);
   void watch(const CommandRow& row, Args args);
-  std::size_t held_bytes() const { return transaction_.bytes() + (steps_ ? steps_->transaction.bytes() : 0); }
+  std::size_t held_bytes() const;
+  // The memory that EXEC would take now.
+  std::size_t bytes_to_exec() const {
+    return backend_.request_copies() * transaction_.combined_bytes() + transaction_.bytes_to_combine();
+  }
 
  private:
   // An EXEC that is executed in steps.
@@ -80,6 +84,7 @@ class TransactionRunner final : private ReplyFilter {
     std::vector<std::string_view> shard_replies;  // its elements
     std::size_t next_shard_reply = 0;
     std::size_t next_command = 0;
+    std::size_t reserved = 0;         // of `reply`
     const CommandRow* row = nullptr;  // of the current step; null for the shard's step
     bool is_starting = false;         // execute_step() is on the stack
     bool is_answered = false;         // ... and the deferred reply has come already
@@ -88,6 +93,8 @@ class TransactionRunner final : private ReplyFilter {
   void begin_steps(const CommandRow& exec);
   // False if the reply comes later.
   bool execute_step(const CommandRow& row, Args args);
+  // False if the connection was closed, because the reply has no room.
+  bool reserve_reply(std::size_t bytes);
   void complete_step(std::string_view reply);
   void end_shard_step();
   void continue_steps();

@@ -1,3 +1,3 @@
 ringhold_library(rh_tracking
   SOURCES invalidations.cpp tracked_keys.cpp tracking_table.cpp
-  LINKS rh_command rh_wire rh_base)
+  LINKS rh_command rh_wire rh_reactor rh_base)

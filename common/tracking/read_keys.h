@@ -15,6 +15,8 @@ void for_each_read_key(const CommandRow& row, std::span<const std::string_view> 
                            if (!reads || !key_positions(inner, command, positions)) return;
                            for (const std::uint32_t at : positions) visit(command[at]);
                          });
+  constexpr std::size_t kPositionsKept = 1024;
+  if (positions.capacity() > kPositionsKept) positions = std::vector<std::uint32_t>();
 }
 
 }  // namespace ringhold

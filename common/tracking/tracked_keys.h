@@ -32,6 +32,7 @@ class TrackedKeys {
   void on_invalidations(std::string_view encoded);
   // For slots whose changes may go unreported.
   void invalidate_slots(const TrackingTable::SlotTest& test) { table_.remove_if(test, tell_readers_); }
+  void count_in(BufferMemory& memory, std::size_t tables) { table_.count_in(memory, tables); }
   void set_keys_max(std::size_t keys) { table_.set_keys_max(keys); }
   const TrackingTable& table() const { return table_; }
 

@@ -30,16 +30,23 @@ void TrackingTable::add(Database database, std::string_view key, Reader reader) 
   evict();
 }
 
+void TrackingTable::count_in(BufferMemory& memory, std::size_t tables) {
+  bytes_max_ = limits::tracking_share(memory.limit(), tables);
+  reserved_.emplace(memory);
+}
+
 void TrackingTable::set_keys_max(std::size_t keys) {
   keys_max_ = keys;
   evict();
 }
 
 void TrackingTable::evict() {
-  while (bytes() > limits::kTrackingTableBytesMax || (keys_max_ != 0 && keys() > keys_max_)) {
+  while (bytes() > std::min(limits::kTrackingTableBytesMax, bytes_max_) ||
+         (keys_max_ != 0 && keys() > keys_max_)) {
     on_evicted_(entries_.front());
     remove(entries_.front());
   }
+  if (reserved_) reserved_->resize(bytes());
 }
 
 const TrackingTable::Entry* TrackingTable::find(Database database, std::string_view key) const {
@@ -51,6 +58,7 @@ void TrackingTable::remove(const Entry& entry) {
   key_bytes_ -= entry.key.size();
   items_ -= entry.readers.size();
   entries_.erase(index_.extract(Name{database_of(entry.slot), entry.key}).mapped());
+  if (reserved_) reserved_->resize(bytes());
 }
 
 void TrackingTable::remove_if(const SlotTest& test, const Report& report) {

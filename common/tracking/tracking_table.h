@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -13,6 +14,7 @@
 
 #include "common/base/database.h"
 #include "common/base/slot.h"
+#include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
 
@@ -41,6 +43,8 @@ class TrackingTable {
   void remove(const Entry& entry);
   void remove_if(const SlotTest& test, const Report& report);
 
+  // Makes the table count in `memory`, where it shares the room for tracking with so many tables in all.
+  void count_in(BufferMemory& memory, std::size_t tables);
   // It holds beside limits::kTrackingTableBytesMax. 0 is no limit.
   void set_keys_max(std::size_t keys);
   std::size_t keys_max() const { return keys_max_; }
@@ -63,6 +67,8 @@ class TrackingTable {
   std::list<Entry> entries_;  // the oldest first
   std::unordered_map<Name, std::list<Entry>::iterator, NameHash> index_;
   std::size_t keys_max_ = 1'000'000;  // as in Redis
+  std::size_t bytes_max_ = SIZE_MAX;
+  std::optional<BufferMemory::Reservation> reserved_;
   std::size_t key_bytes_ = 0;
   std::size_t items_ = 0;  // readers of all entries
 };

@@ -36,6 +36,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
 
+  BufferMemory& memory() const { return world_.network.memory(); }
   // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
   MonoTime settled_at() const { return settled_at_; }
   // Returns the number of clients that receive it.

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "cluster/peer/messages.h"
+#include "common/reactor/buffer_memory.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -22,7 +23,7 @@ class HeldMessages {
 
   bool empty() const { return held_.empty(); }
   // Copies the command, and releases it at `until`, after the earlier ones. Beyond
-  // limits::kHeldMessageBytesMax, the oldest ones are released before this returns.
+  // limits::kHeldMessageBytesMax, or if memory is tight, the oldest ones are released before this returns.
   void add(const CommandMessage& message, MonoTime until);
 
  private:
@@ -39,6 +40,7 @@ class HeldMessages {
   std::unique_ptr<Timer> timer_;
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
+  BufferMemory::Reservation reserved_;
 };
 
 }  // namespace ringhold

@@ -1,5 +1,6 @@
 #include "dataserver/pubsub/key_tracking.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -11,7 +12,12 @@
 namespace ringhold {
 
 KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistry& channels, Send send)
-    : scheduler_(scheduler), shard_(shard), channels_(channels), send_(std::move(send)) {
+    : scheduler_(scheduler),
+      shard_(shard),
+      channels_(channels),
+      send_(std::move(send)),
+      feed_bytes_max_(std::min(limits::kFeedBytesMax, limits::tracking_share(channels.memory().limit(), 2))) {
+  table_.count_in(channels.memory(), 2);  // the other one is its router's
   channels.on_prefix_subscribers = [this](bool has_subscribers) {
     has_prefixes_ = has_subscribers;
     observe();
@@ -44,7 +50,7 @@ void KeyTracking::before_change(const HashedKey& key) {
 }
 
 void KeyTracking::note_for_broadcast(const HashedKey& key, std::uint64_t writer) {
-  if (changed_bytes_ > limits::kFeedBytesMax) return;
+  if (changed_bytes_ > feed_bytes_max_) return;
   const auto [known, is_new] = changed_.try_emplace({std::string(key.bytes), database_of(key.slot)}, writer);
   if (is_new) changed_bytes_ += sizeof(*known) + key.bytes.size();
   if (known->second != writer) known->second = 0;
@@ -81,7 +87,7 @@ void KeyTracking::on_ownership_changed() {
 void KeyTracking::report(const TrackingTable::Entry& entry, std::uint64_t writer) {
   for (const TrackingTable::Reader& link : entry.readers) {
     Outbox& outbox = outboxes_[link.id];
-    outbox.is_all = outbox.is_all || outbox.keys.size() > limits::kFeedBytesMax;
+    outbox.is_all = outbox.is_all || outbox.keys.size() > feed_bytes_max_;
     if (!outbox.is_all) append_invalidation(outbox.keys, {database_of(entry.slot), entry.key, writer});
   }
   send_soon();
@@ -114,7 +120,7 @@ void KeyTracking::send() {
 void KeyTracking::broadcast() {
   const TenantTable& tenants = shard_.store().tenants();
   channels_.for_each_prefix([&](const ChannelName& prefix) {
-    const bool is_all = flushed_homes_.has(prefix.home) || changed_bytes_ > limits::kFeedBytesMax;
+    const bool is_all = flushed_homes_.has(prefix.home) || changed_bytes_ > feed_bytes_max_;
     ByteBuffer keys;
     for (auto next = changed_.lower_bound({prefix.text, {}});
          !is_all && next != changed_.end() && next->first.first.starts_with(prefix.text); ++next) {

@@ -62,7 +62,8 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   // For broadcasts: the keys that have changed in this turn, with their writers.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
   std::size_t changed_bytes_ = 0;
-  std::uint64_t term_ = 0;  // in which the table's keys were read
+  const std::size_t feed_bytes_max_;  // of those, and of each outbox
+  std::uint64_t term_ = 0;            // in which the table's keys were read
   bool has_prefixes_ = false;
   bool is_observing_ = false;
   bool is_by_server_ = false;  // the next change is no client's

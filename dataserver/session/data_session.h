@@ -48,6 +48,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool overloaded() const override { return cluster_.overloaded(); }
   bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
+  std::size_t request_copies() const override { return 1; }  // into the store, or for the log
   void prepare(std::span<const Args> requests) override;
   void on_gone() override;
   void on_rights_lost() override;

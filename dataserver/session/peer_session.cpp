@@ -13,6 +13,8 @@
 #include "common/base/log.h"
 #include "common/command/lookup_error.h"
 #include "common/command/scatter_traits.h"
+#include "common/command/wait_time.h"
+#include "common/resp/memory_errors.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/pubsub/channel_registry.h"
@@ -52,7 +54,7 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
                          LocalShard& shard, Dispatcher& dispatcher, Backpressure& backpressure,
                          const RequestHolders& holders, PeerControl& control, ProcessState& process,
                          std::function<void()> closed)
-    : peer_{.stream = std::move(stream)},
+    : peer_{.stream = std::move(stream), .client = {.id = id}},
       stream_(*peer_.stream),
       world_(world),
       shard_(shard),
@@ -65,7 +67,7 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
       closed_(std::move(closed)),
       reads_(world.scheduler, [this] { resume(); }),
       timer_(world.clock, process.stats, process.slowlog) {
-  peer_.client.id = id;
+  commands_.limit_arguments(limits::message_arguments_max(world.network.memory().limit()));
   peer_.client.address = stream_.peer().address;
   peer_.client.name = stream_.peer().common_name;
   control_.add(peer_);
@@ -93,6 +95,7 @@ void PeerSession::on_share() {
 void PeerSession::resume() {
   timer_.begin();
   handle_received();
+  memory_.settle();
   // The input may change before the next call.
   commands_.forget();
   shard_.store().read_ahead({});
@@ -101,9 +104,15 @@ void PeerSession::resume() {
 }
 
 void PeerSession::handle_received() {
+  if (!peer_.is_open()) return;
+  consumed_ += memory_.drop_skipped();
+  if (!is_finishing_ && memory_.must_wait()) return stream_.pause_reading();
   while (peer_.is_open() && (!is_queued_ || is_finishing_)) {
     if (is_finishing_ && consumed_ >= last_position_) break;
-    if (stream_.unsent() > limits::kOutputHighBytes) return stream_.pause_reading();
+    if (stream_.unsent() > limits::kOutputHighBytes) {
+      memory_.on_backlog();
+      return stream_.pause_reading();
+    }
     if (process_.turns.over(timer_.read_at()) && !stream_.input().empty() && !is_finishing_) {
       is_queued_ = true;
       process_.turns.wait(*this);
@@ -152,7 +161,10 @@ bool PeerSession::take_frame() {
   };
   if (commands_.is_in_run()) return refuse("a run of commands is malformed");
   const FrameParser::Status status = parser_.next(stream_.input().view());
-  if (status == FrameParser::Status::kNeedMore) return false;
+  if (status == FrameParser::Status::kNeedMore) {
+    consumed_ += memory_.await_frame(parser_.missing());
+    return false;
+  }
   if (status == FrameParser::Status::kError) return refuse(parser_.error());
   const std::size_t bytes = parser_.consumed();
   process_.stats.record_input(bytes);
@@ -372,7 +384,7 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
     answer(request, {&row, args, command.database, command.resp});
     timer_.settle();
   } else {
-    write_reply(request, ReplyStatus::kDone, text);
+    write_reply(request, ReplyStatus::kDone, memory_.fitted(text, row.is_read_only()));
     const auto usec = (world_.clock.turn_time() - command.since).count();
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), text);
   }
@@ -420,6 +432,7 @@ void PeerSession::write_error(const CommandMessage& message, std::string_view er
 
 void PeerSession::hold(const CommandMessage& message, const Call& call) {
   const CommandRow& row = *call.row;
+  if (!memory_.hold(message, row, call.args)) return;
   const std::string known = with_last_ids(shard_.store(), row, call.args, call.database, shard_.log_time());
   write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
   if (call.database.is_for_tenants()) held_of_tenants_[message.request] = message.tenant;
@@ -477,16 +490,19 @@ void PeerSession::publish(std::uint64_t request, const Call& call) {
 
 void PeerSession::on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) {
   held_of_tenants_.erase(request);
+  if (memory_.release(request) && status == ReplyStatus::kDone && is_nothing(reply)) reply = kNoBufferMemory;
   if (peer_.is_closing) return;
-  write_reply(request, status, reply);
+  write_reply(request, status, memory_.fitted(reply, /*has_changed_nothing=*/false));
   stream_.flush();
   if (is_finishing_) close_if_done();
 }
 
 void PeerSession::on_unsubscribed(std::uint64_t request, ReplyStatus status) {
   held_of_tenants_.erase(request);
+  const bool is_evicted = memory_.release(request);
   if (!peer_.is_open()) return;
-  write_message(stream_.output(), ReplyMessage{request, status, "+OK\r\n"});
+  write_message(stream_.output(), is_evicted ? ReplyMessage{request, ReplyStatus::kDone, kNoBufferMemory}
+                                             : ReplyMessage{request, status, "+OK\r\n"});
   stream_.flush();
 }
 
@@ -495,9 +511,10 @@ void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_vi
   if (!peer_.is_open()) return;
   // By the topology, the peer knows that the channel has moved here (PatternOrder).
   control_.show_topology(peer_);
-  const std::size_t before = stream_.output().size();
-  write_message(stream_.output(), EventMessage{std::move(requests), channel, text});
-  process_.stats.record_output(stream_.output().size() - before);
+  const EventMessage event{std::move(requests), channel, text};
+  // Invalidations that have no room become one of all keys.
+  if (!memory_.send(event)) write_message(stream_.output(), EventMessage{});
+  process_.stats.record_output(kFrameHeaderBytes + event.requests.size() + channel.size() + text.size());
   stream_.flush();
 }
 
@@ -538,6 +555,7 @@ void PeerSession::on_closed(const Error& why) {
 
 void PeerSession::forget_requests() {
   for (HeldRequests* holder : holders_.all()) holder->forget(*this);
+  memory_.forget();
   if (!in_flight_.empty()) shard_.forget(*this);
   in_flight_.clear();
 }

@@ -145,6 +145,13 @@ class PeerSession final : private StreamHandler,
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
   TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
   MonoTime keeps_required_until_{};
+  LinkMemory::Link memory_{process_.links,
+                           peer_.client.id,
+                           stream_,
+                           {[this] { resume(); }, [this](std::uint64_t request) { cancel(request); },
+                            [this](std::uint64_t request, std::string_view reply) {
+                              write_reply(request, ReplyStatus::kDone, reply);
+                            }}};
   ReadGate reads_;
   CommandTimer timer_;
   std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script

@@ -11,12 +11,13 @@
 #include "common/process/wait_watch.h"
 #include "common/session/client_pause.h"
 #include "common/session/turn_share.h"
+#include "dataserver/session/link_memory.h"
 
 namespace ringhold {
 
 struct ProcessState {
   ProcessState(World& world, const Authenticator& local_users)
-      : turns(world), users(local_users, acl_log, meters) {}
+      : turns(world), users(local_users, acl_log, meters), links(world) {}
 
   ServerStats stats;
   Slowlog slowlog;
@@ -31,6 +32,7 @@ struct ProcessState {
   ConfigTable config;
   ClusterReplyCache cluster_replies;
   ProcessFacts facts;
+  LinkMemory links;
 };
 
 }  // namespace ringhold

@@ -92,5 +92,5 @@ TEST_CASE("threads: two workers share a port, contexts are replaced while client
   for (std::thread& thread : threads) thread.join();
   listeners.clear();
   servers.clear();
-  CHECK(resources->buffered() == 0);
+  CHECK(resources->memory()->used() == 0);
 }

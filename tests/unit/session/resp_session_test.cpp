@@ -14,6 +14,7 @@
 #include "cluster/upstream/cluster_client.h"
 #include "cluster/upstream/router.h"
 #include "common/base/limits.h"
+#include "common/process/allocator.h"
 #include "tests/unit/shrunk_limit.h"
 #include "tests/unit/topology/fake_world.h"
 
@@ -563,6 +564,7 @@ class RoutedSession final : public RespSession {
     cluster_.submit(row, args, {}, replies().defer());
   }
   Upstream& upstream() override { return cluster_; }
+  std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
   void on_gone() override { cluster_.close(); }
 
   TopologyHolder topology_;
@@ -588,6 +590,65 @@ TEST_CASE_FIXTURE(SessionFixture<RoutedSession>,
     session->finish();
   }
   CHECK(stream->output().empty());
+}
+
+// `words`, then `count` different names of at least that length, then `last`.
+std::string command_with_names(std::vector<std::string> words, int count, std::size_t length,
+                               const std::string& last = {}) {
+  for (int i = 0; i < count; ++i) words.push_back(fmt::format("{{t}}{:0{}}.", i, length));
+  if (!last.empty()) words.push_back(last);
+  std::string request = fmt::format("*{}\r\n", words.size());
+  for (const std::string& word : words) request += fmt::format("${}\r\n{}\r\n", word.size(), word);
+  return request;
+}
+
+// Checks that the session counts all that the allocator has given out for `act`, and not far more.
+template <typename Act>
+void check_counted(FakeStream& stream, const Act& act) {
+  const std::uint64_t before = allocated_heap_bytes();
+  act();
+  for (ByteBuffer* buffer : {&stream.input(), &stream.output()}) {
+    buffer->clear();
+    buffer->release_if_empty();
+  }
+  CHECK(stream.held() > 200 * limits::kKiB);
+  if (before == 0) return;  // a sanitizer's allocator does not say
+  const std::uint64_t taken = allocated_heap_bytes() - before;
+  CHECK(taken <= stream.held() + 2 * limits::kCountedStepBytes);
+  CHECK(stream.held() <= 12 * taken);
+}
+
+TEST_CASE("memory: a session counts what the allocator says that it holds") {
+  for (const auto& [count, length] : {std::pair<int, std::size_t>{5000, 1}, {500, 1100}}) {
+    const std::string requests[] = {
+        command_with_names({"SUBSCRIBE"}, count, length),
+        command_with_names({"SSUBSCRIBE"}, count, length),
+        command_with_names({"BLPOP"}, count, length, "0"),
+        command_with_names({"WATCH"}, count, length),
+        "MULTI\r\n" + command_with_names({"DEL"}, 4 * count, length) + "PING\r\n",
+        command_with_names({"MGET"}, 5 * count, length),
+    };
+    for (const std::string& request : requests) {
+      CAPTURE(request.substr(0, 24));
+      CAPTURE(count);
+      SessionFixture<RoutedSession> fixture;
+      check_counted(*fixture.stream, [&] {
+        fixture.stream->input().append(request);
+        fixture.session->start();
+      });
+    }
+    Fixture watching;
+    const std::string watch = command_with_names({"WATCH"}, count, length);
+    std::string states;
+    for (int i = 0; i < count; ++i) states += "1234567890123456789.123456789 ";
+    const std::string reply = fmt::format("${}\r\n{}\r\n", states.size(), states);
+    check_counted(*watching.stream, [&] {
+      watching.stream->input().append(watch);
+      watching.session->start();
+      watching.session->reply_to(0, reply);
+      watching.session->start();
+    });
+  }
 }
 
 TEST_CASE_FIXTURE(TransactionFixture,

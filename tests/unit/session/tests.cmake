@@ -1,1 +1,1 @@
-ringhold_unit_test(session LINKS rh_session rh_upstream)
+ringhold_unit_test(session LINKS rh_session rh_upstream rh_process_probe)

@@ -1,0 +1,97 @@
+#include "cluster/peer/frame_gate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "cluster/peer/messages.h"
+#include "common/wire/frame.h"
+
+namespace ringhold {
+
+FrameGate::FrameGate(const World& world, std::function<void()> retry)
+    : clock_(world.clock),
+      memory_(world.network.memory().shared_from_this()),
+      timer_(world.scheduler.make_timer(std::move(retry))) {}
+
+namespace {
+
+bool is_caused_by_client(std::string_view frame) {
+  const auto type = static_cast<PeerMessage>(frame[kFrameHeaderBytes - 1]);
+  return type == PeerMessage::kCommand || type == PeerMessage::kScript || type == PeerMessage::kReply ||
+         type == PeerMessage::kReplies || type == PeerMessage::kEvent;
+}
+
+}  // namespace
+
+bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
+  settle(stream);
+  if (admitted_ > 0 || is_refused_) return !is_refused_;
+  if (missing > limits::kSmallFrameBytesMax && is_caused_by_client(stream.input().view())) {
+    const MonoTime now = clock_.turn_time();
+    const bool is_late = now - waits_since_.value_or(now) >= limits::kFrameWaitMax;
+    // What the sender has put in front of a request or reply must not count.
+    is_short_ = stream.input().size() + missing <= memory_->message_bytes_max() + limits::kSmallFrameBytesMax;
+    if (is_short_ && !make_room(stream, missing, is_late) && !is_late) {
+      waits_since_ = waits_since_.value_or(now);
+      timer_->start(limits::kMemoryRetryPause);
+      stream.pause_reading();
+      return true;
+    }
+    is_refused_ = admitted_ == 0;
+    generation_ = stream.input().generation();
+  }
+  if (std::exchange(waits_since_, std::nullopt)) stream.resume_reading();
+  return !is_refused_;
+}
+
+bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
+  const std::size_t bytes = stream.input().size() + missing;
+  if (!memory_->begin_frame(bytes, insists)) return false;
+  // The last read brings the beginning of the next frame, and a large buffer has a quarter to spare.
+  const std::size_t room = missing + 2 * limits::kReadChunkBytes;
+  if (!stream.reserve(room + room / 4)) {
+    memory_->end_frame(bytes);
+    return false;
+  }
+  stream.input().prepare(room);
+  stream.count_memory();
+  admitted_ = bytes;
+  return true;
+}
+
+void FrameGate::skip(Stream& stream, std::size_t missing) {
+  is_refused_ = false;
+  to_skip_ = stream.input().size() + missing;
+}
+
+std::size_t FrameGate::drop(Stream& stream) {
+  const std::size_t bytes = std::min(to_skip_, stream.input().size());
+  stream.input().consume(bytes);
+  to_skip_ -= bytes;
+  return bytes;
+}
+
+// The beginning of the next frame must not keep the memory of this one: links would wait for each other.
+void FrameGate::pass_frame(Stream& stream) {
+  end_frame();
+  ByteBuffer& input = stream.input();
+  if (input.size() >= input.capacity() / 2) return;
+  ByteBuffer rest;
+  rest.append(input.view());
+  input = std::move(rest);
+  stream.count_memory();
+}
+
+void FrameGate::end_frame() {
+  memory_->end_frame(std::exchange(admitted_, 0));
+  is_refused_ = false;
+}
+
+void FrameGate::reset() {
+  end_frame();
+  timer_->stop();
+  waits_since_.reset();
+  to_skip_ = 0;
+}
+
+}  // namespace ringhold

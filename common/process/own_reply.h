@@ -1,0 +1,33 @@
+// The bound on a reply that a process makes itself. A short command can name the same long answer many times.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "common/reactor/limits.h"
+#include "common/resp/memory_errors.h"
+#include "common/resp/reply_writer.h"
+
+namespace ringhold {
+
+// Calls `write`, and replaces its reply by an error if that passes the bound. A loop over arguments should
+// stop at ReplyWriter::is_beyond_end(). The reply to a command of few words is as large as the process's own
+// state, and is left alone.
+template <typename Write>
+void write_own_reply(ReplyWriter& reply, std::span<const std::string_view> args, const Write& write) {
+  if (args.size() <= 3) return write();
+  const std::size_t start = reply.out().size();
+  // The arguments may come back, each with a few words about it. The session has reserved that.
+  std::size_t end = start + limits::kOwnReplyBytesMax;
+  for (const std::string_view argument : args) end += argument.size() + limits::kBytesPerArgument / 2;
+  const std::size_t outer_end = reply.end_max();
+  reply.set_end_max(end);
+  write();
+  const bool is_too_large = reply.is_beyond_end();
+  reply.set_end_max(outer_end);
+  if (!is_too_large) return;
+  reply.out().truncate(start);
+  reply.raw(reply_too_large(/*has_changed_nothing=*/true));
+}
+
+}  // namespace ringhold

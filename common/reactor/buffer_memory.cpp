@@ -1,0 +1,197 @@
+#include "common/reactor/buffer_memory.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace ringhold {
+
+namespace {
+
+constexpr std::size_t in_counted_steps(std::size_t bytes) {
+  return bytes - bytes % limits::kCountedStepBytes;
+}
+
+// It does not read all of a long text: equal keys are compared anyway.
+std::size_t key_of_shared_text(std::string_view bytes) {
+  const std::size_t part = std::min<std::size_t>(bytes.size(), 256);
+  const std::hash<std::string_view> hash;
+  return hash(bytes.substr(0, part)) + 31 * hash(bytes.substr(bytes.size() - part)) + bytes.size();
+}
+
+}  // namespace
+
+bool BufferMemory::try_take(std::size_t bytes, std::size_t holding) {
+  const std::size_t ceiling = limit_ + limit_ / 2;
+  for (std::size_t total = total_; total + bytes + holding / 8 <= ceiling;) {
+    if (total_.compare_exchange_weak(total, total + bytes)) return true;
+  }
+  return false;
+}
+
+void BufferMemory::add(Use use, std::size_t change) {
+  if (change == 0) return;
+  if (use == Use::kReplication) {
+    of_replication_ += change;
+    return;
+  }
+  (use == Use::kClient ? of_clients_ : of_common_) += change;
+  total_ += change;
+}
+
+// An eighth of the limit below the ceiling stays free for reservations.
+std::size_t BufferMemory::clients_max() const {
+  const std::size_t both_max = limit_ + limit_ / 8 * 3;
+  return std::clamp(both_max - std::min<std::size_t>(of_common_, both_max), limit_ / 4, limit_);
+}
+
+void BufferMemory::choose_clients(MonoTime now) {
+  if (of_clients_ <= clients_max()) return;
+  const std::scoped_lock lock(accounts_mutex_);
+  if (is_making_room()) return;
+  std::vector<std::pair<std::size_t, Account*>> ranked;
+  for (Account* account : accounts_) {
+    const std::size_t weight = account->weight_;
+    if (weight == 0) continue;
+    // Else a crowd of small holders could have each client closed that sends a value larger than theirs.
+    const bool is_long = now - account->since_.load() >= limits::kLongHoldTime;
+    const std::size_t raised = is_long ? std::min(weight * limits::kLongHoldFactor, limit_ / 8) : 0;
+    ranked.emplace_back(std::max(weight, raised), account);
+  }
+  std::sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
+  std::size_t leaving = 0;
+  std::size_t shared = 0;  // the weight of the first chosen one that mostly holds shared texts
+  for (const auto& [rank, account] : ranked) {
+    const std::size_t weight = account->weight_;
+    // A text is freed only when all have gone that are as far behind.
+    const bool shares = shared > 0 && account->is_mostly_shared_ && weight >= shared - shared / 8;
+    if (!shares && of_clients_ <= clients_max() + leaving) continue;
+    if (!shares) leaving += weight;
+    if (shared == 0 && account->is_mostly_shared_) shared = weight;
+    choose(*account);
+  }
+}
+
+// Clients that stay just below the limit must not keep large values from the others for ever.
+void BufferMemory::choose_hoarder(std::size_t bytes, std::size_t holding, MonoTime now) {
+  if (bytes > 2 * message_bytes_max() || of_clients_ <= limit_ / 2) return;
+  const std::scoped_lock lock(accounts_mutex_);
+  if (is_making_room()) return;
+  Account* largest = nullptr;
+  std::size_t most = std::max(bytes / 4, holding);
+  for (Account* account : accounts_) {
+    const std::size_t weight = account->weight_;
+    if (weight <= most || now - account->since_.load() < limits::kLongHoldTime) continue;
+    largest = account;
+    most = weight;
+  }
+  if (largest != nullptr) choose(*largest);
+}
+
+void BufferMemory::choose(Account& account) {
+  account.is_chosen_ = true;
+  ++chosen_;
+  account.on_chosen_();
+}
+
+SharedText BufferMemory::find_text(std::size_t key) {
+  const std::scoped_lock lock(texts_mutex_);
+  const auto found = texts_.find(key);
+  return found == texts_.end() ? nullptr : found->second.lock();
+}
+
+SharedText BufferMemory::share(std::string_view bytes, Use use) {
+  const std::size_t key = key_of_shared_text(bytes);
+  SharedText known = find_text(key);
+  if (known != nullptr && (known->data() == bytes.data() || *known == bytes) && known->size() == bytes.size())
+    return known;
+  // Other loops get the same message at the same time, and wait for this copy.
+  const std::scoped_lock lock(texts_mutex_);
+  if (SharedText newer = find_text(key); newer != known && newer != nullptr && *newer == bytes) return newer;
+  constexpr std::size_t kNodeBytes = 160;
+  const std::size_t cost = bytes.size() + kNodeBytes;
+  if (!try_take(cost, cost)) return nullptr;
+  add(use, cost);
+  total_ -= cost;
+  SharedText text(new std::string(bytes),
+                  [self = shared_from_this(), key, use, cost](const std::string* gone) {
+                    delete gone;
+                    self->add(use, 0 - cost);
+                    const std::scoped_lock erasing(self->texts_mutex_);
+                    const auto entry = self->texts_.find(key);
+                    if (entry != self->texts_.end() && entry->second.expired()) self->texts_.erase(entry);
+                  });
+  texts_[key] = text;
+  return text;
+}
+
+bool BufferMemory::begin_frame(std::size_t bytes, bool insists) {
+  for (std::size_t others = of_frames_;
+       insists || others == 0 || others + bytes <= limits::link_share(limit_);) {
+    if (of_frames_.compare_exchange_weak(others, others + bytes)) return true;
+  }
+  return false;
+}
+
+// --- Account ---
+
+BufferMemory::Account::Account(BufferMemory& memory, const Clock& clock, std::function<void()> on_chosen)
+    : memory_(&memory), clock_(clock), on_chosen_(std::move(on_chosen)) {
+  const std::scoped_lock lock(memory.accounts_mutex_);
+  memory.accounts_.insert(this);
+}
+
+void BufferMemory::Account::update(Use use, std::size_t own, std::size_t shared) {
+  if (memory_ == nullptr) return;
+  const std::size_t counted = in_counted_steps(own);
+  if (use != use_) memory_->add(std::exchange(use_, use), 0 - std::exchange(counted_, 0));
+  const std::size_t before = std::exchange(counted_, counted);
+  memory_->add(use, counted - before);
+  if (reserved_ > 0) memory_->total_ -= std::exchange(reserved_, 0);
+  const std::size_t weight = use == Use::kClient ? counted + shared : 0;
+  if (weight_ == 0 && weight > 0) since_ = clock_.turn_time();
+  if (weight_ != weight) weight_ = weight;
+  if (is_mostly_shared_ != (shared > counted)) is_mostly_shared_ = shared > counted;
+  is_empty_ = counted == 0 && weight == 0;
+  if (counted > before) memory_->make_room(clock_.turn_time());
+}
+
+bool BufferMemory::Account::reserve(std::size_t bytes) {
+  if (memory_ == nullptr) return false;
+  const std::size_t wanted = in_counted_steps(expected_ + bytes);
+  if (wanted > counted_ + reserved_) {
+    if (!memory_->try_take(wanted - counted_ - reserved_, wanted)) {
+      memory_->choose_hoarder(bytes, weight_, clock_.turn_time());
+      return false;
+    }
+    reserved_ = wanted - counted_;
+    is_empty_ = false;
+  }
+  expected_ += bytes;
+  return true;
+}
+
+void BufferMemory::Account::close() {
+  if (memory_ == nullptr) return;
+  update(use_, 0, 0);
+  BufferMemory& memory = *std::exchange(memory_, nullptr);
+  const std::scoped_lock lock(memory.accounts_mutex_);
+  memory.accounts_.erase(this);
+  if (is_chosen_) --memory.chosen_;
+}
+
+// --- Reservation ---
+
+void BufferMemory::Reservation::resize(std::size_t bytes) {
+  const std::size_t counted = in_counted_steps(bytes);
+  memory_->add(Use::kCommon, counted - std::exchange(bytes_, counted));
+}
+
+bool BufferMemory::Reservation::try_resize(std::size_t bytes) {
+  const std::size_t more = std::max(in_counted_steps(bytes), bytes_) - bytes_;
+  if (more > 0 && memory_->total_ + more > memory_->limit_ / 2) return false;
+  resize(bytes);
+  return true;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,177 @@
+#include "dataserver/session/link_memory.h"
+
+#include <utility>
+
+#include "common/base/log.h"
+#include "common/resp/memory_errors.h"
+#include "common/wire/frame.h"
+
+namespace ringhold {
+
+LinkMemory::LinkMemory(const World& world)
+    : world_(world),
+      memory_(world.network.memory()),
+      held_(memory_, [this](HeldMemory::Name request) { links_.at(request.first)->evict(request.second); }),
+      timer_(world.scheduler.make_timer([this] { resume_waiting(); })) {}
+
+void LinkMemory::report_waits(WaitReport& waits) const {
+  if (!waiting_.empty())
+    waits.add(WaitName("link-memory"), waiting_since_, "commands wait for proxies to read large replies");
+}
+
+bool LinkMemory::has_room_for_replies() {
+  std::size_t bytes = 0;
+  std::erase_if(backlogged_, [&](std::uint64_t id) {
+    const Stream& stream = links_.at(id)->stream_;
+    const std::size_t own = stream.unsent() - stream.unsent_shared();
+    if (own <= limits::kOutputHighBytes) return true;
+    bytes += own;
+    return false;
+  });
+  return bytes <= limits::link_share(memory_.limit());
+}
+
+// In the order in which they came: else the link that has just sent its reply would take the room again.
+void LinkMemory::resume_waiting() {
+  for (std::size_t left = waiting_.size(); left > 0 && !waiting_.empty() && has_room_for_replies(); --left) {
+    Link& link = *links_.at(waiting_.front());
+    waiting_.pop_front();
+    waiting_since_ = world_.clock.turn_time();
+    link.is_waiting_ = false;
+    link.has_its_turn_ = true;
+    link.hooks_.resume();
+  }
+  if (!waiting_.empty()) timer_->start(limits::kMemoryRetryPause);
+}
+
+// --- Link ---
+
+LinkMemory::Link::Link(LinkMemory& all, std::uint64_t id, Stream& stream, Hooks hooks)
+    : all_(all),
+      id_(id),
+      stream_(stream),
+      hooks_(std::move(hooks)),
+      gate_(all.world_, hooks_.resume),
+      stall_timer_(all.world_.scheduler.make_timer([this] { close_if_stalled(); })) {
+  all_.links_[id_] = this;
+  stream_.set_carries_commands();
+}
+
+LinkMemory::Link::~Link() {
+  forget();
+  all_.links_.erase(id_);
+}
+
+void LinkMemory::Link::forget() {
+  all_.held_.remove_link(id_);
+  all_.backlogged_.erase(id_);
+  std::erase(all_.waiting_, id_);
+  gate_.reset();
+  stall_timer_->stop();
+}
+
+bool LinkMemory::Link::queue_up() {
+  if (is_waiting_) return true;
+  const bool is_next = std::exchange(has_its_turn_, false) || all_.waiting_.empty();
+  if (is_next && all_.has_room_for_replies()) return false;
+  if (all_.waiting_.empty()) all_.waiting_since_ = all_.world_.clock.turn_time();
+  all_.waiting_.push_back(id_);
+  is_waiting_ = true;
+  if (!all_.timer_->active()) all_.timer_->start(limits::kMemoryRetryPause);
+  return true;
+}
+
+// A script that is skipped stays unknown here: the command that names it gets NOSCRIPT.
+std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
+  if (gate_.admits(stream_, missing)) {
+    if (gate_.is_receiving()) watch_progress();
+    return 0;
+  }
+  constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + kVarintBytesMax;
+  const std::string_view input = stream_.input().view();
+  if (input.size() < kCommandHeadBytes) return 0;
+  if (static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]) == PeerMessage::kCommand) {
+    hooks_.reply(WireReader(input.substr(kFrameHeaderBytes)).varint(),
+                 gate_.was_short_of_memory() ? kNoBufferMemory : kRequestBeyondBufferMemory);
+  }
+  gate_.skip(stream_, missing);
+  return drop_skipped();
+}
+
+void LinkMemory::Link::on_backlog() {
+  all_.backlogged_.insert(id_);
+  stream_.count_memory();
+  watch_progress();
+}
+
+std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_changed_nothing) {
+  if (reply.size() < limits::kCountedStepBytes) return reply;
+  if (!stream_.reserve(reply.size())) return reply_too_large(has_changed_nothing);
+  all_.backlogged_.insert(id_);
+  watch_progress();
+  return reply;
+}
+
+bool LinkMemory::Link::hold(const CommandMessage& message, const CommandRow& row,
+                            std::span<const std::string_view> args) {
+  if (all_.held_.add({id_, message.request}, message.client, bytes_to_hold(row, args))) return true;
+  hooks_.reply(message.request, kNoBufferMemory);
+  return false;
+}
+
+bool LinkMemory::Link::release(std::uint64_t request) {
+  all_.held_.remove({id_, request});
+  return evicted_.erase(request) > 0;
+}
+
+void LinkMemory::Link::evict(std::uint64_t request) {
+  evicted_.insert(request);
+  hooks_.cancel(request);
+}
+
+bool LinkMemory::Link::send(const EventMessage& event) {
+  ByteBuffer head;
+  write_event_head(head, event);
+  const std::string_view pieces[] = {head.view(), event.text};
+  // Small messages go on for longer, so that a flood of large ones costs only its own subscribers.
+  const std::size_t limit = all_.memory_.limit();
+  const bool is_small = head.size() + event.text.size() < limits::kCountedStepBytes;
+  const bool is_sent =
+      stream_.unsent() <= (is_small ? limit : limits::link_share(limit)) && stream_.send_shared(pieces);
+  if (stream_.unsent() > limits::kOutputHighBytes) watch_progress();
+  if (is_sent || event.requests.empty()) return is_sent;
+  // Later, because the registry is going through its subscriptions.
+  for (const std::uint64_t request : event.requests) {
+    if (!evicted_.insert(request).second) continue;
+    all_.world_.scheduler.defer(guard_.wrap([this, request] { hooks_.cancel(request); }));
+  }
+  return true;
+}
+
+void LinkMemory::Link::watch_progress() {
+  if (stall_timer_->active()) return;
+  watched_at_ = all_.world_.clock.listening_time();
+  input_generation_ = stream_.input().generation();
+  input_bytes_ = stream_.input().size();
+  unsent_ = stream_.unsent();
+  stall_timer_->start(limits::kStalledLinkTime);
+}
+
+// After a long turn of this loop, the other end has had no chance yet.
+void LinkMemory::Link::close_if_stalled() {
+  const ByteBuffer& input = stream_.input();
+  const std::size_t unsent = stream_.unsent();
+  const bool lacks_rest =
+      gate_.is_receiving() && FrameParser().next(input.view()) != FrameParser::Status::kFrame;
+  if (unsent <= limits::kOutputHighBytes && !lacks_rest) return;
+  const bool has_moved = unsent < unsent_ || input.generation() != input_generation_ ||
+                         (lacks_rest && (is_waiting_ || input.size() != input_bytes_));
+  const bool has_listened = all_.world_.clock.listening_time() - watched_at_ >= limits::kStalledLinkTime / 2;
+  if (has_moved || !has_listened || all_.memory_.in_common() <= all_.memory_.limit() / 4)
+    return watch_progress();
+  log::warn("{}: closing the link: it has made no progress for {} s, and --buffer-memory is short",
+            stream_.peer().address.text(), limits::kStalledLinkTime.count());
+  stream_.abort();
+}
+
+}  // namespace ringhold
