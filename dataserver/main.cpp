@@ -31,6 +31,7 @@
 #include "common/tls/certificate_reloader.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/server.h"
+#include "dataserver/shard/memory_shares.h"
 
 namespace ringhold {
 namespace {
@@ -123,6 +124,7 @@ Result<void> serve(const Flags& flags) {
   prepare_process();
   const std::uint64_t memory_limit = read_cgroup_limits().memory_bytes;
   const MemoryBudget budget = budget_of(flags, memory_limit);
+  fit_limits_into(budget.buffer_bytes, /*is_durable=*/!flags.data_dir.empty());
   if (memory_limit != 0 || !flags.data_dir.empty())
     keep_freed_memory(memory_limit != 0 ? kFreedMemoryTimeInCgroup : kFreedMemoryTime);
   give_memory_back_aside();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/command/pop_options.h"
 #include "common/resp/reply_parser.h"
 
 namespace ringhold {
@@ -78,33 +79,23 @@ std::vector<std::string> command_to_put_back(std::span<const std::string_view> a
   if (row == nullptr || reply.is_error() || reply.elements.size() < 2) return {};
   const std::vector<ReplyValue>& taken = reply.elements;
   const std::string& key = taken[0].text;
-  std::vector<std::string> command;
-  switch (row->id) {
-    case CommandId::kBlpop:
-      return {"LPUSH", key, taken[1].text};
-    case CommandId::kBrpop:
-      return {"RPUSH", key, taken[1].text};
-    case CommandId::kBlmpop: {
-      const auto keys = parse_uint64(args[2]).value_or(0);
-      command = {equals_ignore_case(args[3 + keys], "left") ? "LPUSH" : "RPUSH", key};
-      for (auto element = taken[1].elements.rbegin(); element != taken[1].elements.rend(); ++element)
-        command.push_back(element->text);
-      return command;
-    }
+  if (row->group != CommandGroup::kList && row->group != CommandGroup::kSortedSet) return {};
+  const bool is_counted = row->keys.numkeys_at > 0;
+  if (row->group == CommandGroup::kSortedSet) {
     // NX: if the member has been added again meanwhile, it keeps its new score.
-    case CommandId::kBzpopmin:
-    case CommandId::kBzpopmax:
-      return {"ZADD", key, "NX", taken[2].text, taken[1].text};
-    case CommandId::kBzmpop:
-      command = {"ZADD", key, "NX"};
-      for (const ReplyValue& member : taken[1].elements) {
-        command.push_back(member.elements[1].text);
-        command.push_back(member.elements[0].text);
-      }
-      return command;
-    default:
-      return {};
+    if (!is_counted) return {"ZADD", key, "NX", taken[2].text, taken[1].text};
+    std::vector<std::string> command = {"ZADD", key, "NX"};
+    for (const ReplyValue& member : taken[1].elements)
+      command.insert(command.end(), {member.elements[1].text, member.elements[0].text});
+    return command;
   }
+  if (!is_counted) return {row->id == CommandId::kBlpop ? "LPUSH" : "RPUSH", key, taken[1].text};
+  const Result<PopOptions> pop = parse_pop(*row, args);
+  if (!pop) return {};
+  std::vector<std::string> command = {pop->from_front ? "LPUSH" : "RPUSH", key};
+  for (auto element = taken[1].elements.rbegin(); element != taken[1].elements.rend(); ++element)
+    command.push_back(element->text);
+  return command;
 }
 
 }  // namespace ringhold

@@ -4,7 +4,7 @@
 
 #include "cluster/upstream/script_texts.h"
 #include "common/base/text.h"
-#include "common/command/script_names.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold {
 
@@ -30,7 +30,7 @@ bool may_publish(const UpstreamRequest& request, ScriptTexts* scripts) {
     return text == nullptr || mentions_publish(*text);
   };
   bool may = false;
-  for_each_inner_command(
+  for_each_command(
       *request.row, sink_arguments(request.arguments.view()),
       [&](const CommandRow& row, std::span<const std::string_view> args) { may = may || judge(row, args); });
   return may;

@@ -8,6 +8,7 @@
 
 #include "common/acl/limits.h"
 #include "common/base/text.h"
+#include "common/command/effects.h"
 
 namespace ringhold::acl {
 
@@ -141,9 +142,10 @@ Denial Selector::check_keys(const Request& request) const {
   if (row.routing == Routing::kShard) return {Reason::kKey, 0, "*"};
   thread_local std::vector<std::uint32_t> positions;
   if (!key_positions(row, args, positions)) return {Reason::kArguments, 0, row.name};
+  const Effects effects = effects_of(row, args);
   for (std::size_t i = 0; i < positions.size(); ++i) {
     const std::string_view key = args[positions[i]];
-    if (!allows_key(key, flags_of_key(row, args, i))) return {Reason::kKey, positions[i], key};
+    if (!allows_key(key, effects.flags_of_key(i))) return {Reason::kKey, positions[i], key};
   }
   return row.keys.patterns ? check_sort(args) : Denial();
 }

@@ -8,8 +8,8 @@
 
 namespace ringhold::limits {
 
-// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h). The
-// programs never change one.
+// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h). At its
+// start, a data server lowers those that bound memory to fit its flags (dataserver/shard/memory_shares.h).
 using Knob = std::size_t;
 
 inline constexpr std::size_t kKiB = 1024;
@@ -70,6 +70,8 @@ inline constexpr std::size_t kBatchesInFlightMax = 16;
 inline constexpr std::size_t kInlineBytesMax = 64 * kKiB;
 // A whole command: one value of the greatest size plus a generous key and options.
 inline constexpr std::size_t kRequestBytesMax = 640 * kMiB;
+// The reply to one command, unless it is sent in pieces.
+inline constinit Knob kReplyBytesMax = kRequestBytesMax;
 // Limits for clients that have not authenticated: enough for AUTH and HELLO (as in Redis 7).
 inline constexpr std::size_t kUnauthenticatedArgumentsMax = 10;
 inline constexpr std::size_t kUnauthenticatedBulkBytesMax = 16 * kKiB;
@@ -253,7 +255,7 @@ inline constexpr std::size_t kMessagesWaitingHigh = 8 * kMiB;
 inline constexpr auto kSlowListenerTime = std::chrono::seconds(60);
 // Key events that wait for the end of their transaction, script or batch; further ones are dropped. No
 // subscriber could take them all at once.
-inline constexpr std::size_t kKeyEventsBytesMax = 2 * kMessagesWaitingMax;
+inline constinit Knob kKeyEventsBytesMax = 2 * kMessagesWaitingMax;
 // A server that has just become responsible for a channel delays messages for this long, until the
 // subscribers have registered with it.
 inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);
@@ -438,7 +440,7 @@ inline constexpr std::size_t kInlineValueBytesMax = kKiB;
 // A deleted value of at least this size is freed in a slice of its own time rather than by the command.
 inline constinit Knob kFreeLaterBytesMin = 64 * kKiB;
 // The most keys that one SCAN visits, regardless of COUNT; the client then gets another cursor.
-inline constexpr std::size_t kScanKeysMax = 100000;
+inline constinit Knob kScanKeysMax = 100000;
 // The length of a glob pattern. Real ones have dozens of characters, and a longer one would take too long to
 // parse.
 inline constexpr std::size_t kPatternBytesMax = 64 * kKiB;
@@ -448,9 +450,7 @@ inline constexpr std::size_t kPatternSearchMax = 1024;
 // HRANDFIELD, SRANDMEMBER and ZRANDMEMBER with a negative count return that many members however few there
 // are.
 inline constexpr std::size_t kRandomPicksMax = 4 * kMiB;
-// Elements that one SORT may read: at 150 bytes each 600 MB, as much as the largest request. The command is
-// in its shard's log, so a higher value could exhaust the memory of every replica, and again after each
-// restart.
+// Elements that one SORT may read, which takes a few seconds.
 inline constexpr std::size_t kSortElementsMax = 4'000'000;
 // Elements times GET options of one SORT.
 inline constexpr std::size_t kSortItemsMax = 32'000'000;
@@ -489,6 +489,16 @@ inline constinit Knob kMemoryOverdraftBytes = 64 * kMiB;
 // What plain writes add to the store is at most so many times their size in the log: a set's member of four
 // bytes takes about 60.
 inline constexpr std::uint64_t kGrowthPerByte = 16;
+// ... and this, when a write makes a table of a packed collection, or makes kFewElements pending.
+inline constexpr std::uint64_t kUnpackedBytesMax = 48 * kKiB;
+// A command that pops or delivers no more elements than this takes little memory.
+inline constexpr std::size_t kFewElements = 100;
+// What one command may hold for a moment, beside the memory that the keys leave free under --max-memory.
+inline constinit Knob kScratchBytesMax = kGiB;
+// A command of a tenant may hold twice its ceiling, or return as much; but at least this.
+inline constexpr std::size_t kTenantScratchBytesMin = 16 * kMiB;
+// What a handler holds for each of its arguments, at most. It matters in commands with thousands.
+inline constexpr std::size_t kScratchBytesPerWord = 128;
 // Slices of eviction or expiry in a row, where a batch of commands needs the room at once: up to 100 ms.
 inline constexpr int kSlicesInOneStep = 64;
 // While more than this waits to be freed, a command frees as much as it allocates: a transaction or a batch
@@ -571,7 +581,7 @@ inline constexpr auto kProgressInterval = std::chrono::seconds(1);
 inline constexpr auto kBackupPause = std::chrono::milliseconds(1);
 // Old values of keys that change before the backup has written them are kept in memory until they are on
 // disk: up to a tenth of the data, or this if it is more. Beyond that, writes wait for the disk.
-inline constexpr std::size_t kBackupSetAsideBytesMin = 64 * kMiB;
+inline constinit Knob kBackupSetAsideBytesMin = 64 * kMiB;
 
 // --- Loads and archives, at a data server (those of ringhold-transfer: transfer/base/limits.h) ---
 // What a loader stores with its job. A position has about 70 bytes for each master of a Redis Cluster.
@@ -617,7 +627,7 @@ inline constexpr std::size_t kProposedBytesMax = 16 * kMiB;
 // more, it counts as a command on all slots.
 inline constinit Knob kTouchedSlotsMax = 4096;
 // Log entries that wait for a read-only script. Beyond that, the script is ended.
-inline constexpr std::size_t kHeldEntriesBytesMax = 64 * kMiB;
+inline constinit Knob kHeldEntriesBytesMax = 64 * kMiB;
 // Keys are sent to another shard in pieces of about this size, each an entry in its log. Larger ones would be
 // faster, but delay clients more.
 inline constinit Knob kMovePieceBytes = 32 * kKiB;

@@ -23,7 +23,8 @@
 //      deadlines on hash fields; the commands and options of Redis 7.2 and later; eviction policies
 //      tenants: databases 17 to 48, and their channels and scripts
 //  11  kept reads: reads with a stamp, whose replies are kept; kept replies that move ahead of a fence
-//  12  topologies whose users have more than 256 KB
+//  12  the bound on replies in the head of a batch; steps of a load that fail for lack of memory; patterns
+//      of SORT with the key's hash tag; topologies whose users have more than 256 KB
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -69,6 +70,9 @@ inline constexpr ReleaseLevel kLevelOfRedis74 = 10;
 inline constexpr ReleaseLevel kLevelOfTenants = 10;
 inline constexpr ReleaseLevel kLevelOfKeptReads = 11;
 inline constexpr ReleaseLevel kLevelOfRepliesAhead = 11;
+inline constexpr ReleaseLevel kLevelOfReplyBounds = 12;
+inline constexpr ReleaseLevel kLevelOfFailedSteps = 12;
+inline constexpr ReleaseLevel kLevelOfSortTags = 12;
 inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
 
 inline constexpr ReleaseLevel kOwnLevel = 12;

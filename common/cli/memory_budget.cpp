@@ -11,9 +11,11 @@ MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes) {
   MemoryBudget budget;
   if (limit_bytes == 0) return budget;
   const std::uint64_t eighth = std::max<std::uint64_t>(limit_bytes / 8 / limits::kMiB, 1) * limits::kMiB;
-  budget.buffer_bytes = std::min(budget.buffer_bytes, kind == ServerKind::kProxy ? 2 * eighth : eighth);
-  budget.script_bytes = std::min(budget.script_bytes, eighth);
-  if (kind != ServerKind::kProxy) budget.keys_bytes = std::max(5 * eighth, fixed + eighth) - fixed;
+  const bool is_proxy = kind == ServerKind::kProxy;
+  const std::uint64_t sixteenth = std::max<std::uint64_t>(limit_bytes / 16 / limits::kMiB, 1) * limits::kMiB;
+  budget.buffer_bytes = std::min(budget.buffer_bytes, is_proxy ? 2 * eighth : sixteenth);
+  budget.script_bytes = std::min(budget.script_bytes, is_proxy ? eighth : sixteenth);
+  if (!is_proxy) budget.keys_bytes = std::max(5 * eighth, fixed + eighth) - fixed;
   return budget;
 }
 

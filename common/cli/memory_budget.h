@@ -1,6 +1,5 @@
-// How a server divides the memory that its cgroup allows, where its flags do not say. The parts add up to
-// less than the whole: the rest is for the allocator, for snapshots and backups, and for links to other
-// servers.
+// How a server divides the memory that its cgroup allows, where its flags do not say. The parts follow from
+// the rule in docs/operations.md, "What to plan for".
 #pragma once
 
 #include <cstdint>

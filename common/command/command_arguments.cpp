@@ -6,7 +6,6 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
-#include "common/command/newer_options.h"
 #include "common/command/stream_options.h"
 
 namespace ringhold {
@@ -63,6 +62,7 @@ Result<void> add_counted(const CommandRow& row, std::span<const std::string_view
 }
 
 // The key behind STORE, among options of which some have values. The last one counts, as in Redis.
+// Unlike the handlers it passes over mistakes, as COMMAND GETKEYS and the replicas' digests expect.
 void add_store(const CommandRow& row, std::span<const std::string_view> args,
                std::vector<std::uint32_t>& positions) {
   struct Option {
@@ -86,79 +86,14 @@ void add_store(const CommandRow& row, std::span<const std::string_view> args,
 }
 
 Result<void> add_streams(std::span<const std::string_view> args, std::vector<std::uint32_t>& positions) {
-  const StreamOptions options = find_stream_options(args);
-  if (options.keys_at == 0) return Error{options.error.empty() ? "ERR syntax error" : options.error};
-  if (options.keys_and_ids % 2 != 0) return Error{std::string(kUnbalancedStreams)};
-  for (std::size_t i = 0; i < options.keys_and_ids / 2; ++i)
-    positions.push_back(static_cast<std::uint32_t>(options.keys_at + i));
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kAny);
+  if (!read) return read.error();
+  const auto first = static_cast<std::uint32_t>(read->keys.data() - args.data());
+  for (std::uint32_t i = 0; i < read->keys.size(); ++i) positions.push_back(first + i);
   return {};
 }
 
-// A value that only looks like an option must not raise the level: older replicas execute such a command.
-ReleaseLevel level_of_set(std::span<const std::string_view> args) {
-  ReleaseLevel level = kFirstLevel;
-  for (std::size_t at = 3; at + 1 < args.size(); ++at) {
-    const auto comparison = comparison_named(args[at]);
-    if (!comparison) continue;
-    level = std::max(level, comparison->is_ifeq() ? kLevelOfWaiting : kLevelOfRedis74);
-    ++at;
-  }
-  return level;
-}
-
-// The options of XADD end at its ID.
-bool names_group_references(std::span<const std::string_view> args) {
-  for (std::size_t at = 2; at < args.size(); ++at) {
-    const std::string_view word = args[at];
-    if (equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid") ||
-        equals_ignore_case(word, "limit")) {
-      ++at;
-      if (at < args.size() && (args[at] == "~" || args[at] == "=")) ++at;
-    } else if (!equals_ignore_case(word, "nomkstream")) {
-      return group_references_named(word).has_value();
-    }
-  }
-  return false;
-}
-
-bool asks_for_last_entry(std::span<const std::string_view> args) {
-  const auto ids = args.last(find_stream_options(args).keys_and_ids / 2);
-  return std::find(ids.begin(), ids.end(), kLastEntryId) != ids.end();
-}
-
-bool set_reads_value(std::span<const std::string_view> args) {
-  return std::any_of(args.begin() + 3, args.end(), [](std::string_view word) {
-    return equals_ignore_case(word, "get") || comparison_named(word).has_value();
-  });
-}
-
-bool says_novalues(std::span<const std::string_view> args) {
-  for (std::size_t at = 3; at < args.size(); at += 2) {
-    if (equals_ignore_case(args[at], "novalues")) return true;
-  }
-  return false;
-}
-
 }  // namespace
-
-ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args) {
-  switch (row.id) {
-    case CommandId::kSet:
-      return level_of_set(args);
-    case CommandId::kHscan:
-      return says_novalues(args) ? kLevelOfRedis74 : row.level;
-    case CommandId::kBitop:
-      return is_newer_bit_operation(args[1]) ? kLevelOfRedis74 : row.level;
-    case CommandId::kXadd:
-    case CommandId::kXtrim:
-      return names_group_references(args) ? kLevelOfRedis74 : row.level;
-    case CommandId::kXread:
-    case CommandId::kXreadWait:
-      return asks_for_last_entry(args) ? kLevelOfRedis74 : row.level;
-    default:
-      return row.level;
-  }
-}
 
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,
                            std::vector<std::uint32_t>& positions) {
@@ -168,27 +103,6 @@ Result<void> key_positions(const CommandRow& row, std::span<const std::string_vi
   if (row.keys.streams_from > 0) return add_streams(args, positions);
   if (row.keys.store_flags != 0) add_store(row, args, positions);
   return {};
-}
-
-std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_view> args,
-                           std::size_t number) {
-  const auto says = [args](std::size_t from, std::string_view one, std::string_view other) {
-    const auto options = args.subspan(from);
-    return std::any_of(options.begin(), options.end(), [=](std::string_view word) {
-      return equals_ignore_case(word, one) || equals_ignore_case(word, other);
-    });
-  };
-  constexpr std::uint16_t kBlindWrite = kKeyOw | kKeyUpdate;
-  if (row.id == CommandId::kSet && !set_reads_value(args)) return kBlindWrite;
-  // A comparison tells something about the value.
-  if (row.id == CommandId::kDelex)
-    return args.size() == 2 ? kKeyRm | kKeyDelete : kKeyRw | kKeyAccess | kKeyDelete;
-  if (row.id == CommandId::kRestPut && !says(4, "match", "nomatch")) return kBlindWrite;
-  if (row.id == CommandId::kBitfield && !says(2, "set", "incrby")) return kKeyRo | kKeyAccess;
-  const KeySpec& keys = row.keys;
-  if (number == 1 && keys.store_flags != 0) return keys.store_flags;
-  if (number >= 1 && keys.second_flags != 0) return keys.second_flags;
-  return keys.flags & static_cast<std::uint16_t>(~kKeyVariableFlags);
 }
 
 CommandLookup find_full_command(std::span<const std::string_view>& args,

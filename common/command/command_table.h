@@ -79,6 +79,11 @@ enum CommandFlag : std::uint32_t {
   // A tenant may use only the commands that have one of these.
   kTenant = 1U << 24U,          // it reaches nothing but the client's connection and database
   kTenantFiltered = 1U << 25U,  // its handler confines it to the tenant
+
+  // For its Effects (effects.h).
+  kCostly = 1U << 26U,     // the memory that it takes follows from its keys: its handler asks CommandRoom
+  kNeverAdds = 1U << 27U,  // it updates its key and adds a few bytes to it once at most: XACK, EXPIRE
+  kMayStore = 1U << 28U,   // it only reads unless it says STORE; then its `twin` is executed
 };
 
 // What the log says when a client has sent a command (AuditLog).
@@ -128,6 +133,16 @@ struct KeySpec {
   std::int16_t store_from = 2;
 };
 
+struct CommandRow;
+struct Effects;
+// Adjusts the row's own effects to these arguments, by the parser that the handler uses.
+using AdjustEffects = void (*)(const CommandRow& row, std::span<const std::string_view> args,
+                               Effects& effects);
+
+// For CommandRow::event.
+inline constexpr std::string_view kHandlerEvents = "*";  // its handler calls tell_key_event
+inline constexpr std::string_view kNoEvent = "-";        // there are only the store's: `set`, `del`, `new`
+
 struct CommandRow {
   std::string_view name;  // lower case; "config|get" for a subcommand
   CommandId id = CommandId::kCount;
@@ -152,6 +167,11 @@ struct CommandRow {
   // that level.
   ReleaseLevel level = kFirstLevel;
   Audit audit = Audit::kDefault;
+  // Of a write: the keyspace notification for its first key, if it has changed something.
+  std::string_view event;
+  AdjustEffects effects = nullptr;
+  // The row that is executed in its place if the arguments say BLOCK (kMayBlock) or lack STORE (kMayStore).
+  CommandId twin = CommandId::kCount;
 
   bool is_write() const { return (flags & kReadOnly) == 0 && (flags & kWrite) != 0; }
   // Whether a shard executes it while a script is running: SCRIPT KILL, for instance.
@@ -166,6 +186,7 @@ struct CommandRow {
     return routing == Routing::kProcess || routing == Routing::kCluster || routing == Routing::kMember;
   }
   bool is_open_to_tenants() const { return (flags & (kTenant | kTenantFiltered)) != 0; }
+  bool names_event() const { return !event.empty() && event != kHandlerEvents && event != kNoEvent; }
   bool is_short_form() const { return !rewrite.empty(); }
   bool is_subcommand() const { return name.find('|') != std::string_view::npos; }
   bool has(CommandFlag flag) const { return (flags & flag) != 0; }
@@ -226,9 +247,6 @@ inline bool is_archive_request(const CommandRow& row) {
 inline constexpr std::size_t kShardArgument = 2;
 inline constexpr std::string_view kOnlyShard = "-";
 
-// The level of the first release that supports the command with these options.
-ReleaseLevel level_of(const CommandRow& row, std::span<const std::string_view> args);
-
 // All rows; containers ("config") come before their subcommands ("config|get").
 std::span<const CommandRow> command_rows();
 const CommandRow& command_row(CommandId id);
@@ -265,12 +283,5 @@ CommandLookup find_full_command(std::span<const std::string_view>& args,
 // Clears `positions` first; reuses its memory.
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,
                            std::vector<std::uint32_t>& positions);
-
-// What the command does to its key number `number` (from 0), as KeyFlags.
-std::uint16_t flags_of_key(const CommandRow& row, std::span<const std::string_view> args, std::size_t number);
-
-// An error of XREAD and XREADGROUP.
-inline constexpr std::string_view kUnbalancedStreams =
-    "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
 
 }  // namespace ringhold

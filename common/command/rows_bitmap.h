@@ -1,6 +1,7 @@
 // The rows of the commands on the bits of strings. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/command/bit_options.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {
@@ -20,7 +21,7 @@ inline constexpr CommandRow kBitmapRows[] = {
     {.name = "bitfield",
      .id = CommandId::kBitfield,
      .arity = -2,
-     .flags = kWrite | kDenyOom | kTenant,
+     .flags = kWrite | kDenyOom | kTenant | kCostly,
      .keys = one_key(kReadModify | kKeyVariableFlags),
      .routing = Routing::kKeys,
      .group = CommandGroup::kBitmap,
@@ -29,7 +30,9 @@ inline constexpr CommandRow kBitmapRows[] = {
                "INCRBY encoding offset increment> [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET "
                "encoding offset value | INCRBY encoding offset increment> ...]]",
      .summary = "Reads and changes integers of any width within a string.",
-     .complexity = "O(1) for each operation."},
+     .complexity = "O(1) for each operation.",
+     .event = kHandlerEvents,
+     .effects = bitfield_effects},
     {.name = "bitfield_ro",
      .id = CommandId::kBitfieldRo,
      .arity = -2,
@@ -44,14 +47,16 @@ inline constexpr CommandRow kBitmapRows[] = {
     {.name = "bitop",
      .id = CommandId::kBitop,
      .arity = -4,
-     .flags = kWrite | kDenyOom | kTenant,
+     .flags = kWrite | kDenyOom | kTenant | kCostly,
      .keys = {.first = 2, .last = -1, .step = 1, .flags = kOverwrite, .second_flags = kRead},
      .routing = Routing::kKeys,
      .group = CommandGroup::kBitmap,
      .since = "2.6.0",
      .syntax = "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
      .summary = "Combines strings bit by bit and stores the result at a key.",
-     .complexity = "O(N) where N is the length of all strings."},
+     .complexity = "O(N) where N is the length of all strings.",
+     .event = "set",
+     .effects = bitop_effects},
     {.name = "bitpos",
      .id = CommandId::kBitpos,
      .arity = -3,
@@ -77,7 +82,7 @@ inline constexpr CommandRow kBitmapRows[] = {
     {.name = "setbit",
      .id = CommandId::kSetbit,
      .arity = 4,
-     .flags = kWrite | kDenyOom | kTenant,
+     .flags = kWrite | kDenyOom | kTenant | kCostly,
      .keys = one_key(kReadModify),
      .routing = Routing::kKeys,
      .group = CommandGroup::kBitmap,
@@ -85,7 +90,8 @@ inline constexpr CommandRow kBitmapRows[] = {
      .syntax = "key offset value",
      .summary =
          "Sets or clears one bit of a string, padding with zeros if it is shorter; returns the bit before.",
-     .complexity = "O(1)"},
+     .complexity = "O(1)",
+     .event = "setbit"},
 };
 
 }  // namespace ringhold::rows

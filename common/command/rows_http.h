@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/command/row_parts.h"
+#include "common/command/string_options.h"
 
 namespace ringhold::rows {
 
@@ -48,7 +49,8 @@ inline constexpr CommandRow kHttpRows[] = {
      .since = kOurs,
      .syntax = "key [MATCH tags] [NOMATCH tags]",
      .summary = "Deletes a key, if its value has one of the tags, or none of them.",
-     .complexity = "O(N) with conditions, where N is the length of the value; as DEL without."},
+     .complexity = "O(N) with conditions, where N is the length of the value; as DEL without.",
+     .event = kNoEvent},
     {.name = "rest|get",
      .id = CommandId::kRestGet,
      .arity = -3,
@@ -92,7 +94,9 @@ inline constexpr CommandRow kHttpRows[] = {
      .since = kOurs,
      .syntax = "key value [EX seconds] [MATCH tags] [NOMATCH tags]",
      .summary = "Sets a string, never in place of another type; returns whether it is new, and its tag.",
-     .complexity = "O(N) where N is the length of the value."},
+     .complexity = "O(N) where N is the length of the value.",
+     .event = kNoEvent,
+     .effects = rest_put_effects},
 };
 
 }  // namespace ringhold::rows

@@ -17,7 +17,8 @@ inline constexpr CommandRow kHyperLogLogRows[] = {
      .syntax = "key [element [element ...]]",
      .summary = "Adds elements to a HyperLogLog; creates the key if there is none.",
      .complexity = "O(1) for each element.",
-     .level = kLevelOfWaiting},
+     .level = kLevelOfWaiting,
+     .event = "pfadd"},
     {.name = "pfcount",
      .id = CommandId::kPfcount,
      .arity = -2,
@@ -50,7 +51,8 @@ inline constexpr CommandRow kHyperLogLogRows[] = {
      .syntax = "destkey [sourcekey [sourcekey ...]]",
      .summary = "Merges HyperLogLogs into one key.",
      .complexity = "O(N) where N is the number of keys.",
-     .level = kLevelOfWaiting},
+     .level = kLevelOfWaiting,
+     .event = "pfadd"},
 };
 
 }  // namespace ringhold::rows

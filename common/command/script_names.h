@@ -9,7 +9,7 @@
 
 #include "common/base/text.h"
 #include "common/command/command_table.h"
-#include "common/command/transact_arguments.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold {
 
@@ -31,38 +31,13 @@ inline constexpr const char* kNoLibraryName =
     "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one "
     "character long";
 
-// The parts of CALL_SCRIPT key [as_user caller] command...
-struct ScriptCall {
-  explicit ScriptCall(std::span<const std::string_view> args) : command(args.subspan(2)) {
-    if (command.size() <= 2 || command[0] != kAsUser) return;
-    caller = command[1];
-    command = command.subspan(2);
-  }
-
-  std::span<const std::string_view> command;
-  std::string_view caller;
-};
-
-// Calls visit(row, args) for the commands that a client has sent, given what its session has made of them.
-template <typename Visit>
-void for_each_inner_command(const CommandRow& row, std::span<const std::string_view> args,
-                            const Visit& visit) {
-  const auto look = [&visit](std::span<const std::string_view> command) {
-    if (const CommandRow* inner = find_command_row(command)) visit(*inner, command);
-  };
-  if (!is_transaction(row)) return runs_scripts(row) ? look(ScriptCall(args).command) : visit(row, args);
-  TransactArguments commands(args);
-  for (std::span<const std::string_view> command; commands.next(command);) look(command);
-}
-
 // Calls visit(row, args) for EVAL and its kin, as the client has written them. Precondition:
 // runs_scripts(row).
 template <typename Visit>
 void for_each_script(const CommandRow& row, std::span<const std::string_view> args, Visit&& visit) {
-  for_each_inner_command(row, args,
-                         [&visit](const CommandRow& called, std::span<const std::string_view> command) {
-                           if (is_script(called)) visit(called, command);
-                         });
+  for_each_command(row, args, [&visit](const CommandRow& called, std::span<const std::string_view> command) {
+    if (is_script(called)) visit(called, command);
+  });
 }
 
 // Calls visit(std::string_view) for each that is named by its SHA-1.

@@ -1,26 +1,77 @@
-// Where things are in the arguments of XREAD and XREADGROUP:
-//
-//   [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...]
+// The arguments of XADD, XTRIM, XREAD and XREADGROUP, and the IDs of entries.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <span>
-#include <string>
 #include <string_view>
+
+#include "common/base/stream_id.h"
+#include "common/command/effects.h"
 
 namespace ringhold {
 
-struct StreamOptions {
-  std::size_t group = 0;  // 0: there is none, here and below
-  std::size_t block = 0;  // its milliseconds
-  // The first key, and how many arguments follow from there on: twice as many as keys. 0: the options make no
-  // sense.
-  std::size_t keys_at = 0;
-  std::size_t keys_and_ids = 0;
-  // What is wrong in front of them, first of all; empty: nothing.
-  std::string error = {};
+// Parses TIME or TIME-NUMBER; `number` is the default of the second part. Nullopt if it is not an ID.
+std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t number = 0);
+
+// What the removal of a stream's entry does about the groups.
+enum class GroupReferences : std::uint8_t {
+  kKeep,     // KEEPREF: the entry goes, and stays pending
+  kDelete,   // DELREF: the entry goes, and is pending in no group any more
+  kRespect,  // ACKED: the entry goes only if every group has read and acknowledged it
+};
+std::optional<GroupReferences> group_references_named(std::string_view word);
+
+// --- XADD, XTRIM ---
+
+struct StreamTrim {
+  std::optional<std::uint64_t> length;  // MAXLEN
+  std::optional<StreamId> first;        // MINID
+  bool is_about = false;                // ~
+  std::optional<std::uint64_t> limit;   // of entries that go; 0: none
+  std::optional<GroupReferences> references;
+
+  bool is_given() const { return length || first; }
 };
 
-StreamOptions find_stream_options(std::span<const std::string_view> args);
+struct WantedId {
+  std::optional<std::uint64_t> ms;      // none: the time
+  std::optional<std::uint64_t> number;  // none: the next one
+};
+
+struct StreamAdd {
+  StreamTrim trim;
+  // The rest is XADD's.
+  bool makes_stream = true;
+  WantedId id;
+  std::span<const std::string_view> fields;
+};
+
+Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool is_add, ReleaseLevel level);
+
+// --- XREAD, XREADGROUP ---
+
+// The ID with which XREAD asks for a stream's last entry.
+inline constexpr std::string_view kLastEntryId = "+";
+
+// [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...]
+struct StreamRead {
+  std::optional<std::string_view> group;
+  std::string_view consumer;
+  std::size_t limit = 0;  // 0: none
+  std::optional<std::chrono::milliseconds> block;
+  bool acknowledges = false;  // at once: NOACK
+  std::span<const std::string_view> keys;
+  std::span<const std::string_view> ids;  // as many
+};
+
+// kAny takes the options of both commands, and needs none.
+enum class ReadingAs : std::uint8_t { kAlone, kConsumer, kAny };
+Result<StreamRead> parse_stream_read(std::span<const std::string_view> args, ReadingAs reader);
+
+void stream_add_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void stream_read_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -49,13 +49,16 @@ Result<WantedCopies> copies_wanted(const CommandRow& row, std::span<const std::s
 }
 
 bool asks_to_wait(std::span<const std::string_view> args) {
-  return find_stream_options(args).block > 0;
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kAny);
+  return read && read->block;
 }
 
 Result<std::chrono::milliseconds> wait_time(const CommandRow& row, std::span<const std::string_view> args) {
   if (waits_for_copies(row)) return parse_wait_ms(args.back());
-  if (row.keys.streams_from > 0) return parse_wait_ms(args[find_stream_options(args).block]);
-  return parse_wait_time(row.keys.numkeys_at > 0 ? args[1] : args.back());
+  if (row.keys.streams_from == 0) return parse_wait_time(row.keys.numkeys_at > 0 ? args[1] : args.back());
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kAny);
+  if (!read) return read.error();
+  return read->block.value_or(std::chrono::milliseconds(0));
 }
 
 }  // namespace ringhold

@@ -29,7 +29,7 @@ struct WantedCopies {
 // What WAIT or WAITAOF asks for, if all its arguments are right.
 Result<WantedCopies> copies_wanted(const CommandRow& row, std::span<const std::string_view> args);
 
-// Whether one that may wait (kMayBlock) is to: it has BLOCK among its options.
+// Whether one that may wait (kMayBlock) is to: its options are valid, and BLOCK is among them.
 bool asks_to_wait(std::span<const std::string_view> args);
 
 }  // namespace ringhold

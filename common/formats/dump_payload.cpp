@@ -91,7 +91,7 @@ std::string write_libraries(std::span<const std::string_view> codes) {
 
 Result<std::vector<std::string>> read_libraries(std::string_view payload, Scope scope) {
   const rdb::ReadOptions options{.text_bytes_max = limits::kScriptTextBytesMax,
-                                 .unpacked_bytes_max = limits::kBulkBytesMax,
+                                 .unpacked_bytes_max = 2 * limits::kFunctionBytesMax,
                                  .scope = scope};
   if (!Reader(payload, options).is_intact()) return Error{"ERR DUMP payload version or checksum are wrong"};
   rdb::Input in(payload.substr(0, payload.size() - kFooterBytes), options);

@@ -127,6 +127,7 @@ Input::Head Input::read_head(std::uint64_t bytes_max) {
     if (head.stored / 2 > head.size) fail(kBadLzf);
     if (head.size > options_.unpacked_bytes_max - unpacked_) fail("the strings unpack to too many bytes");
     unpacked_ += head.size;
+    if (head.size <= bytes_max) take_room(head.size);
   }
   if (const std::uint64_t size = std::max(first.value, head.size); size > bytes_max)
     fail(fmt::format("a string claims {} bytes, and the limit is {}", size, bytes_max));

@@ -22,11 +22,16 @@ namespace ringhold::rdb {
 // What a reader accepts. Logs of earlier levels must be applied as they were at first.
 enum class Scope : std::uint8_t { kRedis70, kAll };
 
+// The cause of the failure at ReadOptions::room_bytes.
+inline constexpr std::string_view kNoRoom = "there is too little memory to read it";
+
 struct ReadOptions {
   // Of an element or a compact collection, once it is unpacked; a longer one is a mistake.
   std::uint64_t text_bytes_max = limits::kBulkBytesMax;
   // Of all compressed strings together: a few bytes may hold many.
   std::uint64_t unpacked_bytes_max = std::numeric_limits<std::uint64_t>::max();
+  // The memory that reading a value may take.
+  std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
   // A string value comes in pieces of about this size, and may then have any length. 0: it comes whole.
   std::size_t piece_bytes = 0;
   Scope scope = Scope::kAll;
@@ -58,6 +63,11 @@ class Input {
   // It begins with "at byte N: ". Precondition: !ok().
   Error error() const { return {error_.value_or("")}; }
   void fail(std::string_view cause);
+  // Call it before so many bytes are kept. They count four times, for growing buffers and copies.
+  void take_room(std::uint64_t bytes) {
+    if (bytes > options_.room_bytes / 4) return fail(kNoRoom);
+    options_.room_bytes -= 4 * bytes;
+  }
 
   std::uint64_t offset() const { return chunk_offset_ + chunk_.size() - left_.size(); }
   // Of all bytes up to the offset.

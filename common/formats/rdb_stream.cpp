@@ -42,6 +42,7 @@ class StreamParser {
 
   void hold(std::size_t bytes) {
     held_ += bytes;
+    in_.take_room(bytes);
     if (held_ > kStreamBytesMax) in_.fail("the groups of a stream are too large to be read");
   }
 
@@ -58,11 +59,14 @@ class StreamParser {
     StreamNode node{.base = {big_endian(base.substr(0, 8)), big_endian(base.substr(8))},
                     .listpack = in_.stored_text(limits::kBulkBytesMax)};
     if (!in_.ok()) return;
+    in_.take_room(sizeof node + node.listpack.bytes.size() / 4);
+    constexpr std::uint64_t kBytesOfField = 256;
+    nodes_.fields_with_room = in_.options().room_bytes / kBytesOfField;
     const bool is_right = nodes_.read(node, [this](const EntryId& entry, std::span<const std::string_view>) {
       if (length_++ == 0) first_ = entry;
       return std::exchange(top_, entry) < entry;
     });
-    if (!is_right) return in_.fail("a node of a stream is damaged");
+    if (!is_right) return in_.fail(nodes_.lacks_room ? kNoRoom : "a node of a stream is damaged");
     if (stream_.is_too_large) return;
     held_ += sizeof node + node.listpack.bytes.size();
     stream_.nodes.push_back(std::move(node));

@@ -15,6 +15,8 @@ bool NodeReader::number(Listpack& items, std::int64_t& value) {
 bool NodeReader::texts(Listpack& items, std::int64_t count, std::vector<Text>& out) {
   out.clear();
   if (static_cast<std::uint64_t>(count) > kEntryFieldsMax) return false;
+  lacks_room = static_cast<std::uint64_t>(count) > fields_with_room;
+  if (lacks_room) return false;
   for (; count > 0; --count) {
     if (!items.next(out.emplace_back())) return false;
   }

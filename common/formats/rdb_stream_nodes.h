@@ -20,6 +20,10 @@ class NodeReader {
   // Visits the entries that are not deleted. False if the node is malformed, or if `visit` stopped.
   bool read(const StreamNode& node, const VisitEntry& visit);
 
+  // An entry with more fields fails, and sets `lacks_room`.
+  std::uint64_t fields_with_room = kEntryFieldsMax;
+  bool lacks_room = false;
+
  private:
   bool number(Listpack& items, std::int64_t& value);
   bool texts(Listpack& items, std::int64_t count, std::vector<Text>& out);

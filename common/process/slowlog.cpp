@@ -8,7 +8,7 @@
 
 #include "common/base/channel_kind.h"
 #include "common/base/text.h"
-#include "common/command/script_names.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold {
 namespace {
@@ -68,27 +68,17 @@ std::vector<std::string_view> as_said(std::span<const std::string_view> args) {
   std::vector<std::string_view> said(args.begin(), args.end());
   const CommandRow* executed = find_row(args[0]);
   if (executed == nullptr || !executed->has(kInternal)) return said;
-  switch (executed->id) {
-    case CommandId::kCallScript:
-    case CommandId::kCallScriptRo:
-      if (args.size() > 2) said.assign(ScriptCall(args).command.begin(), args.end());
-      break;
-    case CommandId::kTakeTurn:
-      if (args.size() > 2) said.erase(said.begin(), said.begin() + 2);
-      break;
-    case CommandId::kSendMessage: {
-      const bool is_sharded = args.size() > 3 && args[2].front() == static_cast<char>(ChannelKind::kShard);
-      if (args.size() > 3) said = {is_sharded ? "spublish" : "publish", args[1], args[3]};
-      break;
-    }
-    case CommandId::kXreadWait:
-      said[0] = "xread";
-      break;
-    case CommandId::kXreadgroupWait:
-      said[0] = "xreadgroup";
-      break;
-    default:
-      break;
+  if (!executed->arity_ok(args.size())) return said;
+  if (executed->id == CommandId::kSendMessage) {
+    const bool is_sharded = args[2].starts_with(static_cast<char>(ChannelKind::kShard));
+    return {is_sharded ? "spublish" : "publish", args[1], args[3]};
+  }
+  if (is_envelope(*executed) && !is_transaction(*executed) && executed->id != CommandId::kScriptWrites) {
+    const auto command = only_command_in(*executed, args);
+    return {command.begin(), command.end()};
+  }
+  for (const CommandRow& row : command_rows()) {
+    if (row.twin == executed->id) said[0] = row.name;
   }
   return said;
 }

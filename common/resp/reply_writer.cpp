@@ -50,7 +50,17 @@ std::string_view format_double(double value, std::array<char, 40>& storage) {
 
 }  // namespace
 
+inline bool ReplyWriter::takes(std::size_t bytes) {
+  return out_->room() >= kHeaderBytesMax + bytes || may_grow(bytes);
+}
+
+bool ReplyWriter::may_grow(std::size_t bytes) {
+  is_cut_ = is_cut_ || out_->size() + bytes > end_max_;
+  return !is_cut_;
+}
+
 void ReplyWriter::simple(std::string_view text) {
+  if (!takes(text.size())) return;
   char* const begin = out_->prepare(text.size() + 3);
   *begin = '+';
   out_->commit(static_cast<std::size_t>(put_crlf(put(begin + 1, text)) - begin));
@@ -65,19 +75,20 @@ void ReplyWriter::error(std::string_view text) {
 }
 
 void ReplyWriter::integer(std::int64_t value) {
+  if (!takes(0)) return;
   char* const begin = out_->prepare(kHeaderBytesMax);
   out_->commit(static_cast<std::size_t>(put_header(begin, ':', value) - begin));
 }
 
 void ReplyWriter::bulk(std::string_view bytes) {
-  if (bytes.size() > limits::kSmallReplyBytes && is_beyond_end()) [[unlikely]]
-    return;
+  if (!takes(bytes.size() + 2)) return;
   char* const begin = out_->prepare(kHeaderBytesMax + bytes.size() + 2);
   char* const at = put(put_header(begin, '$', bytes.size()), bytes);
   out_->commit(static_cast<std::size_t>(put_crlf(at) - begin));
 }
 
 void ReplyWriter::header(char type, std::size_t count) {
+  if (!takes(0)) return;
   char* const begin = out_->prepare(kHeaderBytesMax);
   out_->commit(static_cast<std::size_t>(put_header(begin, type, count) - begin));
 }
@@ -89,6 +100,7 @@ void ReplyWriter::number(double value) {
     bulk(text);
     return;
   }
+  if (!takes(text.size())) return;
   char* const begin = out_->prepare(text.size() + 3);
   *begin = ',';
   out_->commit(static_cast<std::size_t>(put_crlf(put(begin + 1, text)) - begin));
@@ -104,6 +116,7 @@ void ReplyWriter::big_number(std::string_view digits) {
     bulk(digits);
     return;
   }
+  if (!takes(digits.size())) return;
   char* const begin = out_->prepare(digits.size() + 3);
   *begin = '(';
   out_->commit(static_cast<std::size_t>(put_crlf(put(begin + 1, digits)) - begin));
@@ -115,6 +128,7 @@ void ReplyWriter::verbatim(std::string_view text, std::string_view format) {
     bulk(text);
     return;
   }
+  if (!takes(text.size() + 6)) return;
   char* const begin = out_->prepare(kHeaderBytesMax + text.size() + 6);
   char* at = put(put_header(begin, '=', text.size() + 4), format);
   *at++ = ':';

@@ -20,11 +20,15 @@ class ReplyWriter {
   RespVersion version() const { return version_; }
   ByteBuffer& out() { return *out_; }
 
-  // A bound on out().size(). Once it is passed, long bulk strings are left out: whoever has set the bound
-  // must replace the reply then.
+  // A bound on out().size(). Items and headers that would make the buffer grow beyond it are left
+  // out, so whoever has set it must replace the reply if is_beyond_end(), and then set another one.
   std::size_t end_max() const { return end_max_; }
-  void set_end_max(std::size_t size) { end_max_ = size; }
-  bool is_beyond_end() const { return out_->size() > end_max_; }
+  void set_end_max(std::size_t size) {
+    end_max_ = size;
+    is_cut_ = false;
+  }
+  // Whether all that was written, or left out, passes the bound. The buffer's capacity does not matter.
+  bool is_beyond_end() const { return out_->size() > end_max_ || is_cut_; }
 
   void simple(std::string_view text);  // +text; text must hold no CR or LF
   void ok() { out_->append("+OK\r\n"); }
@@ -36,8 +40,8 @@ class ReplyWriter {
   // A bulk string in pieces: the head with the total length, the bytes by raw(), and the end.
   void bulk_head(std::size_t size) { header('$', size); }
   void bulk_end() { out_->append("\r\n"); }
-  void null() { out_->append(is_resp3() ? "_\r\n" : "$-1\r\n"); }
-  void null_array() { out_->append(is_resp3() ? "_\r\n" : "*-1\r\n"); }
+  void null() { short_item(is_resp3() ? "_\r\n" : "$-1\r\n"); }
+  void null_array() { short_item(is_resp3() ? "_\r\n" : "*-1\r\n"); }
   // Headers: the elements follow by further calls.
   void array(std::size_t count) { header('*', count); }
   void map(std::size_t pairs) { is_resp3() ? header('%', pairs) : header('*', pairs * 2); }
@@ -46,9 +50,9 @@ class ReplyWriter {
   // RESP2: the integer 1 or 0.
   void boolean(bool value) {
     if (is_resp3()) {
-      out_->append(value ? "#t\r\n" : "#f\r\n");
+      short_item(value ? "#t\r\n" : "#f\r\n");
     } else {
-      out_->append(value ? ":1\r\n" : ":0\r\n");
+      short_item(value ? ":1\r\n" : ":0\r\n");
     }
   }
   // As Redis 7.0: "%.17g", "inf", "-inf", "nan"; RESP2: a bulk string.
@@ -63,9 +67,16 @@ class ReplyWriter {
  private:
   bool is_resp3() const { return version_ == RespVersion::k3; }
   void header(char type, std::size_t count);
+  void short_item(std::string_view text) {
+    if (out_->room() >= text.size() || may_grow(text.size())) out_->append(text);
+  }
+  // Whether an item of `bytes` and a header is written.
+  bool takes(std::size_t bytes);
+  [[gnu::noinline]] bool may_grow(std::size_t bytes);
 
   ByteBuffer* out_;
   RespVersion version_;
+  bool is_cut_ = false;  // something was left out
   std::size_t end_max_ = SIZE_MAX;
 };
 

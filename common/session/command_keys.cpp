@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "common/command/command_traits.h"
+#include "common/command/effects.h"
 #include "common/session/connection_handlers.h"
 
 namespace ringhold {
@@ -34,12 +35,13 @@ void handle_command_getkeys(ConnectionContext& context) {
     return context.reply.error("ERR Invalid arguments specified for command");
   }
   const bool with_flags = context.row.id == CommandId::kCommandGetkeysandflags;
+  const Effects effects = effects_of(*row, command);
   context.reply.array(positions.size());
   for (std::size_t i = 0; i < positions.size(); ++i) {
     if (with_flags) context.reply.array(2);
     context.reply.bulk(command[positions[i]]);
     if (!with_flags) continue;
-    const Names flags = key_flag_names(flags_of_key(*row, command, i));
+    const Names flags = key_flag_names(effects.flags_of_key(i));
     context.reply.set(flags.size());
     for (const std::string_view flag : flags) context.reply.simple(flag);
   }

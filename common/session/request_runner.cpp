@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/slot.h"
 #include "common/command/command_traits.h"
+#include "common/command/effects.h"
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
@@ -31,9 +32,9 @@ bool may_log_in(const CommandRow& row) {
   return row.id == CommandId::kAuth || row.id == CommandId::kHello || row.id == CommandId::kReset;
 }
 
-// The row that executes XREAD or XREADGROUP with BLOCK.
-const CommandRow& waiting_row(const CommandRow& row) {
-  return command_row(row.id == CommandId::kXread ? CommandId::kXreadWait : CommandId::kXreadgroupWait);
+// Whether it is an XREAD with BLOCK, a SORT without STORE, or the like.
+bool runs_as_twin(const CommandRow& row, Args args) {
+  return row.has(kMayBlock) ? asks_to_wait(args) : stores_nothing(row, args);
 }
 
 // Whether the process may keep the words of the command, each by itself, until it is answered.
@@ -49,7 +50,7 @@ constexpr std::size_t kRewrittenWordsKept = 256;
 
 // Whether the command is executed as it was sent: no transaction is open, and a script could call it, too.
 inline bool RequestRunner::is_plain(const CommandRow& row) const {
-  return !is_in_transaction() && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock)) == 0;
+  return !is_in_transaction() && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock | kMayStore)) == 0;
 }
 
 inline void RequestRunner::begin_request() {
@@ -84,9 +85,9 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   environment_.stats.record_reply(shown.id, written);
   if (monitors_) environment_.stats.record_monitoring_reply(written.size());
   if (environment_.slowlog.is_slow(usec)) {
-    const Args shown_args = &row == &shown     ? args
-                            : is_script(shown) ? ScriptCall(args).command
-                                               : Args(&shown.name, 1);
+    const Args shown_args = &row == &shown || row.id == shown.twin ? args
+                            : is_script(shown)                     ? only_command_in(row, args)
+                                                                   : Args(&shown.name, 1);
     environment_.slowlog.record(shown, shown_args, usec, environment_.world.clock.wall_ms(), client_);
   }
   replies_.settle();
@@ -241,7 +242,7 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
   if (is_script(row)) return backend_.must_wait(script_call_row(row));
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
-  if (row.has(kMayBlock) && asks_to_wait(args)) return backend_.must_wait(waiting_row(row));
+  if (runs_as_twin(row, args)) return backend_.must_wait(command_row(row.twin));
   if (backend_.must_wait(row)) return true;
   // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
   return !replies_.queue().empty() && (changes_subscriptions(row) || waits_for_copies(row) ||
@@ -258,18 +259,17 @@ void RequestRunner::accept(const CommandRow& row, Args args) {
     if (const std::string why = transactions_->queue(row, args, bytes_max); !why.empty()) refuse(&row, why);
     return;
   }
-  const bool waits_for_entries = row.has(kMayBlock) && asks_to_wait(args);
-  if ((row.has(kBlocking) || waits_for_entries) && client_.stamp.session != 0)
+  const CommandRow& executed = runs_as_twin(row, args) ? command_row(row.twin) : row;
+  if (executed.has(kBlocking) && client_.stamp.session != 0)
     return refuse(&row, "ERR a blocking command cannot be used after CLIENT STAMP");
-  if (waits_for_entries) return wait_for_entries(row, args);
+  if (&executed != &row) return run_twin(row, args);
   if (is_script(row)) return call_script(row, args);
   if (is_message(row)) return publish(row, args);
   if (row.id != CommandId::kExec || !transactions().exec(row)) dispatch(row, args, row);
 }
 
-// XREAD or XREADGROUP with BLOCK.
-void RequestRunner::wait_for_entries(const CommandRow& row, Args args) {
-  const CommandRow& executed = waiting_row(row);
+void RequestRunner::run_twin(const CommandRow& row, Args args) {
+  const CommandRow& executed = command_row(row.twin);
   rewritten_.assign(args.begin(), args.end());
   rewritten_.front() = executed.name;
   dispatch(executed, rewritten_, row);

@@ -79,7 +79,7 @@ class RequestRunner {
   }
   // Executes or queues a command that is in its full form.
   void accept(const CommandRow& row, Args args);
-  void wait_for_entries(const CommandRow& row, Args args);
+  void run_twin(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   void publish(const CommandRow& row, Args args);
   // `shown`: the command as the client sent it, for statistics and logs.

@@ -7,8 +7,8 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
-#include "common/command/transact_arguments.h"
 
 namespace ringhold {
 

@@ -1,7 +1,7 @@
 // The keys that are tracked for a command. The client's process and the shard must agree on them.
 #pragma once
 
-#include "common/command/script_names.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold {
 
@@ -9,12 +9,11 @@ namespace ringhold {
 template <typename Visit>
 void for_each_read_key(const CommandRow& row, std::span<const std::string_view> args, const Visit& visit) {
   thread_local std::vector<std::uint32_t> positions;
-  for_each_inner_command(row, args,
-                         [&visit](const CommandRow& inner, std::span<const std::string_view> command) {
-                           const bool reads = inner.has(kReadOnly) || is_script(inner);
-                           if (!reads || !key_positions(inner, command, positions)) return;
-                           for (const std::uint32_t at : positions) visit(command[at]);
-                         });
+  for_each_command(row, args, [&visit](const CommandRow& inner, std::span<const std::string_view> command) {
+    const bool reads = inner.has(kReadOnly) || is_script(inner);
+    if (!reads || !key_positions(inner, command, positions)) return;
+    for (const std::uint32_t at : positions) visit(command[at]);
+  });
   constexpr std::size_t kPositionsKept = 1024;
   if (positions.capacity() > kPositionsKept) positions = std::vector<std::uint32_t>();
 }

@@ -1,3 +1,3 @@
 ringhold_library(rh_blocking
-  SOURCES blocked_clients.cpp pushed_keys.cpp replica_acks.cpp stream_waits.cpp wait_queues.cpp
+  SOURCES blocked_clients.cpp replica_acks.cpp stream_waits.cpp wait_queues.cpp
   LINKS rh_dispatch)

@@ -5,8 +5,9 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/command/effects.h"
+#include "common/command/stream_options.h"
 #include "common/command/wait_time.h"
-#include "dataserver/blocking/pushed_keys.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/zset_view.h"
@@ -22,11 +23,10 @@ std::string_view timeout_reply(RespVersion resp) {
   return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
 }
 
-QueueName queue_for(const CommandRow& row, std::span<const std::string_view> args, NamedKey key) {
+QueueName queue_for(const CommandRow& row, std::optional<std::string_view> group, NamedKey key) {
   if (row.group == CommandGroup::kList) return {std::move(key), QueueKind::kList, {}};
   if (row.group == CommandGroup::kSortedSet) return {std::move(key), QueueKind::kSortedSet, {}};
-  const auto group = waiting_group(row, args);
-  if (!group) return {std::move(key), QueueKind::kStream, {}};
+  if (!group || row.is_read_only()) return {std::move(key), QueueKind::kStream, {}};
   return {std::move(key), QueueKind::kStreamGroup, std::string(*group)};
 }
 
@@ -69,13 +69,16 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
       &handler, request, std::string(held.encoded), held.resp, held.database, held.stamp, held.sender, {}};
   std::vector<QueueName> names;
   std::map<std::string_view, std::size_t> indexes;
+  const bool reads_streams = row.group == CommandGroup::kStream && !keys.empty();
+  const StreamRead read = reads_streams ? *parse_stream_read(args, ReadingAs::kAny) : StreamRead{};
   for (const std::uint32_t at : keys) {
     const std::size_t index = indexes.emplace(args[at], names.size()).first->second;
-    if (index == names.size()) names.push_back(queue_for(row, args, {held.database, std::string(args[at])}));
-    if (row.group != CommandGroup::kStream) continue;
+    if (index == names.size())
+      names.push_back(queue_for(row, read.group, {held.database, std::string(args[at])}));
+    if (!reads_streams) continue;
     // A stream may be named several times, with different IDs.
     client.after.resize(names.size(), kLastStreamId);
-    client.after[index] = std::min(client.after[index], reads_after(args, at));
+    client.after[index] = std::min(client.after[index], reads_after(read.ids[at - keys.front()]));
   }
   by_request_[{&handler, request}] = id;
   if (held.stamp.session != 0) by_session_[held.stamp.session] = id;
@@ -115,23 +118,24 @@ bool BlockedClients::has_wrong_type(Id id) {
   });
 }
 
-// Without elements, the command changes nothing, so a trial run shows whether its arguments are valid.
+// Whether the command gets an error or pending entries, and so does not wait for new elements.
 bool BlockedClients::replies_at_once(Id id, const CommandRow& row, std::span<const std::string_view> args) {
   const Client& client = clients_.at(id);
+  if (!effects_of(row, args).is_valid) return true;
   // A consumer's pending entries are returned at once, and count as delivered again.
   if (client.after != std::vector<StreamId>(client.after.size(), kLastStreamId)) return true;
   const std::vector<QueueName>& names = queues_.queues_of(id);
+  const auto lacks_group = [this](const QueueName& name) {
+    const HashedKey key = store_.hash(name.key.name, name.key.database);
+    return name.kind == QueueKind::kStreamGroup &&
+           !group_backlog(store_, key, name.group, shard_.log_time()).error.empty();
+  };
+  if (std::ranges::any_of(names, lacks_group)) return true;
+  const ShardLoader& loader = shard_.state().loader();
+  if (loader.restricts() && !loader.refusal(row, client.database).empty()) return true;
   const auto has_elements = [this](const QueueName& name) { return count_elements(name) > 0; };
-  if (std::any_of(names.begin(), names.end(), has_elements)) return false;
-  Call call{.row = &row, .args = args, .database = client.database};
-  if (!dispatcher_.find_keys(call)) return true;
-  ByteBuffer reply;
-  ReplyWriter writer(reply, client.resp);
-  // The trial must not serve ready keys: a stream that has just expired would end this wait during add().
-  is_serving_ = true;
-  dispatcher_.execute(call, writer, {});
-  is_serving_ = false;
-  return !is_nothing(reply.view());
+  if (std::ranges::any_of(names, has_elements)) return false;
+  return !shard_.memory().has_room(row, args, client.database);
 }
 
 // Whether the client may be asking again for an element that was taken for it, or is about to be. Then it
@@ -182,13 +186,13 @@ std::size_t BlockedClients::count_elements(const QueueName& name) {
 
 void BlockedClients::serve_ready_keys() {
   is_serving_ = true;
-  while (!ready_keys_.empty()) {
+  do {
     for (const NamedKey& key : std::exchange(ready_keys_, {})) {
       for (const QueueName& name : queues_.queues_at(key))
         name.kind == QueueKind::kStreamGroup ? serve_group(name) : serve_queue(name);
     }
     run_wakeups();
-  }
+  } while (!ready_keys_.empty());
   is_serving_ = false;
 }
 
@@ -223,7 +227,7 @@ void BlockedClients::serve_group(const QueueName& name) {
 void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
                                 Database database) {
   if (broken(Bug::kWakeupLost)) return;
-  visit_pushed_keys(row, args, [this, database](std::string_view key, std::size_t count) {
+  for_each_pushed_key(row, args, [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
       // XREAD removes nothing, so its clients can wait until the entry is in the store.
       if (name.kind != QueueKind::kStream) queues_.wake_first(name, count);
@@ -237,7 +241,10 @@ void BlockedClients::wake_after(const CommandRow& row, std::span<const std::stri
 // One wake-up may cause another: BLMOVE.
 void BlockedClients::run_wakeups() {
   if (std::exchange(is_running_, true)) return;
-  while (const std::optional<Id> id = queues_.next_woken()) {
+  // Each of many readers gets its own copy of a large entry: the others stay woken until those are delivered.
+  while (outcome_bytes_ <= limits::kHeldRepliesBytesMax / 4) {
+    const std::optional<Id> id = queues_.next_woken();
+    if (!id) break;
     Client& client = clients_.at(*id);
     // Nothing is taken for a client that may be gone.
     if (client.handler == nullptr || !client.handler->is_alive() || !shard_.leads()) {
@@ -366,6 +373,7 @@ void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   if (client.handler != nullptr) {
     by_request_.erase({client.handler, client.request});
     outcomes_.push_back({client.handler, client.request, status, std::string(reply)});
+    outcome_bytes_ += reply.size();
     notify_soon();
   }
   if (const auto session = by_session_.find(client.stamp.session);
@@ -383,6 +391,9 @@ void BlockedClients::notify_soon() {
       outcomes_.pop_front();
       outcome.handler->on_unblocked(outcome.request, outcome.status, outcome.reply);
     }
+    if (life.expired()) return;
+    outcome_bytes_ = 0;
+    if (!shard_.is_paused()) run_wakeups();
   });
 }
 

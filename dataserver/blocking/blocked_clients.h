@@ -10,7 +10,7 @@
 // twice. So only the wake-ups are in the log, and followers do not know who is waiting.
 //
 // The client that has waited longest comes first. If it is known beforehand which keys a command adds
-// elements to (pushed_keys.h), the wake-ups follow it in the log immediately, so no other client sees the
+// elements to (effects.h), the wake-ups follow it in the log immediately, so no other client sees the
 // elements. Otherwise they follow after its execution.
 #pragma once
 
@@ -25,11 +25,11 @@
 #include <vector>
 
 #include "common/base/guard.h"
+#include "common/base/stream_id.h"
 #include "common/command/command_table.h"
 #include "dataserver/blocking/wait_queues.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
-#include "dataserver/store/stream_id.h"
 
 namespace ringhold {
 
@@ -57,7 +57,7 @@ class BlockedClients final : public HeldRequests,
     if (!call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
   }
   void on_executed() override {
-    if (!ready_keys_.empty() && !is_serving_) serve_ready_keys();
+    if ((!ready_keys_.empty() || queues_.has_next_woken()) && !is_serving_) serve_ready_keys();
   }
   void on_leader_changed() override { on_ownership_changed(); }
   void on_ownership_changed() override;
@@ -116,6 +116,7 @@ class BlockedClients final : public HeldRequests,
   std::map<std::uint64_t, Id> by_session_;  // by the session of their stamps
   std::vector<NamedKey> ready_keys_;        // keys with waiting clients and new elements
   std::deque<Outcome> outcomes_;            // not reported yet
+  std::size_t outcome_bytes_ = 0;           // of their replies, at most
   // Wake-ups that the log may still apply although nobody awaits their replies, by session and sequence of
   // their stamps; and the same by age. They are kept for limits::kTurnKnownFor.
   using WakeupName = std::pair<std::uint64_t, std::uint64_t>;

@@ -3,9 +3,7 @@
 #include <vector>
 
 #include "cluster/peer/messages.h"
-#include "common/command/newer_options.h"
 #include "common/command/stream_options.h"
-#include "dataserver/commands/stream_arguments.h"
 #include "dataserver/store/stream_value.h"
 
 namespace ringhold {
@@ -21,30 +19,24 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
 
 }  // namespace
 
-std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<const std::string_view> args) {
-  if (row.id != CommandId::kXreadgroupWait) return std::nullopt;
-  return args[find_stream_options(args).group];
-}
-
-StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at) {
-  const std::size_t keys = find_stream_options(args).keys_and_ids / 2;
-  if (args[key_at + keys] == kLastEntryId) return {};  // any entry ends the wait
-  return parse_stream_id(args[key_at + keys]).value_or(kLastStreamId);
+StreamId reads_after(std::string_view id) {
+  if (id == kLastEntryId) return {};  // any entry ends the wait
+  return parse_stream_id(id).value_or(kLastStreamId);
 }
 
 std::string with_last_ids(Store& store, const CommandRow& row, std::span<const std::string_view> args,
                           Database database, UnixMs now) {
   if (row.id != CommandId::kXreadWait) return {};
-  const StreamOptions options = find_stream_options(args);
-  const std::size_t first = options.keys_at;
-  const std::size_t keys = options.keys_and_ids / 2;
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kAny);
+  if (!read) return {};
+  const std::size_t keys = read->keys.size();
   std::vector<std::string_view> known(args.begin(), args.end());
   std::vector<std::string> ids(keys);
   bool has_some = false;
   for (std::size_t i = 0; i < keys; ++i) {
-    std::string_view& id = known[first + keys + i];
+    std::string_view& id = known[args.size() - keys + i];
     if (id != "$") continue;
-    const StreamValue* stream = stream_at(store, store.hash(args[first + i], database), now);
+    const StreamValue* stream = stream_at(store, store.hash(read->keys[i], database), now);
     ids[i] = (stream == nullptr ? StreamId() : stream->marks.last).text();
     id = ids[i];
     has_some = true;

@@ -2,24 +2,20 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
 #include "common/base/database.h"
+#include "common/base/stream_id.h"
 #include "common/command/command_table.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/stream_id.h"
 
 namespace ringhold {
 
-// The group of an XREADGROUP; nullopt for XREAD.
-std::optional<std::string_view> waiting_group(const CommandRow& row, std::span<const std::string_view> args);
-
-// The entry after which the command reads the stream at args[key_at]. The largest possible ID means: entries
-// that are new to its group.
-StreamId reads_after(std::span<const std::string_view> args, std::size_t key_at);
+// The entry after which a command with this ID reads. The largest possible ID means: entries that are new to
+// its group.
+StreamId reads_after(std::string_view id);
 
 // The command (encode_arguments) with `$` replaced by the present last IDs, because `$` would mean other IDs
 // at the next server. Empty if it has no `$`.

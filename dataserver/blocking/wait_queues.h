@@ -47,6 +47,7 @@ class WaitQueues {
   void wake_for(const QueueName& name, std::size_t elements);
   // Returns each woken client once, in the order of their wake-ups.
   std::optional<Id> next_woken();
+  bool has_next_woken() const { return !woken_.empty(); }
   // Ends a wake-up. Precondition: next_woken() has returned the id.
   void requeue(Id id);
 

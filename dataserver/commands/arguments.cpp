@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "common/base/text.h"
-#include "common/command/wait_time.h"
 
 namespace ringhold {
 
@@ -30,30 +29,19 @@ std::optional<std::int64_t> bounded_argument(CommandContext& context, std::strin
   return refuse(context, error);
 }
 
-std::optional<PopArguments> pop_arguments(CommandContext& context, std::span<const std::string_view> args,
-                                          std::string_view front, std::string_view back) {
-  const auto keys = bounded_argument(context, args[0], 1, "ERR numkeys should be greater than 0");
-  if (!keys) return std::nullopt;
-  if (static_cast<std::uint64_t>(*keys) >= args.size() - 1) return refuse(context, errors::kSyntax);
-  PopArguments parsed{.keys = args.subspan(1, static_cast<std::size_t>(*keys))};
-  const std::string_view end = args[1 + parsed.keys.size()];
-  parsed.from_front = equals_ignore_case(end, front);
-  if (!parsed.from_front && !equals_ignore_case(end, back)) return refuse(context, errors::kSyntax);
-  const auto options = args.subspan(2 + parsed.keys.size());
-  if (options.empty()) return parsed;
-  if (options.size() == 1 || !equals_ignore_case(options[0], "count"))
-    return refuse(context, errors::kSyntax);
-  const auto count = bounded_argument(context, options[1], 1, "ERR count should be greater than 0");
-  if (!count) return std::nullopt;
-  if (options.size() > 2) return refuse(context, errors::kSyntax);
-  parsed.count = *count;
-  return parsed;
-}
-
-bool reply_if_no_time(CommandContext& context, std::string_view wait_time) {
-  const auto time = parse_wait_time(wait_time);
-  if (!time) context.reply.error(time.error().message);
-  return !time;
+std::optional<UnixMs> expire_deadline(CommandContext& context, const ExpireArgument& argument,
+                                      std::string_view command) {
+  const auto time = integer_argument(context, argument.text);
+  if (!time) return std::nullopt;
+  UnixMs deadline = *time;
+  const std::int64_t factor = argument.unit == TimeUnit::kSeconds ? 1000 : 1;
+  const UnixMs base = argument.base == TimeBase::kNow ? context.now : 0;
+  if (*time <= 0 || __builtin_mul_overflow(deadline, factor, &deadline) ||
+      __builtin_add_overflow(deadline, base, &deadline)) {
+    reply_invalid_expire(context, command);
+    return std::nullopt;
+  }
+  return deadline;
 }
 
 void reply_invalid_expire(CommandContext& context, std::string_view command) {

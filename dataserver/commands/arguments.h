@@ -6,6 +6,8 @@
 #include <span>
 #include <string_view>
 
+#include "common/command/error_text.h"
+#include "common/command/string_options.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/store.h"
 
@@ -13,10 +15,8 @@ namespace ringhold {
 
 namespace errors {
 
-inline constexpr std::string_view kSyntax = "ERR syntax error";
 inline constexpr std::string_view kWrongType =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
-inline constexpr std::string_view kNotInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kNotFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kTooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 inline constexpr std::string_view kOverflow = "ERR increment or decrement would overflow";
@@ -40,18 +40,17 @@ std::optional<std::int64_t> integer_argument(CommandContext& context, std::strin
 std::optional<std::int64_t> bounded_argument(CommandContext& context, std::string_view text, std::int64_t min,
                                              std::string_view error);
 
-// Of LMPOP and ZMPOP: numkeys key [key ...] <front | back> [COUNT count], where `front` and `back` are the
-// command's words for the two ends. Nullopt after replying with an error.
-struct PopArguments {
-  std::span<const std::string_view> keys;
-  bool from_front = true;
-  std::int64_t count = 1;
-};
-std::optional<PopArguments> pop_arguments(CommandContext& context, std::span<const std::string_view> args,
-                                          std::string_view front, std::string_view back);
+// True after replying with the error of a parser.
+template <typename Options>
+bool reply_if_invalid(CommandContext& context, const Result<Options>& parsed) {
+  if (!parsed) context.reply.error(parsed.error().message);
+  return !parsed;
+}
 
-// Checks the time-out of a blocking command. True after replying with an error.
-bool reply_if_no_time(CommandContext& context, std::string_view wait_time);
+// Converts the argument to a deadline. Nullopt after replying that it is not a positive number or too large;
+// `command` is the name for that reply.
+std::optional<UnixMs> expire_deadline(CommandContext& context, const ExpireArgument& argument,
+                                      std::string_view command);
 
 // "ERR invalid expire time in 'set' command"
 void reply_invalid_expire(CommandContext& context, std::string_view command);
@@ -69,10 +68,6 @@ inline void reply_item(CommandContext& context, const StringValue& item) {
   IntText scratch;
   context.reply.bulk(item.text(scratch));
 }
-
-// The unit of a time argument.
-enum class TimeUnit : std::uint8_t { kSeconds, kMilliseconds };
-enum class TimeBase : std::uint8_t { kNow, kEpoch };
 
 inline Place find(CommandContext& context, std::string_view key, Use use) {
   return context.store.find(key, context.now, use);

@@ -1,12 +1,13 @@
 // Commands on the bits of strings, but for BITFIELD.
 #include "dataserver/store/bitmaps.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/command/lookup_error.h"
+#include "common/command/bit_options.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/bit_arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/string_replies.h"
@@ -79,17 +80,10 @@ void find_between(CommandContext& context, std::string_view bytes, bool bit) {
   context.reply.integer(bit || has_end ? -1 : static_cast<std::int64_t>(bytes.size() * 8));
 }
 
-std::optional<bitmaps::Operation> operation_argument(CommandContext& context, std::string_view word) {
-  if (equals_ignore_case(word, "and")) return bitmaps::Operation::kAnd;
-  if (equals_ignore_case(word, "or")) return bitmaps::Operation::kOr;
-  if (equals_ignore_case(word, "xor")) return bitmaps::Operation::kXor;
-  if (equals_ignore_case(word, "not")) return bitmaps::Operation::kNot;
-  if (!takes_newer_options(context)) return refuse(context, errors::kSyntax);
-  if (equals_ignore_case(word, "diff")) return bitmaps::Operation::kDiff;
-  if (equals_ignore_case(word, "diff1")) return bitmaps::Operation::kDiff1;
-  if (equals_ignore_case(word, "andor")) return bitmaps::Operation::kAndOr;
-  if (equals_ignore_case(word, "one")) return bitmaps::Operation::kOne;
-  return refuse(context, errors::kSyntax);
+// Nullopt after replying with an error.
+std::optional<std::uint64_t> bit_offset_argument(CommandContext& context, std::string_view text) {
+  const auto offset = parse_bit_offset(text, bitmaps::string_bytes_max(context.store));
+  return offset ? offset : refuse(context, errors::kBitOffset);
 }
 
 void setbit(CommandContext& context) {
@@ -98,7 +92,7 @@ void setbit(CommandContext& context) {
   if (!offset) return;
   const auto bit = parse_int64(context.args[3]);
   if (!bit || *bit < 0 || *bit > 1) return context.reply.error(kNoBit);
-  if (!context.bounds.fits_quota(*offset / 8)) return context.reply.error(kOutOfMemory);
+  if (CommandRoom(context).refuses_string(context.args[1], *offset / 8 + 1)) return;
   const auto result = bitmaps::set_bit(context.store, context.args[1], *offset, *bit == 1, context.now);
   if (result.status != Status::kOk) return reply_error(context, result.status);
   context.reply.integer(result.before ? 1 : 0);
@@ -137,15 +131,10 @@ void bitpos(CommandContext& context) {
 }
 
 void bitop(CommandContext& context) {
-  const auto operation = operation_argument(context, context.args[1]);
-  if (!operation) return;
+  const auto operation = parse_bitop(context.args, context.store.level());
+  if (reply_if_invalid(context, operation)) return;
   const auto keys = context.args.subspan(3);
-  if (*operation == bitmaps::Operation::kNot && keys.size() != 1) {
-    return context.reply.error("ERR BITOP NOT must be called with a single source key.");
-  }
-  if (bitmaps::compares_first_with_others(*operation) && keys.size() < 2)
-    return context.reply.error("ERR BITOP " + to_upper(context.args[1]) +
-                               " must be called with at least two source keys.");
+  std::size_t longest = 0;
   std::vector<IntText> scratch(keys.size());
   std::vector<std::string_view> sources(keys.size());
   KeysAhead ahead(context.store, ArgumentKeys(keys));
@@ -154,9 +143,12 @@ void bitop(CommandContext& context) {
     const auto found = strings::get(context.store, keys[i], context.now, scratch[i]);
     if (found.status == Status::kWrongType) return reply_error(context, found.status);
     sources[i] = found.value;
+    longest = std::max(longest, found.value.size());
   }
   const auto size_of = [&sources](std::size_t i) { return sources[i].size(); };
   if (refuse_repeated(context, keys, kRepeatedBytesMax, size_of)) return;
+  CommandRoom room(context);
+  if (room.refuses(std::min(longest, limits::kLargeBytesMin)) || room.refuses_value(longest)) return;
   const std::size_t size =
       bitmaps::set_combined(context.store, context.args[2], *operation, sources, context.now);
   context.reply.integer(static_cast<std::int64_t>(size));

@@ -1,5 +1,5 @@
-// BoundedReply: limits the size of replies. A short command can name the same large value many times, and a
-// command that removes elements must be able to deliver them to its client.
+// BoundedReply: lets a handler stop at the bound that CommandCost has set for its reply. A short command can
+// name the same large value many times, and a command that removes elements must be able to deliver them.
 #pragma once
 
 #include <algorithm>
@@ -14,13 +14,19 @@ namespace ringhold {
 // The command has had no effect.
 inline constexpr std::string_view kTooLargeToReply = "ERR the reply is too large; ask for less at a time";
 
+// What a bulk string takes beside its bytes, at least.
+inline constexpr std::size_t kBulkFramingMin = 6;
+
+// What the reply may still take.
+inline std::size_t reply_bytes_left(ReplyWriter& reply) {
+  if (reply.end_max() == SIZE_MAX) return limits::kReplyBytesMax;  // see CommandCost::is_negligible
+  return reply.end_max() - std::min(reply.end_max(), reply.out().size());
+}
+
 class BoundedReply {
  public:
   // Create it before anything of the reply is written.
-  explicit BoundedReply(ReplyWriter& reply)
-      : reply_(reply),
-        start_(reply.out().size()),
-        end_max_(std::min(reply.end_max(), start_ + limits::kRequestBytesMax)) {}
+  explicit BoundedReply(ReplyWriter& reply) : reply_(reply), start_(reply.out().size()) {}
 
   // Replaces everything written so far by an error.
   void refuse(std::string_view error) {
@@ -33,7 +39,7 @@ class BoundedReply {
   // error and returns true; nothing more may be written then. False after the last element means that the
   // reply is within its bound, so its elements can be removed from the store.
   bool is_over() {
-    if (!is_over_ && reply_.out().size() > end_max_) [[unlikely]]
+    if (!is_over_ && reply_.is_beyond_end()) [[unlikely]]
       refuse(kTooLargeToReply);
     return is_over_;
   }
@@ -41,7 +47,6 @@ class BoundedReply {
  private:
   ReplyWriter& reply_;
   std::size_t start_;
-  std::size_t end_max_;
   bool is_over_ = false;
 };
 

@@ -9,6 +9,7 @@
 
 #include "common/base/limits.h"
 #include "common/command/command_table.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/store.h"
 
@@ -18,11 +19,13 @@ namespace ringhold {
 inline constexpr std::string_view kReplyDropped =
     "ERR the command was executed, but its reply is too large; ask for less at a time";
 
-// The bound on the reply to a write. It depends only on what a log entry says, so replicas agree on it.
-inline std::size_t write_reply_bytes_max(const Store& store) {
+// The bound on the reply to a write. In a log it depends only on what the entry says, so replicas agree on
+// it.
+inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   const std::size_t bytes =
-      std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * store.options().value_bytes_max);
-  return std::min(bytes, limits::kRequestBytesMax);
+      std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * context.store.options().value_bytes_max);
+  const std::size_t logged = context.bounds.logged_reply_bytes_max;
+  return std::min(bytes, logged != 0 ? logged : limits::kReplyBytesMax);
 }
 
 // Replaces the reply that begins at `start` by the error for one that is too large, unless it is an error.
@@ -30,8 +33,10 @@ void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t 
 
 class CommandCost {
  public:
-  // GET and the like allocate nothing, and use BoundedReply if they return several values.
-  static bool is_negligible(const CommandRow& row) { return row.has(kFast) && row.has(kReadOnly); }
+  // GET and the like allocate nothing, and return one value at most.
+  static bool is_negligible(const CommandRow& row) {
+    return row.has(kFast) && row.has(kReadOnly) && row.arity > 0;
+  }
 
   CommandCost(const CommandRow& row, CommandContext& context)
       : row_(row),
@@ -55,9 +60,11 @@ class CommandCost {
 
  private:
   std::size_t reply_bytes_max() const {
-    if (row_.is_read_only()) return limits::kRequestBytesMax;
-    const std::size_t recorded = context_.bounds.recorded_reply_bytes_max;
-    return recorded != 0 ? recorded : write_reply_bytes_max(context_.store);
+    const CostBounds& bounds = context_.bounds;
+    if (bounds.recorded_reply_bytes_max != 0) return bounds.recorded_reply_bytes_max;
+    if (!row_.is_read_only()) return write_reply_bytes_max(context_);
+    if (bounds.quota_ceiling == 0) return limits::kReplyBytesMax;
+    return std::min<std::uint64_t>(limits::kReplyBytesMax, tenant_bytes_max(bounds));
   }
   void free_as_much_as_allocated();
 

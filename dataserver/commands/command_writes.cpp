@@ -19,16 +19,4 @@ void CommandWrites::remove_last() {
   --seed_;
 }
 
-bool WrittenCommands::next(CommandWrites::Args& args) {
-  if (!ok_ || rest_.empty()) return false;
-  WireReader reader(rest_);
-  args_.clear();
-  // Each takes a byte at least, so nonsense ends soon.
-  for (std::uint64_t left = reader.varint(); left > 0 && reader.ok(); --left) args_.push_back(reader.bytes());
-  rest_ = reader.rest();
-  ok_ = reader.ok() && !args_.empty();
-  args = args_;
-  return ok_;
-}
-
 }  // namespace ringhold

@@ -1,4 +1,5 @@
 // CommandWrites: the writes of scripts, as a list of commands for replicas, which do not run the scripts.
+// Envelope reads it.
 //
 //   a command   varint number of arguments | for each: varint length, bytes
 //
@@ -12,7 +13,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
@@ -52,21 +52,6 @@ class CommandWrites {
   ByteBuffer bytes_;
   std::size_t last_at_ = 0;
   std::string error_;
-};
-
-// Reads the list.
-class WrittenCommands {
- public:
-  explicit WrittenCommands(std::string_view bytes) : rest_(bytes) {}
-  // Reads the next command as views into the bytes, valid until the next call. False at the end and on
-  // malformed bytes; in that case ok() is false, too.
-  bool next(CommandWrites::Args& args);
-  bool ok() const { return ok_; }
-
- private:
-  std::string_view rest_;
-  std::vector<std::string_view> args_;
-  bool ok_ = true;
 };
 
 }  // namespace ringhold

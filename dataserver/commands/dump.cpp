@@ -8,9 +8,9 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
-#include "common/command/lookup_error.h"
 #include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/dump_streams.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/field_deadlines.h"
@@ -92,6 +92,7 @@ struct PayloadSize final : rdb::ValueVisitor {
   bool item(const dumps::Item& item) override {
     constexpr std::size_t kMemberBytes = 32;
     bytes += item.name.size() + item.value.size() + (is_list ? 1 : kMemberBytes);
+    members += is_list ? 0 : 1;
     has_value = true;
     if (item.may_expire) count_timed_field(item);
     return true;
@@ -120,6 +121,7 @@ struct PayloadSize final : rdb::ValueVisitor {
   bool is_list;
   std::uint64_t field_bytes_max;
   std::uint64_t bytes = 0;
+  std::uint64_t members = 0;
   std::uint64_t timed_bytes = 0;
   bool has_deadlines = false;
   bool has_value = false;
@@ -175,7 +177,9 @@ bool has_all_dumps(const CommandContext& context) {
 }
 
 // The type of a payload that can be restored as a whole; nullopt after replying with an error.
-std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Reader& payload) {
+std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Reader& payload,
+                                        CommandRoom& room) {
+  constexpr std::uint64_t kBytesOfMember = 64;  // beside those that PayloadSize counts
   constexpr std::string_view kNotIntact = "ERR DUMP payload version or checksum are wrong";
   if (!payload.is_intact()) return refuse(context, kNotIntact);
   const std::optional<dumps::Type> type = payload.type();
@@ -185,11 +189,15 @@ std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Re
   PayloadSize size(*type, context.store.options().value_bytes_max);
   // A checksum that ends in a zero byte still holds when that byte is cut off; the version then shows the
   // damage.
-  if (!payload.read(size) || !size.has_value)
+  const Result<void> read = payload.read(size);
+  // Replicas have no such bound, so the failure must be a refusal.
+  if (!read && read.error().message.find(rdb::kNoRoom) != std::string::npos)
+    return refuse(context, kNoScratch);
+  if (!read || !size.has_value)
     return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
   if (size.has_deadlines && context.store.level() < kLevelOfFieldDeadlines)
     return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
-  if (!context.bounds.allows_value(size.bytes)) return refuse(context, kOutOfMemory);
+  if (room.refuses_value(size.bytes + size.members * kBytesOfMember)) return std::nullopt;
   return type;
 }
 
@@ -261,6 +269,8 @@ void dump(CommandContext& context) {
     return context.reply.error("ERR streams cannot be dumped");
   if (context.store.entry_bytes(entry) > limits::kBulkBytesMax)
     return context.reply.error("ERR the value is too large to be dumped");
+  // The payload is a string, which holds its old and its doubled memory while it grows.
+  if (CommandRoom(context).refuses(3 * entry.bytes())) return;
   dumps::Writer writer;
   write_items(context, key, entry, writer);
   context.reply.bulk(std::move(writer).finish());
@@ -274,11 +284,13 @@ void restore(CommandContext& context) {
   if (before && !options->replaces) return context.reply.error("BUSYKEY Target key name already exists.");
   const auto deadline = restored_deadline(context, options->is_absolute);
   if (!deadline) return;
+  CommandRoom room(context);
   const dumps::Reader payload(
       context.args[3], {.text_bytes_max = context.store.options().value_bytes_max,
                         .unpacked_bytes_max = limits::kBulkBytesMax,
+                        .room_bytes = room.left(),
                         .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70});
-  const std::optional<dumps::Type> type = checked_type(context, payload);
+  const std::optional<dumps::Type> type = checked_type(context, payload, room);
   if (!type) return;
 
   const bool is_over =

@@ -9,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/geo_arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
@@ -202,16 +203,17 @@ class SearchReader {
   bool is_answered_ = false;
 };
 
-std::vector<Found> find_members(const ZsetView& source, const Search& search) {
+std::vector<Found> find_members(const ZsetView& source, const Search& search, Scratch& scratch) {
   std::vector<Found> found;
   const auto limit = search.takes_any ? static_cast<std::size_t>(search.count) : source.size();
   for (const ScoreRange& scores : geo::scores_near(search.area)) {
     const RankRange ranks = source.score_range(scores);
     if (ranks.count == 0 || found.size() >= limit) continue;
     source.walk(ranks.first, ranks.count, Direction::kForward, [&](std::string_view member, double score) {
-      if (found.size() >= limit) return;
+      if (found.size() >= limit || scratch.is_spent()) return;
       const geo::Position position = geo::position_of(score);
-      if (const auto distance = search.area.reach(position))
+      const auto distance = search.area.reach(position);
+      if (distance && scratch.take_item<Found>(member.size()))
         found.push_back({std::string(member), score, position, *distance});
     });
   }
@@ -244,14 +246,16 @@ void reply_found(CommandContext& context, const std::vector<Found>& found, const
   }
 }
 
-void store_found(CommandContext& context, const std::vector<Found>& found, const Search& search,
+// Returns whether the key holds members now.
+bool store_found(CommandContext& context, CommandRoom& room, std::vector<Found>& found, const Search& search,
                  std::string_view key) {
+  if (room.refuses(found.size() * sizeof(zsets::Member))) return false;
   std::vector<zsets::Member> members;
   members.reserve(found.size());
-  for (const Found& one : found)
-    members.push_back({one.member, search.stores_distances ? one.distance / search.unit : one.score});
-  zsets::replace(context.store, key, members, context.now);
-  context.reply.integer(static_cast<std::int64_t>(members.size()));
+  for (Found& one : found)
+    members.push_back(
+        {std::move(one.member), search.stores_distances ? one.distance / search.unit : one.score});
+  return store_members(context, room, key, members);
 }
 
 // `read_first` reads what stands before the options; false after replying with an error.
@@ -265,11 +269,15 @@ void search(CommandContext& context, const Form& form, ReadFirst&& read_first) {
   if (!read_first(reader)) return;
   const std::optional<Search> wanted = reader.read();
   if (!wanted) return;
-  std::vector<Found> found = source ? find_members(*source, *wanted) : std::vector<Found>();
+  CommandRoom room(context);
+  std::vector<Found> found = source ? find_members(*source, *wanted, room) : std::vector<Found>();
+  if (room.refuses()) return;
   sort_and_cut(found, *wanted);
-  if (form.is_search && form.may_store) return store_found(context, found, *wanted, context.args[1]);
-  if (wanted->store_at) return store_found(context, found, *wanted, *wanted->store_at);
-  reply_found(context, found, *wanted);
+  if (form.is_search && form.may_store)
+    return void(store_found(context, room, found, *wanted, context.args[1]));
+  if (!wanted->store_at) return reply_found(context, found, *wanted);
+  if (store_found(context, room, found, *wanted, *wanted->store_at))
+    tell_key_event(context, "georadiusstore", KeyEventClass::kZset, *wanted->store_at);
 }
 
 void search_by_radius(CommandContext& context, bool may_store) {

@@ -27,19 +27,17 @@ class Store;
 
 // What a command may cost. The commands within a transaction or script have the bounds of the whole.
 struct CostBounds {
-  // MemoryBound::ceiling(); 0: there is none. Replicas count their memory differently, so it is set only
-  // where one server decides: on a cache, and on a leader that runs ahead of its log.
+  // MemoryBound::ceiling() of the store and of the selected database; 0: there is none. Replicas count their
+  // memory differently, so these are set only where one server decides: on a cache, for a read, and on a
+  // leader that runs ahead of its log.
   std::uint64_t memory_ceiling = 0;
-  // Of the reply to a write, for one that was executed before under another bound; 0: the usual one.
+  std::uint64_t quota_ceiling = 0;
+  // BatchHead::reply_bytes_max, by which all replicas go; 0: the command is not from a log.
+  std::size_t logged_reply_bytes_max = 0;
+  // Of the reply to a command that was executed before under another bound; 0: the usual one.
   std::size_t recorded_reply_bytes_max = 0;
-  std::uint64_t quota_ceiling = 0;  // like memory_ceiling, for the selected database
 
-  // Whether a command may build a value of this size. Most need not ask: theirs is no larger than its
-  // sources.
-  bool allows_value(std::uint64_t bytes) const {
-    return (memory_ceiling == 0 || bytes <= memory_ceiling) && fits_quota(bytes);
-  }
-  bool fits_quota(std::uint64_t bytes) const { return quota_ceiling == 0 || bytes <= quota_ceiling; }
+  bool has_ceiling() const { return memory_ceiling != 0 || quota_ceiling != 0; }
 };
 
 // Everything that a command on keys can use. Its effect must depend on nothing else, because every replica
@@ -70,8 +68,8 @@ struct CommandContext {
   CostBounds bounds = {};
   // Can hand on the arguments' memory; may be null.
   BytesOwner* owner = nullptr;
-  // Whether the handler may set slow_reply, a reply that the caller writes later.
-  bool may_reply_slowly = false;
+  // Up to this size, the handler may set slow_reply, a reply that the caller writes later.
+  std::size_t slow_reply_bytes_max = 0;
   std::unique_ptr<ReplySource> slow_reply = nullptr;
 };
 

@@ -7,7 +7,7 @@
 #include "dataserver/commands/hash_replies.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/random_arguments.h"
-#include "dataserver/commands/scan_options.h"
+#include "dataserver/commands/scan_replies.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/member_scan.h"
 
@@ -142,8 +142,8 @@ void hscan(CommandContext& context) {
   const auto fields = fields_or_error(context, context.args[1]);
   if (!fields) return;
   if (fields->empty()) return reply_scan_head(context, 0, 0);
-  const auto options = scan_options(context, 3, ScanOf::kFields);
-  if (!options) return;
+  const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kFields);
+  if (reply_if_invalid(context, options)) return;
   if (const MemberTable* table = fields->table()) {
     scan_field_table(context, *table, *cursor, *options);
   } else {

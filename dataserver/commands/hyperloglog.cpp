@@ -6,6 +6,7 @@
 #include <string>
 
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
@@ -71,6 +72,8 @@ void pfadd(CommandContext& context) {
     const auto had = bytes_at(context, place, scratch);
     if (!had) return;
     if (hyperloglog::is_dense(*had)) return add_dense(context, key, place, *had);
+    // Whatever was appended to it is copied, too.
+    if (CommandRoom(context).refuses(3 * had->size())) return;
     bytes = *had;
   } else {
     bytes = hyperloglog::make_empty();

@@ -1,6 +1,8 @@
 // Commands on keys of any type.
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/keys_ahead.h"
 #include "dataserver/store/value_type.h"
@@ -27,7 +29,11 @@ void rename_key(CommandContext& context, IfTaken if_taken) {
   if (!context.store.find(from, context.now, Use::kWrite)) return context.reply.error(errors::kNoSuchKey);
   const bool taken = from.bytes == to.bytes || context.store.find(to, context.now, Use::kWrite);
   if (taken && if_taken == IfTaken::kRefuse) return context.reply.integer(0);
-  if (from.bytes != to.bytes) context.store.rename(from, to, context.now);
+  if (from.bytes != to.bytes) {
+    context.store.rename(from, to, context.now);
+    tell_key_event(context, "rename_from", KeyEventClass::kGeneric, from.bytes);
+    tell_key_event(context, "rename_to", KeyEventClass::kGeneric, to.bytes);
+  }
   if (if_taken == IfTaken::kReplace) return context.reply.ok();
   context.reply.integer(1);
 }
@@ -52,9 +58,13 @@ void copy(CommandContext& context) {
   const HashedKey from = context.store.hash(context.args[1]);
   const HashedKey to = context.store.hash(context.args[2]);
   if (from.bytes == to.bytes) return context.reply.error(errors::kSameObject);
-  if (!context.store.find(from, context.now, Use::kRead)) return context.reply.integer(0);
+  const Place source = context.store.find(from, context.now, Use::kRead);
+  if (!source) return context.reply.integer(0);
+  const std::size_t bytes = source.entry->bytes() + to.bytes.size();
   if (!replaces && context.store.find(to, context.now, Use::kWrite)) return context.reply.integer(0);
+  if (CommandRoom(context).refuses_value(bytes)) return;
   context.store.copy(from, to, context.now);
+  tell_key_event(context, "copy_to", KeyEventClass::kGeneric, to.bytes);
   context.reply.integer(1);
 }
 

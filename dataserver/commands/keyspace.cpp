@@ -1,5 +1,6 @@
 // Commands on all keys of a database, as far as this store has them. Over several shards, the proxy merges
 // their replies.
+#include <deque>
 #include <limits>
 #include <vector>
 
@@ -8,8 +9,9 @@
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/commands/scan_options.h"
+#include "dataserver/commands/scan_replies.h"
 #include "dataserver/store/value_type.h"
 
 namespace ringhold::handlers {
@@ -48,19 +50,24 @@ void flush(CommandContext& context) {
 }
 
 void keys(CommandContext& context) {
-  const auto pattern = pattern_argument(context, context.args[1]);
-  if (!pattern) return;
-  std::vector<std::string_view> found;
+  const Result<Glob> pattern = Glob::parse(context.args[1]);
+  if (reply_if_invalid(context, pattern)) return;
+  std::deque<const Entry*> found;
+  const std::size_t bytes_max = reply_bytes_left(context.reply);
+  std::size_t bytes = 0;
   const Database database = context.store.database();
-  context.store.scan(
-      {first_slot(database), 0}, std::numeric_limits<std::size_t>::max(),
-      [&](const Entry& entry) {
-        if (!context.store.is_due(entry, database, context.now) && pattern->matches(entry.key()))
-          found.push_back(entry.key());
-      },
-      end_slot(database));
+  const auto visit = [&](const Entry& entry) {
+    if (bytes > bytes_max || context.store.is_due(entry, database, context.now) ||
+        !pattern->matches(entry.key()))
+      return;
+    found.push_back(&entry);
+    bytes += kBulkFramingMin + entry.key().size();
+  };
+  context.store.scan({first_slot(database), 0}, std::numeric_limits<std::size_t>::max(), visit,
+                     end_slot(database));
+  if (bytes > bytes_max) return context.reply.error(kTooLargeToReply);
   context.reply.array(found.size());
-  for (const std::string_view key : found) context.reply.bulk(key);
+  for (const Entry* entry : found) context.reply.bulk(entry->key());
 }
 
 void randomkey(CommandContext& context) {
@@ -75,8 +82,8 @@ void randomkey(CommandContext& context) {
 void scan(CommandContext& context) {
   const auto cursor = cursor_argument(context, context.args[1]);
   if (!cursor) return;
-  const auto options = scan_options(context, 2, ScanOf::kKeys);
-  if (!options) return;
+  const auto options = parse_scan_options(context.args.subspan(2), ScanOf::kKeys);
+  if (reply_if_invalid(context, options)) return;
   std::vector<std::string_view> found;
   const Database database = context.store.database();
   const auto visit = [&](const Entry& entry) {

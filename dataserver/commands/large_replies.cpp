@@ -77,7 +77,7 @@ class MemberSource final : public ReaderSource<MemberReader> {
 };
 
 bool is_worth_it(const CommandContext& context, std::size_t bytes) {
-  return context.may_reply_slowly && bytes >= limits::kSlowReplyBytesMin;
+  return bytes >= limits::kSlowReplyBytesMin && bytes <= context.slow_reply_bytes_max;
 }
 
 }  // namespace

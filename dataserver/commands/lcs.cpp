@@ -7,6 +7,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
@@ -83,12 +84,11 @@ void lcs(CommandContext& context) {
   IntText scratch_b;
   const std::string_view text_a = a ? a.entry->text(scratch_a) : "";
   const std::string_view text_b = b ? b.entry->text(scratch_b) : "";
-  // Every replica executes a transaction's reads, so there the table may be no larger than a reply.
-  const std::size_t table_max = std::min(limits::kLcsTableBytesMax, context.reply.end_max());
-  if (lcs_table_bytes(text_a.size(), text_b.size()) > table_max) {
+  if (lcs_table_bytes(text_a.size(), text_b.size()) > limits::kLcsTableBytesMax) {
     return context.reply.error(
         "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
   }
+  if (CommandRoom(context).refuses(lcs_scratch_bytes(text_a.size(), text_b.size()))) return;
   const Lcs result = longest_common_subsequence(text_a, text_b);
   if (options->matches) {
     reply_matches(context, result, *options);

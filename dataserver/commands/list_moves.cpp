@@ -2,7 +2,9 @@
 // These do not wait here: see common/command/rows_waiting.h.
 #include <string>
 
+#include "common/command/pop_options.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
 
@@ -12,102 +14,77 @@ namespace {
 
 using lists::List;
 
-void move(CommandContext& context, ListEnd from, ListEnd to) {
+ListEnd list_end(bool is_front) {
+  return is_front ? ListEnd::kFront : ListEnd::kBack;
+}
+
+void move_item(CommandContext& context, CommandId id) {
+  const auto pop = parse_pop(command_row(id), context.args);
+  if (reply_if_invalid(context, pop)) return;
   const std::string_view source_key = context.args[1];
   const std::string_view target_key = context.args[2];
   const List source(context.store, source_key, context.now, Use::kWrite);
   if (reply_if_wrong_type(context, source)) return;
   if (source.empty()) return context.reply.null();
   IntText scratch;
-  const std::string item(source.at(from == ListEnd::kFront ? 0 : source.size() - 1).text(scratch));
+  const std::string item(source.at(pop->from_front ? 0 : source.size() - 1).text(scratch));
 
   List target(context.store, target_key, context.now, Use::kWrite);
   if (reply_if_wrong_type(context, target)) return;
   // A list that is moved around within itself never becomes empty meanwhile; one item stays where it is.
-  const bool stays = source_key == target_key && from == to;
+  const bool stays = source_key == target_key && pop->from_front == pop->to_front;
   if (!stays) {
     const std::string_view pushed[] = {item};
-    target.push(to, pushed);
-    List(context.store, source_key, context.now, Use::kWrite).drop(from, 1);
+    target.push(list_end(pop->to_front), pushed);
+    tell_key_event(context, pop->to_front ? "lpush" : "rpush", KeyEventClass::kList, target_key);
+    tell_key_event(context, pop->from_front ? "lpop" : "rpop", KeyEventClass::kList, source_key);
+    List(context.store, source_key, context.now, Use::kWrite).drop(list_end(pop->from_front), 1);
   }
   context.reply.bulk(item);
 }
 
-void pop_any_list(CommandContext& context, const PopArguments& parsed) {
-  for (const std::string_view key : parsed.keys) {
+// Calls take(list, key, bound, options) for the first list that exists, after the head of the reply.
+template <typename Take>
+void pop_first_list(CommandContext& context, CommandId id, const Take& take) {
+  const auto pop = parse_pop(command_row(id), context.args);
+  if (reply_if_invalid(context, pop)) return;
+  for (const std::string_view key : pop->keys) {
     List list(context.store, key, context.now, Use::kWrite);
     if (reply_if_wrong_type(context, list)) return;
     if (list.empty()) continue;
     BoundedReply bound(context.reply);
     context.reply.array(2);
     context.reply.bulk(key);
-    return pop_items(context, bound, list, parsed.from_front ? ListEnd::kFront : ListEnd::kBack,
-                     parsed.count);
+    return take(list, key, bound, *pop);
   }
   context.reply.null_array();
 }
 
-// key [key ...] timeout
-void pop_first_list(CommandContext& context, ListEnd end) {
-  const auto args = context.args;
-  if (reply_if_no_time(context, args.back())) return;
-  for (const std::string_view key : args.subspan(1, args.size() - 2)) {
-    List list(context.store, key, context.now, Use::kWrite);
-    if (reply_if_wrong_type(context, list)) return;
-    if (list.empty()) continue;
-    BoundedReply bound(context.reply);
-    context.reply.array(2);
-    context.reply.bulk(key);
+void pop_counted_items(CommandContext& context, CommandId id) {
+  pop_first_list(context, id,
+                 [&](List& list, std::string_view key, BoundedReply& bound, const PopOptions& pop) {
+                   pop_items(context, bound, list, key, list_end(pop.from_front), pop.count);
+                 });
+}
+
+void pop_one_item(CommandContext& context, CommandId id, ListEnd end) {
+  pop_first_list(context, id, [&](List& list, std::string_view key, BoundedReply& bound, const PopOptions&) {
     reply_item(context, list.at(end == ListEnd::kFront ? 0 : list.size() - 1));
-    if (!bound.is_over()) list.drop(end, 1);
-    return;
-  }
-  context.reply.null_array();
-}
-
-void blmove(CommandContext& context) {
-  const auto from = end_argument(context, context.args[3]);
-  if (!from) return;
-  const auto to = end_argument(context, context.args[4]);
-  if (to && !reply_if_no_time(context, context.args[5])) move(context, *from, *to);
-}
-
-void blmpop(CommandContext& context) {
-  const auto parsed = pop_arguments(context, context.args.subspan(2), "left", "right");
-  if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_list(context, *parsed);
-}
-
-void brpoplpush(CommandContext& context) {
-  if (!reply_if_no_time(context, context.args[3])) move(context, ListEnd::kBack, ListEnd::kFront);
-}
-
-void lmove(CommandContext& context) {
-  const auto from = end_argument(context, context.args[3]);
-  if (!from) return;
-  const auto to = end_argument(context, context.args[4]);
-  if (to) move(context, *from, *to);
-}
-
-void rpoplpush(CommandContext& context) {
-  move(context, ListEnd::kBack, ListEnd::kFront);
-}
-
-void lmpop(CommandContext& context) {
-  if (const auto parsed = pop_arguments(context, context.args.subspan(1), "left", "right"))
-    pop_any_list(context, *parsed);
+    drop_popped(context, bound, list, key, end, 1);
+  });
 }
 
 }  // namespace
 
 constinit const HandlerTable kListMovesHandlers = {
-    {CommandId::kBlmove, blmove},
-    {CommandId::kBlmpop, blmpop},
-    {CommandId::kBlpop, with<pop_first_list, ListEnd::kFront>},
-    {CommandId::kBrpop, with<pop_first_list, ListEnd::kBack>},
-    {CommandId::kBrpoplpush, brpoplpush},
-    {CommandId::kLmove, lmove},
-    {CommandId::kLmpop, lmpop},
-    {CommandId::kRpoplpush, rpoplpush},
+    {CommandId::kBlmove, with<move_item, CommandId::kBlmove>},
+    {CommandId::kBlmpop, with<pop_counted_items, CommandId::kBlmpop>},
+    {CommandId::kBlpop, with<pop_one_item, CommandId::kBlpop, ListEnd::kFront>},
+    {CommandId::kBrpop, with<pop_one_item, CommandId::kBrpop, ListEnd::kBack>},
+    {CommandId::kBrpoplpush, with<move_item, CommandId::kBrpoplpush>},
+    {CommandId::kLmove, with<move_item, CommandId::kLmove>},
+    {CommandId::kLmpop, with<pop_counted_items, CommandId::kLmpop>},
+    {CommandId::kRpoplpush, with<move_item, CommandId::kRpoplpush>},
 };
 
 }  // namespace ringhold::handlers

@@ -2,17 +2,11 @@
 
 #include <algorithm>
 
-#include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/large_replies.h"
 
 namespace ringhold {
-
-std::optional<ListEnd> end_argument(CommandContext& context, std::string_view word) {
-  if (equals_ignore_case(word, "left")) return ListEnd::kFront;
-  if (equals_ignore_case(word, "right")) return ListEnd::kBack;
-  return refuse(context, errors::kSyntax);
-}
 
 void reply_items(CommandContext& context, BoundedReply& bound, const lists::List& list, std::size_t index,
                  std::size_t count, ListEnd towards) {
@@ -27,13 +21,20 @@ void reply_items(CommandContext& context, BoundedReply& bound, const lists::List
   });
 }
 
-void pop_items(CommandContext& context, BoundedReply& bound, lists::List& list, ListEnd end,
-               std::int64_t count) {
+void drop_popped(CommandContext& context, BoundedReply& bound, lists::List& list, std::string_view key,
+                 ListEnd end, std::size_t count) {
+  if (bound.is_over()) return;
+  if (count > 0) tell_key_event(context, end == ListEnd::kFront ? "lpop" : "rpop", KeyEventClass::kList, key);
+  list.drop(end, count);
+}
+
+void pop_items(CommandContext& context, BoundedReply& bound, lists::List& list, std::string_view key,
+               ListEnd end, std::int64_t count) {
   const std::size_t popped = std::min(list.size(), static_cast<std::size_t>(count));
   const bool is_front = end == ListEnd::kFront;
   reply_items(context, bound, list, is_front ? 0 : list.size() - 1, popped,
               is_front ? ListEnd::kBack : ListEnd::kFront);
-  if (!bound.is_over()) list.drop(end, popped);
+  drop_popped(context, bound, list, key, end, popped);
 }
 
 }  // namespace ringhold

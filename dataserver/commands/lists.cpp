@@ -5,6 +5,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
 #include "dataserver/store/score_range.h"
@@ -42,9 +43,9 @@ void pop_list(CommandContext& context, ListEnd end) {
   if (reply_if_wrong_type(context, list)) return;
   if (list.empty()) return has_count ? context.reply.null_array() : context.reply.null();
   BoundedReply bound(context.reply);
-  if (has_count) return pop_items(context, bound, list, end, count);
+  if (has_count) return pop_items(context, bound, list, context.args[1], end, count);
   reply_item(context, list.at(end == ListEnd::kFront ? 0 : list.size() - 1));
-  if (!bound.is_over()) list.drop(end, 1);
+  drop_popped(context, bound, list, context.args[1], end, 1);
 }
 
 // Where a command says: negative counts from the end. Empty if there is no such item.
@@ -92,6 +93,8 @@ void ltrim(CommandContext& context) {
   List list(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, list)) return;
   const RankRange range = RankRange::between(*first, *last, list.size());
+  // Redis reports it even if nothing is removed.
+  if (!list.empty()) tell_key_event(context, "ltrim", KeyEventClass::kList, context.args[1]);
   list.drop(ListEnd::kBack, list.size() - range.first - range.count);
   list.drop(ListEnd::kFront, range.count == 0 ? list.size() : range.first);
   context.reply.ok();

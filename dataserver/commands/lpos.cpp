@@ -1,5 +1,5 @@
 // LPOS: where an item stands in a list.
-#include <vector>
+#include <deque>
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
@@ -57,14 +57,15 @@ std::optional<PositionSearch> parse_search(CommandContext& context) {
   return search;
 }
 
-// In the order in which they are met.
-std::vector<std::size_t> matches(const List& list, const PositionSearch& search, std::string_view value) {
-  std::vector<std::size_t> found;
+// In the order in which they are met; no more than `count_max`.
+std::deque<std::size_t> matches(const List& list, const PositionSearch& search, std::string_view value,
+                                std::size_t count_max) {
+  std::deque<std::size_t> found;
   const std::uint64_t wanted = search.matches_max.value_or(1);
   std::uint64_t seen = 0;
   list.search(value, search.from, search.items_max, [&](std::size_t index) {
     if (++seen >= search.rank) found.push_back(index);
-    return wanted == 0 || found.size() < wanted;
+    return (wanted == 0 || found.size() < wanted) && found.size() < count_max;
   });
   return found;
 }
@@ -74,7 +75,9 @@ void lpos(CommandContext& context) {
   if (!search) return;
   const List list(context.store, context.args[1], context.now, Use::kRead);
   if (reply_if_wrong_type(context, list)) return;
-  const std::vector<std::size_t> found = matches(list, *search, context.args[2]);
+  // So many make the reply too large.
+  const std::size_t too_many = reply_bytes_left(context.reply) / std::string_view(":0\r\n").size() + 1;
+  const std::deque<std::size_t> found = matches(list, *search, context.args[2], too_many);
   if (search->matches_max) {
     context.reply.array(found.size());
     for (const std::size_t index : found) context.reply.integer(static_cast<std::int64_t>(index));

@@ -1,15 +1,14 @@
-// --max-memory and tenants' quotas: the bounds, and how much a command may add to the store.
+// --max-memory and tenants' quotas: the bounds, and which commands they refuse.
 #pragma once
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string_view>
 
 #include "common/base/limits.h"
-#include "common/command/command_table.h"
+#include "common/command/effects.h"
 #include "dataserver/store/eviction.h"
 #include "dataserver/store/store.h"
 
@@ -31,6 +30,9 @@ struct MemoryBound {
   }
   // Above this, a command that needs room is refused. Precondition: there is a bound.
   std::uint64_t refuses_above() const { return evictable ? ceiling() : bytes_max; }
+  bool is_above_ceiling(const Store& store, std::uint64_t added_bytes = 0) const {
+    return bytes_max != 0 && used(store) + added_bytes > ceiling();
+  }
   // Every replica holds a script's writes several times, so they may be no more than the shard can store.
   std::size_t script_writes_max() const {
     const std::uint64_t most = limits::kScriptWritesBytesMax;
@@ -42,20 +44,10 @@ struct MemoryBound {
 // The quota of the database's tenant, if there is one.
 MemoryBound quota_of(const Store& store, Database database);
 
-// Ascending.
-enum class Growth : std::uint8_t {
-  kNone,         // it is not refused for lack of memory
-  kByArguments,  // in proportion to its arguments: limits::kGrowthPerByte
-  kAny,          // a few words may add megabytes: COPY, SETRANGE, SUNIONSTORE
-};
+// What one command may hold for a moment, given the store's ceiling. Without one, there is no bound.
+std::uint64_t scratch_bytes_max(const Store& store, std::uint64_t ceiling);
 
-// Of a transaction: the most of its commands. Scripts count as kNone: their calls are checked one by one.
-Growth growth_of(const CommandRow& row, std::span<const std::string_view> args);
-
-// Whether the command is refused when memory is at its bound; a transaction is if one of its commands is.
-bool needs_room(const CommandRow& row, std::span<const std::string_view> args);
-
-// The error for that.
+// The error for a command that is refused for lack of memory.
 std::string_view no_room_error(const CommandRow& row);
 
 }  // namespace ringhold

@@ -2,11 +2,12 @@
 
 #include <string>
 
+#include "common/command/effects.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/command_writes.h"
-#include "dataserver/commands/memory_bound.h"
 #include "dataserver/commands/sent_message.h"
 
 namespace ringhold {
@@ -33,15 +34,9 @@ void publish_later(const CommandRow& row, CommandContext& context) {
   context.reply.integer(0);
 }
 
-// A transaction's plain writes add little more than its arguments, so these are never refused halfway.
-bool passes_ceiling(const CommandRow& row, const CommandContext& context) {
-  const std::uint64_t ceiling = context.bounds.memory_ceiling;
-  const std::uint64_t quota = context.bounds.quota_ceiling;
-  const Store& store = context.store;
-  if ((ceiling == 0 || store.live_bytes() <= ceiling) &&
-      (quota == 0 || store.figures(store.database()).bytes <= quota))
-    return false;
-  return growth_of(row, context.args) >= (context.in_script ? Growth::kByArguments : Growth::kAny);
+bool is_refused_at_ceiling(const CommandRow& row, const CommandContext& context, std::uint64_t paid_bytes) {
+  return context.bounds.has_ceiling() && passes_ceiling(context, 0, paid_bytes) &&
+         effects_of(row, context.args).growth.adds;
 }
 
 // A write that a bound refuses is not recorded: replicas would not refuse it.
@@ -50,12 +45,12 @@ void run_and_record(const CommandRow& row, CommandContext& context) {
   context.seed = context.writes->add(context.args);
   run_handler(row, context);
   const std::string_view reply = context.reply.out().view().substr(start);
-  if (is_error(reply, kTooLargeToReply) || is_error(reply, kOutOfMemory)) context.writes->remove_last();
+  if (is_error(reply, kTooLargeToReply) || is_out_of_memory(reply)) context.writes->remove_last();
 }
 
 }  // namespace
 
-bool run_nested(const CommandRow& row, CommandContext& context) {
+bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t paid_bytes) {
   switch (row.id) {
     case CommandId::kPing:
       context.args.size() > 1 ? context.reply.bulk(context.args[1]) : context.reply.simple("PONG");
@@ -78,9 +73,10 @@ bool run_nested(const CommandRow& row, CommandContext& context) {
   }
   const Handler handler = row.has(kInternal) ? nullptr : store_handler(row.id);
   if (handler == nullptr) return false;
-  if (passes_ceiling(row, context)) {
+  if (is_refused_at_ceiling(row, context, paid_bytes)) {
     context.reply.error(kOutOfMemory);
-  } else if (context.writes != nullptr && !row.is_read_only() && !is_script(row)) {
+  } else if (context.writes != nullptr && !row.is_read_only() && !is_script(row) &&
+             !stores_nothing(row, context.args)) {
     run_and_record(row, context);
   } else {
     run_handler(row, context);

@@ -6,6 +6,8 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_room.h"
 
 namespace ringhold {
 
@@ -25,14 +27,18 @@ std::optional<RandomArguments> random_arguments(CommandContext& context, std::st
     return refuse(context, "ERR value is out of range");
   return RandomArguments{.count = static_cast<std::size_t>(*count < 0 ? -*count : *count),
                          .repeated = *count < 0,
-                         .with_values = with_values};
+                         .with_values = with_values,
+                         .reply = &context.reply};
 }
 
 std::optional<std::size_t> picks_of(CommandContext& context, const RandomArguments& how, std::size_t size) {
-  if (!how.repeated) return std::min(how.count, size);
   if (size == 0) return 0;
-  if (how.count <= limits::kRandomPicksMax) return how.count;
-  return refuse(context, "ERR value is out of range");
+  if (how.repeated && how.count > limits::kRandomPicksMax)
+    return refuse(context, "ERR value is out of range");
+  const std::size_t picks = how.repeated ? how.count : std::min(how.count, size);
+  if (picks > reply_bytes_left(context.reply) / kBulkFramingMin) return refuse(context, kTooLargeToReply);
+  if (!how.repeated && CommandRoom(context).refuses(bytes_to_pick_distinct(size, picks))) return std::nullopt;
+  return picks;
 }
 
 }  // namespace ringhold

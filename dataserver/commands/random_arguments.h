@@ -12,16 +12,16 @@ namespace ringhold {
 
 struct RandomArguments {
   std::size_t count = 1;
-  bool repeated = false;     // members may be repeated
-  bool with_values = false;  // or scores
+  bool repeated = false;               // members may be repeated
+  bool with_values = false;            // or scores
+  const ReplyWriter* reply = nullptr;  // repeated picks stop once it has passed its bound
 };
 
 // Parses count [WITHVALUES], from the third argument on. `with_word` is the option's name, or empty if the
 // command has none. Nullopt after replying with an error.
 std::optional<RandomArguments> random_arguments(CommandContext& context, std::string_view with_word);
 
-// The number of picks from `size` members. Nullopt after replying that there are too many, which a negative
-// count can ask for.
+// The number of picks from `size` members. Nullopt after replying that there are too many.
 std::optional<std::size_t> picks_of(CommandContext& context, const RandomArguments& how, std::size_t size);
 
 // Visits the picks, as const Item*. Precondition: the source is not empty.
@@ -29,7 +29,8 @@ template <typename Source, typename Visit>
 void pick(const Source& source, const RandomArguments& how, std::uint64_t seed, Visit&& visit) {
   RandomSequence random(seed);
   if (!how.repeated) return pick_distinct(source, how.count, random, visit);
-  for (std::size_t i = 0; i < how.count; ++i) visit(pick_one(source, random));
+  for (std::size_t i = 0; i < how.count && (how.reply == nullptr || !how.reply->is_beyond_end()); ++i)
+    visit(pick_one(source, random));
 }
 
 }  // namespace ringhold

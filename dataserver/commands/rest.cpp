@@ -10,7 +10,6 @@
 #include "dataserver/commands/hash_replies.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/list_replies.h"
-#include "dataserver/commands/string_options.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/large_string.h"

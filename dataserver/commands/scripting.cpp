@@ -1,9 +1,9 @@
 // Scripts and what they have written: see common/command/rows_scripting.h. ScriptRunner runs them.
 #include "common/base/text.h"
 #include "common/command/command_table.h"
+#include "common/command/envelopes.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/command_cost.h"
-#include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
@@ -26,9 +26,10 @@ void eval(CommandContext& context) {
 
 void call_script(CommandContext& context) {
   const auto args = context.args;
-  const ScriptCall call(args);
-  context.args = call.command;
-  context.caller = &call.caller;
+  Envelope envelope(command_row(CommandId::kCallScript), args);
+  if (!envelope.next(context.args)) return context.reply.error(kNoScripts);
+  const std::string_view caller = envelope.caller();
+  context.caller = &caller;
   const CommandRow* row = find_command(context.args).row;
   row != nullptr&& is_script(*row) ? eval(context) : context.reply.error(kNoScripts);
   context.args = args;
@@ -67,10 +68,10 @@ void script_writes(CommandContext& context) {
   // version of RESP.
   CostBounds bounds = context.bounds;
   if (bounds.recorded_reply_bytes_max == 0)
-    bounds.recorded_reply_bytes_max = 3 * write_reply_bytes_max(context.store);
+    bounds.recorded_reply_bytes_max = 3 * write_reply_bytes_max(context);
   ByteBuffer ignored;
-  WrittenCommands commands(context.args[3]);
-  for (CommandWrites::Args args; commands.next(args);) {
+  Envelope commands(command_row(CommandId::kScriptWrites), context.args);
+  for (Envelope::Args args; commands.next(args);) {
     const CommandRow* row = find_command(args).row;
     ignored.clear();
     ReplyWriter reply(ignored, context.reply.version());

@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/set_replies.h"
@@ -21,8 +22,9 @@ constexpr std::size_t kNoLimit = std::numeric_limits<std::size_t>::max();
 enum class SetOperation : std::uint8_t { kIntersection, kUnion, kDifference };
 
 // Empty after replying with an error.
-std::optional<sets::Result> combine(CommandContext& context, std::span<const std::string_view> keys,
-                                    SetOperation operation, std::size_t count_max, bool is_stored = false) {
+std::optional<sets::Result> combine(CommandContext& context, CommandRoom& room,
+                                    std::span<const std::string_view> keys, SetOperation operation,
+                                    std::size_t count_max, bool is_stored = false) {
   auto found = members_or_error(context, keys);
   if (!found) return std::nullopt;
   if (is_stored) {
@@ -30,15 +32,13 @@ std::optional<sets::Result> combine(CommandContext& context, std::span<const std
   }
   const auto size_of = [&found](std::size_t i) { return (*found)[i].size(); };
   if (refuse_repeated(context, keys, kRepeatedMembersMax, size_of)) return std::nullopt;
-  switch (operation) {
-    case SetOperation::kIntersection:
-      break;
-    case SetOperation::kUnion:
-      return sets::union_of(*found);
-    case SetOperation::kDifference:
-      return sets::difference(*found, context.store.options().encoding.set_integers);
-  }
-  return sets::intersection(*found, count_max);
+  const std::size_t integers_max = context.store.options().encoding.set_integers;
+  sets::Result result = operation == SetOperation::kUnion ? sets::union_of(*found, room)
+                        : operation == SetOperation::kDifference
+                            ? sets::difference(*found, integers_max, room)
+                            : sets::intersection(*found, count_max, room);
+  if (room.refuses()) return std::nullopt;
+  return result;
 }
 
 // Where Redis would have made an intset of it, it is sorted.
@@ -54,7 +54,8 @@ void sort_integers(std::vector<StringValue>& members, std::size_t integers_max) 
 }
 
 void reply_combined(CommandContext& context, SetOperation operation) {
-  auto result = combine(context, context.args.subspan(1), operation, kNoLimit);
+  CommandRoom room(context);
+  auto result = combine(context, room, context.args.subspan(1), operation, kNoLimit);
   if (!result) return;
   sort_integers(result->members, context.store.options().encoding.set_integers);
   context.reply.set(result->members.size());
@@ -62,8 +63,14 @@ void reply_combined(CommandContext& context, SetOperation operation) {
 }
 
 void store_combined(CommandContext& context, SetOperation operation) {
-  const auto result = combine(context, context.args.subspan(2), operation, kNoLimit, /*is_stored=*/true);
+  constexpr std::size_t kBytesOfMember = 64;
+  CommandRoom room(context);
+  const auto result =
+      combine(context, room, context.args.subspan(2), operation, kNoLimit, /*is_stored=*/true);
   if (!result) return;
+  std::uint64_t bytes = 0;
+  for (const StringValue& member : result->members) bytes += kBytesOfMember + member.bytes().size() / 4 * 5;
+  if (room.refuses_value(bytes)) return;
   const std::size_t size = result->members.size();
   sets::replace(context.store, context.args[1],
                 {.members = result->members, .may_be_integers = result->may_be_integers}, context.now);
@@ -88,7 +95,8 @@ void sintercard(CommandContext& context) {
     if (!given) return;
     limit = *given == 0 ? kNoLimit : static_cast<std::size_t>(*given);
   }
-  const auto result = combine(context, args.subspan(2, count), SetOperation::kIntersection, limit);
+  CommandRoom room(context);
+  const auto result = combine(context, room, args.subspan(2, count), SetOperation::kIntersection, limit);
   if (result) context.reply.integer(static_cast<std::int64_t>(result->members.size()));
 }
 

@@ -6,9 +6,10 @@
 
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/random_arguments.h"
-#include "dataserver/commands/scan_options.h"
+#include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/set_replies.h"
 #include "dataserver/store/member_scan.h"
 #include "dataserver/store/repeated_members.h"
@@ -86,6 +87,9 @@ void pop_count(CommandContext& context, std::size_t count) {
     if (!bound.is_over()) sets::replace(context.store, context.args[1], {}, context.now);
     return;
   }
+  // Each member is remembered in up to three containers.
+  constexpr std::size_t kBytesOfMember = 160;
+  if (count > limits::kFewElements && CommandRoom(context).refuses(count * kBytesOfMember)) return;
   context.reply.set(count);
   if (count == 0) return;
   if ((set->size() - count) * kFew > count) {
@@ -160,8 +164,8 @@ void sscan(CommandContext& context) {
   const auto set = members_or_error(context, context.args[1]);
   if (!set) return;
   if (set->empty()) return reply_scan_head(context, 0, 0);
-  const auto options = scan_options(context, 3, ScanOf::kMembers);
-  if (!options) return;
+  const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kMembers);
+  if (reply_if_invalid(context, options)) return;
   if (const MemberTable* table = set->table()) {
     scan_member_table(context, *table, *cursor, *options);
   } else {

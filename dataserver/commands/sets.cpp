@@ -2,6 +2,7 @@
 #include "dataserver/store/sets.h"
 
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/set_replies.h"
@@ -78,10 +79,22 @@ void smismember(CommandContext& context) {
   }
 }
 
+// Sends the source's event if the member will move, and returns whether it will be new to the target.
+bool announce_set_move(CommandContext& context) {
+  const auto args = context.args;
+  const auto source = sets::read(context.store, args[1], context.now, Use::kWrite);
+  if (!source || args[1] == args[2] || !source->contains(args[3])) return false;
+  const auto target = sets::read(context.store, args[2], context.now, Use::kWrite);
+  if (target) tell_key_event(context, "srem", KeyEventClass::kSet, args[1]);
+  return target && !target->contains(args[3]);
+}
+
 void smove(CommandContext& context) {
   const auto args = context.args;
+  const bool tells_target = context.store.event_queue() != nullptr && announce_set_move(context);
   const auto moved = sets::move(context.store, args[1], args[2], args[3], context.now);
   if (!moved) return context.reply.error(errors::kWrongType);
+  if (tells_target) tell_key_event(context, "sadd", KeyEventClass::kSet, args[2]);
   context.reply.integer(*moved ? 1 : 0);
 }
 

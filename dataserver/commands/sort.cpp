@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/slot.h"
 #include "common/base/text.h"
-#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
@@ -25,10 +27,17 @@ struct SortArguments {
   std::optional<std::string_view> destination;
 };
 
-// In a cluster, the keys that a pattern leads to may be anywhere.
-bool reply_if_denied(CommandContext& context, std::string_view option) {
+// In a cluster, a pattern must lead to keys in the slot of the sorted one: it has the same hash tag, before
+// the place of the element.
+bool reply_if_denied(CommandContext& context, std::string_view option, std::string_view pattern) {
   if (!context.clustered) return false;
-  context.reply.error("ERR " + std::string(option) + " option of SORT denied in Cluster mode.");
+  const bool takes_tags = context.store.level() >= kLevelOfSortTags;
+  const std::string_view front = pattern.substr(0, pattern.find('*'));
+  if (takes_tags && hash_tag(front).size() < front.size() && slot_of(front) == slot_of(context.args[1]))
+    return false;
+  context.reply.error(
+      fmt::format("ERR {} option of SORT denied in Cluster mode{}.", option,
+                  takes_tags ? " when keys formed by the pattern may be in different slots" : ""));
   return true;
 }
 
@@ -48,7 +57,7 @@ bool take_by(CommandContext& context, sorting::SortOptions& options, std::string
     options.keep_order = true;
     return true;
   }
-  return !reply_if_denied(context, "BY");
+  return !reply_if_denied(context, "BY", pattern);
 }
 
 // Takes the option at `i` with its values; false after replying with an error.
@@ -71,7 +80,7 @@ bool take_option(CommandContext& context, SortArguments& parsed, bool may_store,
     return take_by(context, parsed.options, args[++i]);
   } else if (is("get") && left >= 1) {
     parsed.gets.push_back(args[++i]);
-    return parsed.gets.back() == "#" || !reply_if_denied(context, "GET");
+    return parsed.gets.back() == "#" || !reply_if_denied(context, "GET", parsed.gets.back());
   } else {
     return fail(context, errors::kSyntax);
   }
@@ -79,43 +88,37 @@ bool take_option(CommandContext& context, SortArguments& parsed, bool may_store,
 }
 
 void reply_sorted(CommandContext& context, const SortArguments& parsed,
-                  const std::vector<std::string>& elements) {
+                  const std::vector<StringValue>& elements) {
   BoundedReply bounded(context.reply);
   const std::size_t each = parsed.gets.empty() ? 1 : parsed.gets.size();
   context.reply.array(elements.size() * each);
   sorting::Lookups lookups(context.store, context.now);
-  for (const std::string& element : elements) {
+  for (const StringValue& element : elements) {
     if (bounded.is_over()) return;
-    if (parsed.gets.empty()) context.reply.bulk(element);
+    if (parsed.gets.empty()) reply_item(context, element);
     for (const std::string_view pattern : parsed.gets) {
-      if (const auto value = lookups.value_of(pattern, element)) {
-        context.reply.bulk(*value);
-      } else {
-        context.reply.null();
-      }
+      const auto value = lookups.value_of(pattern, element);
+      value ? reply_item(context, *value) : context.reply.null();
     }
     if (lookups.are_too_much()) return bounded.refuse(kTooMuch);
   }
 }
 
 // In a stored list, a missing value is an empty one.
-void store_sorted(CommandContext& context, const SortArguments& parsed, std::vector<std::string> elements) {
-  std::vector<std::string> items;
-  if (parsed.gets.empty()) {
-    items = std::move(elements);
-  } else {
-    sorting::Lookups lookups(context.store, context.now);
-    std::uint64_t bytes = 0;  // of each item here, and in the list
-    for (const std::string& element : elements) {
-      for (const std::string_view pattern : parsed.gets) {
-        items.push_back(lookups.value_of(pattern, element).value_or(""));
-        bytes += sizeof(std::string) + 2 * items.back().size();
-        if (!context.bounds.allows_value(bytes)) return context.reply.error(kOutOfMemory);
-      }
-      if (lookups.are_too_much()) return context.reply.error(kTooMuch);
-    }
+void store_sorted(CommandContext& context, CommandRoom& room, const SortArguments& parsed,
+                  const std::vector<StringValue>& elements) {
+  sorting::SortedItems items;
+  sorting::Lookups lookups(context.store, context.now);
+  for (const StringValue& element : elements) {
+    if (parsed.gets.empty()) items.add(element, room);
+    for (const std::string_view pattern : parsed.gets)
+      items.add(lookups.value_of(pattern, element).value_or(StringValue::raw("")), room);
+    if (room.refuses()) return;
+    if (lookups.are_too_much()) return context.reply.error(kTooMuch);
   }
-  sorting::store_list(context.store, *parsed.destination, items, context.now);
+  if (room.refuses_value(items.bytes())) return;
+  items.store_as_list(context.store, *parsed.destination, context.now);
+  if (items.size() > 0) tell_key_event(context, "sortstore", KeyEventClass::kList, *parsed.destination);
   context.reply.integer(static_cast<std::int64_t>(items.size()));
 }
 
@@ -125,7 +128,9 @@ void run(CommandContext& context, bool may_store) {
   for (std::size_t i = 2; i < context.args.size(); ++i) {
     if (!take_option(context, parsed, may_store, i)) return;
   }
-  auto result = sorting::sort(context.store, context.args[1], parsed.options, context.now);
+  CommandRoom room(context);
+  const auto result = sorting::sort(context.store, context.args[1], parsed.options, context.now, room);
+  if (result.status == sorting::Status::kNoRoom) return context.reply.error(kNoScratch);
   if (result.status == sorting::Status::kWrongType) return context.reply.error(errors::kWrongType);
   if (result.status == sorting::Status::kTooMany) {
     return context.reply.error(fmt::format("ERR SORT reads {} elements at most", limits::kSortElementsMax));
@@ -137,7 +142,7 @@ void run(CommandContext& context, bool may_store) {
   if (parsed.gets.size() > 1 && result.elements.size() > limits::kSortItemsMax / parsed.gets.size()) {
     return context.reply.error("ERR the result of SORT has too many items: use LIMIT or fewer GET patterns");
   }
-  if (parsed.destination) return store_sorted(context, parsed, std::move(result.elements));
+  if (parsed.destination) return store_sorted(context, room, parsed, result.elements);
   reply_sorted(context, parsed, result.elements);
 }
 

@@ -2,23 +2,12 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-
-#include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
 
 namespace ringhold {
 
 namespace {
-
-std::optional<std::uint64_t> parse_part(std::string_view text) {
-  // As C reads a number.
-  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
-  if (text.starts_with('+')) text.remove_prefix(1);
-  while (text.size() > 1 && text.front() == '0') text.remove_prefix(1);
-  return parse_uint64(text);
-}
 
 enum class Bound : std::uint8_t { kFirst, kLast };
 
@@ -36,13 +25,6 @@ std::optional<StreamId> bound_argument(CommandContext& context, std::string_view
 }
 
 }  // namespace
-
-std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t number) {
-  const std::size_t dash = text.find('-');
-  const auto ms = parse_part(text.substr(0, dash));
-  const auto given = dash == std::string_view::npos ? number : parse_part(text.substr(dash + 1));
-  return ms && given ? std::optional(StreamId{*ms, *given}) : std::nullopt;
-}
 
 std::optional<StreamId> parse_stream_bound(std::string_view text, std::uint64_t number) {
   if (text == "-") return StreamId();

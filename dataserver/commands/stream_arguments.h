@@ -5,20 +5,16 @@
 #include <optional>
 #include <string_view>
 
+#include "common/command/stream_options.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/store/streams.h"
 
 namespace ringhold {
 
-namespace errors {
+// What a pending entry takes in its group and at its consumer, at most.
+inline constexpr std::size_t kPendingEntryBytes = 80;
 
-inline constexpr std::string_view kStreamId = "ERR Invalid stream ID specified as stream command argument";
-
-}  // namespace errors
-
-// Parses TIME or TIME-NUMBER; `number` is the default of the second part. Nullopt if it is not an ID.
-std::optional<StreamId> parse_stream_id(std::string_view text, std::uint64_t number = 0);
-// The same, but also - for the smallest possible ID and + for the largest.
+// As parse_stream_id, but also - for the smallest possible ID and + for the largest.
 std::optional<StreamId> parse_stream_bound(std::string_view text, std::uint64_t number = 0);
 // Nullopt after replying that it is not an ID.
 std::optional<StreamId> stream_id_argument(CommandContext& context, std::string_view text);

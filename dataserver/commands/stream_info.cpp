@@ -85,6 +85,7 @@ void reply_whole_group(CommandContext& context, const StreamValue& stream, const
   context.reply.bulk("consumers");
   context.reply.array(group.consumers().size());
   for (const auto& [consumer, about] : group.consumers()) {
+    if (context.reply.is_beyond_end()) return;
     context.reply.map(4);
     reply_field(context, "name", consumer);
     reply_field(context, "seen-time", about.seen_at);

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 #include <limits>
 #include <string>
 #include <vector>
@@ -9,7 +10,9 @@
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 #include "dataserver/store/items_among.h"
@@ -91,19 +94,22 @@ std::optional<PendingArguments> pending_arguments(CommandContext& context) {
 }
 
 // `listed` is the group's pending entries, or a consumer's part of them, which has only their IDs.
-std::vector<PendingEntry> select_pending(const CommandContext& context, const StreamGroup& group,
-                                         const ItemsById& listed, const PendingArguments& arguments) {
-  std::vector<PendingEntry> found;
+std::deque<PendingEntry> select_pending(const CommandContext& context, const StreamGroup& group,
+                                        const ItemsById& listed, const PendingArguments& arguments) {
+  // One more would make the reply too large.
+  constexpr std::size_t kEntryReplyBytesMin = 27;
+  const std::size_t wanted =
+      std::min(arguments.count, reply_bytes_left(context.reply) / kEntryReplyBytesMin + 1);
+  std::deque<PendingEntry> found;
   const std::size_t first = listed.count_before(arguments.range.first);
   const std::size_t end = listed.count_through(arguments.range.last);
-  for (std::size_t at = first; at < end && found.size() < arguments.count;) {
-    const std::size_t count = std::min({std::max(at - first, arguments.count), kRoundIdsMax, end - at});
+  for (std::size_t at = first; at < end && found.size() < wanted;) {
+    const std::size_t count = std::min({std::max(at - first, wanted), kRoundIdsMax, end - at});
     const std::vector<StreamId> ids = ids_of(listed, at, count);
     at += count;
     visit_items_among(group.pending(), ids, [&](std::size_t /*index*/, const ItemById& item) {
       const PendingEntry entry = StreamGroup::read_pending(item);
-      if (found.size() < arguments.count && idle_ms(context, entry) >= arguments.idle_min)
-        found.push_back(entry);
+      if (found.size() < wanted && idle_ms(context, entry) >= arguments.idle_min) found.push_back(entry);
     });
   }
   return found;
@@ -292,6 +298,8 @@ void xautoclaim(CommandContext& context) {
   Stream stream(context.store, context.args[1], context.now, Use::kRead);
   StreamGroup* group = pending_group(context, stream);
   if (group == nullptr) return;
+  const std::size_t claims_max = std::min(options->count, group->pending().size());
+  if (CommandRoom(context).refuses(claims_max * (3 * sizeof(StreamId) + kPendingEntryBytes))) return;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
     Claim claim(context, *options, heap, value, *group);
     std::vector<StreamId> gone;
@@ -352,7 +360,7 @@ void xpending(CommandContext& context) {
     if (consumer == group->consumers().end()) return context.reply.array(0);
     pending = &consumer->second.pending;
   }
-  const std::vector<PendingEntry> found = select_pending(context, *group, *pending, *arguments);
+  const std::deque<PendingEntry> found = select_pending(context, *group, *pending, *arguments);
   context.reply.array(found.size());
   for (const PendingEntry& entry : found) {
     context.reply.array(4);

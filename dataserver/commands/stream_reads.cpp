@@ -2,17 +2,14 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <deque>
 #include <map>
-#include <vector>
 
-#include "common/base/text.h"
-#include "common/command/command_table.h"
 #include "common/command/error_text.h"
-#include "common/command/newer_options.h"
-#include "common/command/wait_time.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 #include "dataserver/store/items_among.h"
@@ -22,75 +19,6 @@ namespace ringhold::handlers {
 namespace {
 
 using streams::Stream;
-
-struct ReadArguments {
-  std::size_t limit = 0;  // 0: none
-  std::optional<std::string_view> group;
-  std::string_view consumer;
-  bool acknowledges = false;  // at once: NOACK
-  std::size_t keys_at = 0;
-  std::size_t keys = 0;
-};
-
-class ReadParser {
- public:
-  ReadParser(CommandContext& context, bool is_of_group) : context_(context), is_of_group_(is_of_group) {}
-
-  // Empty after replying with an error.
-  std::optional<ReadArguments> parse() {
-    for (at_ = 1; at_ < context_.args.size() && parsed_.keys_at == 0; ++at_) {
-      if (!take_option()) return std::nullopt;
-    }
-    if (parsed_.keys_at == 0) return refuse(context_, errors::kSyntax);
-    if (is_of_group_ && !parsed_.group) return refuse(context_, "ERR Missing GROUP option for XREADGROUP");
-    return parsed_;
-  }
-
- private:
-  bool take_option() {
-    const auto args = context_.args;
-    const std::string_view word = args[at_];
-    const std::size_t more = args.size() - at_ - 1;
-    if (equals_ignore_case(word, "block") && more > 0) {
-      const auto time = parse_wait_ms(args[++at_]);
-      return time || fail(context_, time.error().message);
-    }
-    if (equals_ignore_case(word, "count") && more > 0) {
-      const auto count = integer_argument(context_, args[++at_]);
-      if (count) parsed_.limit = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
-      return count.has_value();
-    }
-    if (equals_ignore_case(word, "streams") && more > 0) return take_streams();
-    if (equals_ignore_case(word, "group") && more > 1) {
-      if (!is_of_group_) return fail(context_, only_for_groups("GROUP"));
-      parsed_.group = args[at_ + 1];
-      parsed_.consumer = args[at_ + 2];
-      at_ += 2;
-      return true;
-    }
-    if (!equals_ignore_case(word, "noack")) return fail(context_, errors::kSyntax);
-    parsed_.acknowledges = true;
-    return is_of_group_ || fail(context_, only_for_groups("NOACK"));
-  }
-
-  bool take_streams() {
-    const std::size_t both = context_.args.size() - at_ - 1;
-    if (both % 2 != 0) return fail(context_, kUnbalancedStreams);
-    parsed_.keys_at = at_ + 1;
-    parsed_.keys = both / 2;
-    return true;
-  }
-
-  static std::string only_for_groups(std::string_view option) {
-    return fmt::format("ERR The {} option is only supported by XREADGROUP. You called XREAD instead.",
-                       option);
-  }
-
-  CommandContext& context_;
-  bool is_of_group_;
-  ReadArguments parsed_;
-  std::size_t at_ = 1;
-};
 
 // What one stream has for the client.
 struct StreamPart {
@@ -155,7 +83,7 @@ void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id
 }
 
 // What has been replied with has been delivered.
-void note_delivered(CommandContext& context, const ReadArguments& arguments, StreamPart& part) {
+void note_delivered(CommandContext& context, const StreamRead& arguments, StreamPart& part) {
   part.stream.edit([&](CountedHeap& heap, StreamValue& stream) {
     const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
     if (consumer == nullptr) {
@@ -181,7 +109,7 @@ void note_delivered(CommandContext& context, const ReadArguments& arguments, Str
   });
 }
 
-void reply_group(CommandContext& context, const ReadArguments& arguments, std::vector<StreamPart>& parts) {
+void reply_group(CommandContext& context, const StreamRead& arguments, std::deque<StreamPart>& parts) {
   BoundedReply bound(context.reply);
   reply_head(context, parts.size());
   for (const StreamPart& part : parts) {
@@ -203,8 +131,8 @@ void reply_group(CommandContext& context, const ReadArguments& arguments, std::v
 using LastSelected = std::map<const StreamGroup*, StreamId>;
 
 // What `id` asks for. False after replying with an error.
-bool add_group_part(CommandContext& context, const ReadArguments& arguments, std::string_view key,
-                    std::string_view id, std::vector<StreamPart>& parts, LastSelected& selected) {
+bool add_group_part(CommandContext& context, const StreamRead& arguments, std::string_view key,
+                    std::string_view id, std::deque<StreamPart>& parts, LastSelected& selected) {
   StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kRead)};
   if (reply_if_wrong_type(context, part.stream)) return false;
   if (part.stream.exists()) part.group = part.stream.value().group(*arguments.group);
@@ -227,7 +155,7 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
     part.select(entries, earlier == selected.end() ? part.group->last : earlier->second, arguments.limit);
     if (part.count == 0) return true;
     // A log of a lower level has delivered the same entries again.
-    if (arguments.keys > 1 && context.store.level() >= kLevelOfRedis74)
+    if (arguments.keys.size() > 1 && context.store.level() >= kLevelOfRedis74)
       selected[part.group] = entries.at(part.from + part.count - 1).id;
     parts.push_back(part);
     return true;
@@ -241,13 +169,13 @@ bool add_group_part(CommandContext& context, const ReadArguments& arguments, std
 }
 
 void xread(CommandContext& context) {
-  const auto args = context.args;
-  const auto arguments = ReadParser(context, /*is_of_group=*/false).parse();
-  if (!arguments) return;
-  std::vector<StreamPart> parts;
-  for (std::size_t i = arguments->keys_at; i < arguments->keys_at + arguments->keys; ++i) {
-    const std::string_view id = args[i + arguments->keys];
-    StreamPart part{.key = args[i], .stream = Stream(context.store, args[i], context.now, Use::kRead)};
+  const auto arguments = parse_stream_read(context.args, ReadingAs::kAlone);
+  if (reply_if_invalid(context, arguments)) return;
+  std::deque<StreamPart> parts;
+  for (std::size_t i = 0; i < arguments->keys.size(); ++i) {
+    const std::string_view key = arguments->keys[i];
+    const std::string_view id = arguments->ids[i];
+    StreamPart part{.key = key, .stream = Stream(context.store, key, context.now, Use::kRead)};
     if (reply_if_wrong_type(context, part.stream)) return;
     if (id == ">")
       return context.reply.error(
@@ -272,16 +200,27 @@ void xread(CommandContext& context) {
   }
 }
 
-void xreadgroup(CommandContext& context) {
-  const auto args = context.args;
-  const auto arguments = ReadParser(context, /*is_of_group=*/true).parse();
-  if (!arguments) return;
-  std::vector<StreamPart> parts;
-  LastSelected selected;
-  for (std::size_t i = arguments->keys_at; i < arguments->keys_at + arguments->keys; ++i) {
-    if (!add_group_part(context, *arguments, args[i], args[i + arguments->keys], parts, selected)) return;
+// What note_delivered adds to the store, at most.
+std::uint64_t bytes_to_deliver(const StreamRead& arguments, const std::deque<StreamPart>& parts) {
+  std::uint64_t bytes = 0;
+  for (const StreamPart& part : parts) {
+    if (part.group->consumer(arguments.consumer) == nullptr) bytes += 2 * arguments.consumer.size();
+    if (!part.is_history && !arguments.acknowledges) bytes += part.count * kPendingEntryBytes;
   }
-  parts.empty() ? context.reply.null_array() : reply_group(context, *arguments, parts);
+  return bytes;
+}
+
+void xreadgroup(CommandContext& context) {
+  const auto arguments = parse_stream_read(context.args, ReadingAs::kConsumer);
+  if (reply_if_invalid(context, arguments)) return;
+  std::deque<StreamPart> parts;
+  LastSelected selected;
+  for (std::size_t i = 0; i < arguments->keys.size(); ++i) {
+    if (!add_group_part(context, *arguments, arguments->keys[i], arguments->ids[i], parts, selected)) return;
+  }
+  if (parts.empty()) return context.reply.null_array();
+  if (!CommandRoom(context).refuses_value(bytes_to_deliver(*arguments, parts)))
+    reply_group(context, *arguments, parts);
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "common/base/text.h"
-#include "common/command/newer_options.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"

@@ -1,8 +1,8 @@
 // Commands on parts of string values, and on strings that are numbers.
 #include <limits>
 
-#include "common/command/lookup_error.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_replies.h"
@@ -39,8 +39,9 @@ void setrange(CommandContext& context) {
   const auto offset = integer_argument(context, context.args[2]);
   if (!offset) return;
   if (*offset < 0) return context.reply.error("ERR offset is out of range");
-  if (!context.bounds.fits_quota(static_cast<std::uint64_t>(*offset)))
-    return context.reply.error(kOutOfMemory);
+  const std::uint64_t end =
+      context.args[3].empty() ? 0 : static_cast<std::uint64_t>(*offset) + context.args[3].size();
+  if (CommandRoom(context).refuses_string(context.args[1], end)) return;
   reply_length(context,
                strings::set_range(context.store, context.args[1], *offset, context.args[3], context.now));
 }

@@ -4,9 +4,9 @@
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
-#include "dataserver/commands/string_options.h"
 #include "dataserver/commands/string_replies.h"
 #include "dataserver/store/keys_ahead.h"
 #include "dataserver/store/value_tag.h"
@@ -20,7 +20,10 @@ using strings::Status;
 
 // False if it is too much for one reply, after replying so.
 bool reply_text(CommandContext& context, const Entry& string) {
-  if (string.is_large_string() && reply_slowly(context, string, 0, string.text_size())) return true;
+  if (string.is_large_string()) [[unlikely]] {
+    if (reply_slowly(context, string, 0, string.text_size())) return true;
+    if (string.text_size() > reply_bytes_left(context.reply)) return fail(context, kTooLargeToReply);
+  }
   BoundedReply bound(context.reply);
   IntText scratch;
   context.reply.bulk(string.text(scratch));
@@ -39,6 +42,12 @@ bool reply_value(CommandContext& context) {
   return false;
 }
 
+Condition condition_of(const StringOptions& options) {
+  return options.only_new        ? Condition::kIfAbsent
+         : options.only_existing ? Condition::kIfPresent
+                                 : Condition::kAlways;
+}
+
 // SETEX and PSETEX: key, time, value.
 void set_with_time(CommandContext& context, TimeUnit unit, std::string_view command) {
   const auto deadline = expire_deadline(context, {context.args[2], unit, TimeBase::kNow}, command);
@@ -46,6 +55,7 @@ void set_with_time(CommandContext& context, TimeUnit unit, std::string_view comm
   const Status status = strings::set(context.store, context.args[1], context.args[3],
                                      {.deadline = *deadline, .owner = context.owner}, context.now);
   if (status != Status::kOk) return reply_error(context, status);
+  tell_key_event(context, "expire", KeyEventClass::kGeneric, context.args[1]);
   context.reply.ok();
 }
 
@@ -136,7 +146,7 @@ void getdel(CommandContext& context) {
 }
 
 void getex(CommandContext& context) {
-  const auto options = parse_getex_options(context);
+  const auto options = parse_getex_options(context.args.subspan(2));
   if (!options) return context.reply.error(errors::kSyntax);
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kRead);
@@ -151,10 +161,11 @@ void getex(CommandContext& context) {
   }
   if (!reply_text(context, *place.entry) || !deadline) return;
   if (*deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now)) {
-    context.store.erase(key, place);
-  } else {
-    context.store.set_deadline(key, place, *deadline);
+    return context.store.erase(key, place);
   }
+  if (options->expire || place.entry->has_deadline())
+    tell_key_event(context, options->expire ? "expire" : "persist", KeyEventClass::kGeneric, key.bytes);
+  context.store.set_deadline(key, place, *deadline);
 }
 
 void getset(CommandContext& context) {
@@ -195,8 +206,8 @@ void msetex(CommandContext& context) {
   std::vector<std::uint32_t> keys;
   if (const Result<void> found = key_positions(command_row(CommandId::kMsetex), args, keys); !found)
     return context.reply.error(found.error().message);
-  const auto options = parse_set_options(context, keys.back() + 2);
-  if (!options || options->get || options->comparison) return context.reply.error(errors::kSyntax);
+  const auto options = parse_set_options(args.subspan(keys.back() + 2), context.store.level());
+  if (!options || options->reads_value()) return context.reply.error(errors::kSyntax);
   strings::SetOptions how{.keep_deadline = options->keep_deadline};
   if (options->expire) {
     const auto deadline = expire_deadline(context, *options->expire, "msetex");
@@ -207,8 +218,7 @@ void msetex(CommandContext& context) {
     if (args[at + 1].size() > context.store.options().value_bytes_max)
       return reply_error(context, Status::kTooLong);
     const bool exists = static_cast<bool>(find(context, args[at], Use::kWrite));
-    if (options->condition == (exists ? Condition::kIfAbsent : Condition::kIfPresent))
-      return context.reply.integer(0);
+    if (exists ? options->only_new : options->only_existing) return context.reply.integer(0);
   }
   for (const std::uint32_t at : keys)
     static_cast<void>(strings::set(context.store, args[at], args[at + 1], how, context.now));
@@ -245,22 +255,32 @@ bool read_before_set(CommandContext& context, const StringOptions& options) {
   return *met;
 }
 
-void set(CommandContext& context) {
-  const auto options = parse_set_options(context);
+void reply_stored(CommandContext& context, Status status) {
+  if (status == Status::kOk) return context.reply.ok();
+  status == Status::kNotStored ? context.reply.null() : reply_error(context, status);
+}
+
+void set_with_options(CommandContext& context) {
+  const auto options = parse_set_options(context.args.subspan(3), context.store.level());
   if (!options) return context.reply.error(errors::kSyntax);
   strings::SetOptions how{
-      .condition = options->condition, .keep_deadline = options->keep_deadline, .owner = context.owner};
+      .condition = condition_of(*options), .keep_deadline = options->keep_deadline, .owner = context.owner};
   if (options->expire) {
     const auto deadline = expire_deadline(context, *options->expire, "set");
     if (!deadline) return;
     how.deadline = *deadline;
   }
-  if ((options->get || options->comparison) && !read_before_set(context, *options)) return;
+  if (options->reads_value() && !read_before_set(context, *options)) return;
   const Status status = strings::set(context.store, context.args[1], context.args[2], how, context.now);
-  if (options->get) return;
-  if (status == Status::kOk) return context.reply.ok();
-  if (status == Status::kNotStored) return context.reply.null();
-  reply_error(context, status);
+  if (status == Status::kOk && options->expire)
+    tell_key_event(context, "expire", KeyEventClass::kGeneric, context.args[1]);
+  if (!options->get) reply_stored(context, status);
+}
+
+void set(CommandContext& context) {
+  const auto args = context.args;
+  if (args.size() > 3) return set_with_options(context);
+  reply_stored(context, strings::set(context.store, args[1], args[2], {.owner = context.owner}, context.now));
 }
 
 void setex(CommandContext& context) {

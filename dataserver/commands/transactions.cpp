@@ -5,7 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/command/command_table.h"
-#include "common/command/transact_arguments.h"
+#include "common/command/envelopes.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler_tables.h"
@@ -41,12 +41,23 @@ void watch(CommandContext& context) {
   context.reply.bulk(states);
 }
 
+// What a transaction's plain writes add as a rule. So far it may pass the ceiling, and is not refused
+// halfway.
+std::uint64_t paid_bytes_of(const CommandContext& context) {
+  if (!context.bounds.has_ceiling()) return 0;
+  std::uint64_t bytes = limits::kMiB;
+  for (const std::string_view arg : context.args) bytes += limits::kScratchBytesPerWord + 2 * arg.size();
+  return bytes;
+}
+
 // Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:
 // whether a write fits must be the same on all replicas, and the reply to a read may differ (MEMORY USAGE).
 class ReplyAllowance {
  public:
-  explicit ReplyAllowance(const Store& store)
-      : for_reads_(write_reply_bytes_max(store)), for_writes_(for_reads_) {}
+  explicit ReplyAllowance(const CommandContext& context)
+      : paid_bytes_(paid_bytes_of(context)),
+        for_reads_(write_reply_bytes_max(context)),
+        for_writes_(for_reads_) {}
 
   void run(const CommandRow& row, CommandContext& context) {
     if (broken(Bug::kTransactionReplyUnbounded)) return run_queued(row, context);
@@ -60,8 +71,9 @@ class ReplyAllowance {
     const bool is_recorded = context.bounds.recorded_reply_bytes_max != 0 && !row.is_read_only();
     if (!is_script(row) && !is_recorded) reply.set_end_max(end_max);
     run_queued(row, context);
+    const bool is_too_large = reply.is_beyond_end() || reply.out().size() > end_max;
     reply.set_end_max(SIZE_MAX);
-    if (!is_script(row) && reply.out().size() > end_max) replace_large_reply(row, reply, start);
+    if (!is_script(row) && is_too_large) replace_large_reply(row, reply, start);
     const std::string_view written = reply.out().view().substr(start);
     // Further reads would be built only to be thrown away.
     const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);
@@ -69,10 +81,12 @@ class ReplyAllowance {
   }
 
  private:
-  static void run_queued(const CommandRow& row, CommandContext& context) {
-    if (!run_nested(row, context)) context.reply.error("ERR Command not allowed inside a transaction");
+  void run_queued(const CommandRow& row, CommandContext& context) const {
+    if (!run_nested(row, context, paid_bytes_))
+      context.reply.error("ERR Command not allowed inside a transaction");
   }
 
+  std::uint64_t paid_bytes_;
   std::size_t for_reads_;
   std::size_t for_writes_;
 };
@@ -80,7 +94,7 @@ class ReplyAllowance {
 // Nothing is executed before all of it is understood. An error of one command is its reply, and the others
 // are executed.
 void transact(CommandContext& context) {
-  TransactArguments arguments(context.args);
+  Envelope arguments(command_row(CommandId::kTransact), context.args);
   std::vector<Queued> commands;
   bool makes_sense = true;
   for (Args args; arguments.next(args);) {
@@ -92,7 +106,7 @@ void transact(CommandContext& context) {
   context.reply.array(commands.size());
   const Database database = context.store.database();
   const std::string_view caller = arguments.caller();
-  ReplyAllowance allowance(context.store);
+  ReplyAllowance allowance(context);
   for (const Queued& queued : commands) {
     CommandContext one{.args = queued.args,
                        .reply = context.reply,

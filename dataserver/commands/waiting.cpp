@@ -3,6 +3,7 @@
 
 #include "common/base/bug.h"
 #include "common/command/command_table.h"
+#include "common/command/envelopes.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
@@ -21,7 +22,7 @@ bool has_something(CommandContext& context, const CommandRow& row, std::string_v
 
 void take_turn(CommandContext& context) {
   const auto args = context.args;
-  const auto own = args.subspan(2);
+  const auto own = only_command_in(command_row(CommandId::kTakeTurn), args);
   const CommandRow* row = find_command(own).row;
   std::vector<std::uint32_t> keys;
   if (row == nullptr || !row->has(kBlocking) || row->id == CommandId::kTakeTurn ||

@@ -111,17 +111,17 @@ bool take_options(CommandContext& context, Request& request, std::span<const std
   return true;
 }
 
-std::vector<zsets::Member> compute(Request& request) {
+std::vector<zsets::Member> compute(Request& request, Scratch& scratch) {
   switch (request.operation) {
     case ZsetOperation::kUnion:
-      return zsets::unite(std::move(request.sources), request.aggregate);
+      return zsets::unite(std::move(request.sources), request.aggregate, scratch);
     case ZsetOperation::kIntersection:
-      return zsets::intersect(std::move(request.sources), request.aggregate);
+      return zsets::intersect(std::move(request.sources), request.aggregate, scratch);
     case ZsetOperation::kDifference:
     case ZsetOperation::kCount:
       break;
   }
-  return zsets::subtract(request.sources);
+  return zsets::subtract(request.sources, scratch);
 }
 
 void combine_zsets(CommandContext& context, ZsetOperation operation, ZsetTarget target) {
@@ -133,11 +133,10 @@ void combine_zsets(CommandContext& context, ZsetOperation operation, ZsetTarget 
     const std::size_t count = zsets::count_common(std::move(request.sources), limit);
     return context.reply.integer(static_cast<std::int64_t>(count));
   }
-  std::vector<zsets::Member> members = compute(request);
-  if (request.stores) {
-    zsets::replace(context.store, context.args[1], members, context.now);
-    return context.reply.integer(static_cast<std::int64_t>(members.size()));
-  }
+  CommandRoom room(context);
+  std::vector<zsets::Member> members = compute(request, room);
+  if (room.refuses()) return;
+  if (request.stores) return void(store_members(context, room, context.args[1], members));
   zsets::sort_by_score(members);
   ScoredMembersReply reply(context, members.size(), request.with_scores);
   for (const zsets::Member& member : members) reply(member.name, member.score);

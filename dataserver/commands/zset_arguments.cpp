@@ -96,6 +96,17 @@ const Entry* zset_entry_or_reply(CommandContext& context, std::string_view key, 
   return nullptr;
 }
 
+bool store_members(CommandContext& context, CommandRoom& room, std::string_view key,
+                   std::vector<zsets::Member>& members) {
+  constexpr std::size_t kBytesOfMember = 96;
+  std::uint64_t bytes = 0;
+  for (const zsets::Member& member : members) bytes += kBytesOfMember + member.name.size() / 4 * 5;
+  if (room.refuses_value(bytes)) return false;
+  zsets::replace(context.store, key, members, context.now);
+  context.reply.integer(static_cast<std::int64_t>(members.size()));
+  return !members.empty();
+}
+
 ScoredMembersReply::ScoredMembersReply(CommandContext& context, std::size_t members, bool with_scores)
     : reply_(context.reply), with_scores_(with_scores) {
   reply_.array(with_scores && reply_.version() == RespVersion::k2 ? 2 * members : members);

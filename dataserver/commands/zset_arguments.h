@@ -3,7 +3,9 @@
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
+#include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/zset_view.h"
 #include "dataserver/store/zsets.h"
@@ -20,6 +22,11 @@ std::optional<NameRange> name_range_argument(CommandContext& context, std::strin
 // The sorted set at a key, for reading. If the key does not exist, `missing()` writes the reply.
 template <typename Missing>
 std::optional<ZsetView> zset_to_read(CommandContext& context, std::string_view key, Missing&& missing);
+
+// Puts a sorted set of these members in the place of whatever the key holds, and replies with their number;
+// or replies that there is no room. Returns whether the key holds them now.
+bool store_members(CommandContext& context, CommandRoom& room, std::string_view key,
+                   std::vector<zsets::Member>& members);
 
 // Writes members with or without scores: pairs in RESP3, a flat array in RESP2.
 class ScoredMembersReply {

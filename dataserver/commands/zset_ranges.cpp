@@ -7,6 +7,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
+#include "dataserver/store/zset_algebra.h"
 
 namespace ringhold::handlers {
 
@@ -174,19 +175,17 @@ void zrangestore(CommandContext& context) {
   const auto range = parse_range(context, 3, {}, true);
   if (!range) return;
   std::vector<zsets::Member> members;
+  CommandRoom room(context);
   bool missing = false;
   if (const Entry* entry = zset_entry_or_reply(context, context.args[2], missing)) {
     const ZsetView view(*entry);
     const RankRange ranks = ranks_of(view, *range);
-    members.reserve(ranks.count);
-    walk(view, ranks, Direction::kForward, [&members](std::string_view name, double score) {
-      members.push_back({std::string(name), score});
-    });
+    walk(view, ranks, Direction::kForward,
+         [&](std::string_view name, double score) { zsets::add_member(members, name, score, room); });
   } else if (!missing) {
     return;
   }
-  zsets::replace(context.store, context.args[1], members, context.now);
-  context.reply.integer(static_cast<std::int64_t>(members.size()));
+  store_members(context, room, context.args[1], members);
 }
 
 void zremrangebylex(CommandContext& context) {

@@ -4,11 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "common/command/pop_options.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/random_arguments.h"
-#include "dataserver/commands/scan_options.h"
+#include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/zset_arguments.h"
 #include "dataserver/store/member_scan.h"
 
@@ -25,7 +27,8 @@ enum class Scored : std::uint8_t { kFlat, kInPairs };
 
 // Replies with `count` members from an end, the outermost first, each with its score; then removes them,
 // unless they are too much for one reply.
-void pop(CommandContext& context, BoundedReply& bound, Zset& zset, End end, std::size_t count, Scored form) {
+void pop(CommandContext& context, BoundedReply& bound, Zset& zset, std::string_view key, End end,
+         std::size_t count, Scored form) {
   const ZsetView view = zset.view();
   const std::size_t size = view.size();
   const bool is_lowest = end == End::kLowest;
@@ -36,7 +39,9 @@ void pop(CommandContext& context, BoundedReply& bound, Zset& zset, End end, std:
               context.reply.bulk(member);
               context.reply.number(score);
             });
-  if (!bound.is_over()) zset.remove_ranks({is_lowest ? 0 : size - count, count});
+  if (bound.is_over()) return;
+  tell_key_event(context, is_lowest ? "zpopmin" : "zpopmax", KeyEventClass::kZset, key);
+  zset.remove_ranks({is_lowest ? 0 : size - count, count});
 }
 
 // [count]: one member is a flat pair; with a count, RESP3 has an array of pairs.
@@ -57,39 +62,32 @@ void pop_end(CommandContext& context, End end) {
   BoundedReply bound(context.reply);
   const bool in_pairs = counted && context.reply.version() == RespVersion::k3;
   context.reply.array(in_pairs ? popped : 2 * popped);
-  pop(context, bound, zset, end, popped, in_pairs ? Scored::kInPairs : Scored::kFlat);
+  pop(context, bound, zset, args[1], end, popped, in_pairs ? Scored::kInPairs : Scored::kFlat);
 }
 
-void pop_any_zset(CommandContext& context, const PopArguments& parsed) {
-  const End end = parsed.from_front ? End::kLowest : End::kHighest;
-  for (const std::string_view key : parsed.keys) {
-    Zset zset(context.store, key, context.now);
-    if (reply_if_wrong_type(context, zset)) return;
-    if (!zset.exists()) continue;
-    const std::size_t popped = std::min(zset.view().size(), static_cast<std::size_t>(parsed.count));
-    BoundedReply bound(context.reply);
-    context.reply.array(2);
-    context.reply.bulk(key);
-    context.reply.array(popped);
-    return pop(context, bound, zset, end, popped, Scored::kInPairs);
-  }
-  context.reply.null_array();
-}
-
-// key [key ...] timeout
-void pop_first_zset(CommandContext& context, End end) {
-  const auto args = context.args;
-  if (reply_if_no_time(context, args.back())) return;
-  for (const std::string_view key : args.subspan(1, args.size() - 2)) {
+// ZMPOP and its kin, which do not wait here: see common/command/rows_waiting.h. `end` is that of BZPOPMIN and
+// BZPOPMAX, whose reply is flat.
+void pop_first_zset(CommandContext& context, CommandId id, std::optional<End> end) {
+  const auto parsed = parse_pop(command_row(id), context.args);
+  if (reply_if_invalid(context, parsed)) return;
+  for (const std::string_view key : parsed->keys) {
     Zset zset(context.store, key, context.now);
     if (reply_if_wrong_type(context, zset)) return;
     if (!zset.exists()) continue;
     BoundedReply bound(context.reply);
-    context.reply.array(3);
+    context.reply.array(end ? 3 : 2);
     context.reply.bulk(key);
-    return pop(context, bound, zset, end, 1, Scored::kFlat);
+    if (end) return pop(context, bound, zset, key, *end, 1, Scored::kFlat);
+    const std::size_t count = std::min(zset.view().size(), static_cast<std::size_t>(parsed->count));
+    context.reply.array(count);
+    return pop(context, bound, zset, key, parsed->from_front ? End::kLowest : End::kHighest, count,
+               Scored::kInPairs);
   }
   context.reply.null_array();
+}
+
+void pop_counted_members(CommandContext& context, CommandId id) {
+  pop_first_zset(context, id, std::nullopt);
 }
 
 // --- ZRANDMEMBER ---
@@ -134,17 +132,6 @@ void scan_packed(CommandContext& context, const PackedScores& packed, const Scan
   });
 }
 
-// They do not wait here: see common/command/rows_waiting.h.
-void bzmpop(CommandContext& context) {
-  const auto parsed = pop_arguments(context, context.args.subspan(2), "min", "max");
-  if (parsed && !reply_if_no_time(context, context.args[1])) pop_any_zset(context, *parsed);
-}
-
-void zmpop(CommandContext& context) {
-  if (const auto parsed = pop_arguments(context, context.args.subspan(1), "min", "max"))
-    pop_any_zset(context, *parsed);
-}
-
 void zrandmember(CommandContext& context) {
   if (context.args.size() == 2) {
     const auto view = zset_to_read(context, context.args[1], [&] { context.reply.null(); });
@@ -172,8 +159,8 @@ void zscan(CommandContext& context) {
   if (!cursor) return;
   const auto view = zset_to_read(context, context.args[1], [&] { reply_scan_head(context, 0, 0); });
   if (!view) return;
-  const auto options = scan_options(context, 3, ScanOf::kMembers);
-  if (!options) return;
+  const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kMembers);
+  if (reply_if_invalid(context, options)) return;
   if (view->is_packed()) return scan_packed(context, view->packed(), *options);
   std::vector<const Element*> found;
   const std::uint64_t next =
@@ -190,10 +177,10 @@ void zscan(CommandContext& context) {
 }  // namespace
 
 constinit const HandlerTable kZsetTakesHandlers = {
-    {CommandId::kBzmpop, bzmpop},
-    {CommandId::kBzpopmax, with<pop_first_zset, End::kHighest>},
-    {CommandId::kBzpopmin, with<pop_first_zset, End::kLowest>},
-    {CommandId::kZmpop, zmpop},
+    {CommandId::kBzmpop, with<pop_counted_members, CommandId::kBzmpop>},
+    {CommandId::kBzpopmax, with<pop_first_zset, CommandId::kBzpopmax, End::kHighest>},
+    {CommandId::kBzpopmin, with<pop_first_zset, CommandId::kBzpopmin, End::kLowest>},
+    {CommandId::kZmpop, with<pop_counted_members, CommandId::kZmpop>},
     {CommandId::kZpopmax, with<pop_end, End::kHighest>},
     {CommandId::kZpopmin, with<pop_end, End::kLowest>},
     {CommandId::kZrandmember, zrandmember},

@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 #include "dataserver/store/keys_ahead.h"
@@ -89,8 +90,14 @@ void add_members(CommandContext& context, const ZaddArguments& parsed) {
   if (!scores) return;
   Zset zset(context.store, context.args[1], context.now);
   if (reply_if_wrong_type(context, zset)) return;
+  const std::uint64_t changes = context.store.changes();
+  const auto tell_if_changed = [&](std::string_view event) {
+    if (context.store.changes() != changes)
+      tell_key_event(context, event, KeyEventClass::kZset, context.args[1]);
+  };
   if (parsed.options.increment) {
-    return reply_incremented(context, zset.add(parsed.pairs[1], (*scores)[0], parsed.options));
+    reply_incremented(context, zset.add(parsed.pairs[1], (*scores)[0], parsed.options));
+    return tell_if_changed("zincr");
   }
   std::int64_t counted = 0;
   MembersAhead ahead(context.store, context.args[1], parsed.pairs.subspan(1), 2);
@@ -100,6 +107,7 @@ void add_members(CommandContext& context, const ZaddArguments& parsed) {
     if (outcome == AddOutcome::kAdded) ++counted;
     if (outcome == AddOutcome::kUpdated && parsed.count_changed) ++counted;
   }
+  tell_if_changed("zadd");
   context.reply.integer(counted);
 }
 

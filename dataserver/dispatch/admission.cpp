@@ -10,7 +10,7 @@ namespace ringhold {
 
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
-  if (level_of(call) > facts.level) {
+  if (needs_level_above(facts.level, call)) {
     const std::string what = runs_scripts(row)         ? "scripts"
                              : row.level > facts.level ? fmt::format("'{}'", row.name)
                              : call.database.is_whole() && facts.level < kLevelOfDatabases

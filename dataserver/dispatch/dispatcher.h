@@ -13,6 +13,7 @@
 #include "common/base/byte_buffer.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/dispatch/backpressure.h"
+#include "dataserver/load/step_runner.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
@@ -84,13 +85,11 @@ class Dispatcher {
 
  private:
   Verdict admit_to_log(Call& call, AdmissionFacts facts);
-  bool has_room(const Call& call) {
-    MemoryLimit& memory = shard_.memory();
-    return !memory.may_bound(call.database) || !needs_room(*call.row, call.args) ||
-           memory.make_room(call.args, call.database);
-  }
+  bool has_room(const Call& call) { return shard_.memory().has_room(*call.row, call.args, call.database); }
   Growth growth(const Call& call) const {
-    return shard_.memory().may_bound(call.database) ? growth_of(*call.row, call.args) : Growth::kNone;
+    if (!shard_.memory().may_bound(call.database) || call.row->is_read_only()) return {};
+    return call.row->id == CommandId::kLoadStep ? growth_of_step(call.args)
+                                                : effects_of(*call.row, call.args).growth;
   }
   std::string_view encode(const Call& call);
 

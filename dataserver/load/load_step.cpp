@@ -87,7 +87,7 @@ std::string StepWriter::take(const StepHead& head) {
   return step;
 }
 
-StepReader::StepReader(std::string_view step) : in_(step) {
+StepReader::StepReader(std::string_view step) : step_(step), in_(step) {
   head_.token = in_.u64();
   head_.number = in_.varint();
   head_.position = in_.bytes();
@@ -117,6 +117,7 @@ void StepReader::read_items(StepOperation& operation) {
 bool StepReader::next(StepOperation& operation) {
   using Kind = StepOperation::Kind;
   if (!ok() || in_.left() == 0) return false;
+  last_at_ = step_.size() - in_.left();
   switch (operation.kind = static_cast<Kind>(in_.u8())) {
     case Kind::kKey:
       read_key(operation);
@@ -149,8 +150,17 @@ bool StepReader::next(StepOperation& operation) {
       operation.text = in_.bytes();
       is_valid_ = operation.text.size() <= limits::kLoadNoteBytesMax;
       return ok();
+    case Kind::kFail:
+      operation.text = in_.bytes();
+      return ok();
   }
   return is_valid_ = false;
+}
+
+std::string StepReader::failing_here(std::string_view why) const {
+  ByteBuffer last;
+  begin_operation(last, StepOperation::Kind::kFail).bytes(why);
+  return std::string(step_.substr(0, last_at_)).append(last.view());
 }
 
 }  // namespace ringhold

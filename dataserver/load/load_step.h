@@ -8,6 +8,7 @@
 //              u8 5 phase    | u8 LoadPhase
 //              u8 6 complete
 //              u8 7 answer   | v number of the request | bytes refusal
+//              u8 8 fail     | bytes why                         only in a log, from kLevelOfFailedSteps on
 //   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
 //   items      v count | bytes ...                               as in backups (backup_records.h)
 #pragma once
@@ -76,10 +77,10 @@ class StepWriter {
 };
 
 struct StepOperation {
-  enum class Kind : std::uint8_t { kKey = 1, kPart, kCommand, kClear, kPhase, kComplete, kAnswer };
+  enum class Kind : std::uint8_t { kKey = 1, kPart, kCommand, kClear, kPhase, kComplete, kAnswer, kFail };
   Kind kind = Kind::kKey;
   BackupKey about;        // its database is also that of a command or a clear
-  std::string_view text;  // the key's name, or the refusal
+  std::string_view text;  // the key's name, the refusal, or why it fails
   ValuePart part;
   std::vector<std::string_view> items;
   std::optional<SlotSet> slots;
@@ -95,12 +96,16 @@ class StepReader {
   // False at the end and on malformed bytes; in that case ok() is false, too.
   bool next(StepOperation& operation);
   bool ok() const { return in_.ok() && is_valid_; }
+  // The step up to the operation that was read last, and a kFail in its place.
+  std::string failing_here(std::string_view why) const;
 
  private:
   void read_database(StepOperation& operation);
   void read_key(StepOperation& operation);
   void read_items(StepOperation& operation);
 
+  std::string_view step_;
+  std::size_t last_at_ = 0;  // of the operation that was read last
   WireReader in_;
   StepHead head_;
   bool is_valid_ = true;

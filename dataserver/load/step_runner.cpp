@@ -13,11 +13,15 @@
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
+#include "dataserver/commands/command_writes.h"
+#include "dataserver/commands/nested_command.h"
 #include "dataserver/store/hash_editor.h"
 
 namespace ringhold {
 
 namespace {
+
+constexpr const char* kMalformed = "a step is malformed";
 
 // Looks at the key whatever its deadline says.
 void erase_if_present(Store& store, const HashedKey& key, KeyEvent event) {
@@ -50,9 +54,13 @@ class StepRunner {
         job_.finish.is_answered = true;
         job_.finish.refusal = operation.text;
         break;
+      case Kind::kFail:
+        return Error{store_.level() >= kLevelOfFailedSteps ? std::string(operation.text) : kMalformed};
     }
     return {};
   }
+  // Whether the last operation had no effect for lack of memory.
+  bool was_refused() const { return was_refused_; }
 
  private:
   static Result<void> with_key_name(std::string_view key, Result<void> outcome) {
@@ -201,7 +209,7 @@ class StepRunner {
                                words.size() > 1 ? printable(words[1]) : "", why)};
     };
     const CommandRow* row = find_command_row(words);
-    if (row == nullptr || !is_loadable(*row) || level_of(*row, words) > store_.level())
+    if (row == nullptr || !is_loadable(*row) || needs_level_above(store_.level(), *row, words))
       return failed("it cannot be loaded");
     if (const Result<void> good = check_keys(*row, operation); !good) return failed(good.error().message);
     reply_.clear();
@@ -213,10 +221,12 @@ class StepRunner {
                        .seed = context_.seed.split(),
                        .clustered = context_.clustered && !operation.about.database.is_whole(),
                        .functions = context_.functions,
-                       .bounds = {.recorded_reply_bytes_max = limits::kRequestBytesMax}};
+                       .bounds = {.memory_ceiling = context_.bounds.memory_ceiling,
+                                  .recorded_reply_bytes_max = limits::kRequestBytesMax}};
     run_handler(*row, one);
-    ++job_.counts.commands;
     const std::string_view text = reply_.view();
+    was_refused_ = is_out_of_memory(text);
+    if (!was_refused_) ++job_.counts.commands;
     return text.starts_with('-') ? failed(text.substr(1, text.find('\r') - 1)) : Result<void>();
   }
 
@@ -253,6 +263,7 @@ class StepRunner {
   const SlotSet& served_;
   CommandContext& context_;
   Store& store_;
+  bool was_refused_ = false;
   std::vector<std::string> items_;        // scratch
   std::vector<std::uint32_t> positions_;  // scratch
   ByteBuffer reply_;                      // scratch
@@ -268,15 +279,33 @@ bool is_loadable(const CommandRow& row) {
 }
 
 Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context) {
-  constexpr const char* kMalformed = "a step is malformed";
   StepRunner runner(job, served, context);
   for (StepOperation operation; step.next(operation);) {
     // Replicas of earlier releases cannot read it.
     if (operation.about.has_field_deadlines && context.store.level() < kLevelOfFieldDeadlines)
       return Error{kMalformed};
-    if (Result<void> done = runner.run(operation); !done) return done;
+    Result<void> done = runner.run(operation);
+    if (done) continue;
+    if (runner.was_refused() && context.writes != nullptr) {
+      const std::string failing = step.failing_here(done.error().message);
+      const std::string_view args[] = {context.args[0], context.args[1], context.args[2], failing};
+      context.writes->add(args);
+    }
+    return done;
   }
   return step.ok() ? Result<void>() : Error{kMalformed};
+}
+
+Growth growth_of_step(std::span<const std::string_view> args) {
+  // A step in pieces is too large to be joined only for this.
+  Growth growth{.adds = true, .is_costly = args.size() > 4};
+  StepReader step(args[3]);
+  for (StepOperation operation; !growth.is_costly && step.next(operation);) {
+    if (operation.kind != StepOperation::Kind::kCommand) continue;
+    if (const CommandRow* row = find_command_row(operation.items))
+      growth.add(effects_of(*row, operation.items).growth);
+  }
+  return growth;
 }
 
 void drop_open_values(LoadJob& job, Store& store) {

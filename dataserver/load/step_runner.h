@@ -4,15 +4,19 @@
 
 #include "cluster/topology/slot_set.h"
 #include "common/base/result.h"
-#include "common/command/command_table.h"
+#include "common/command/effects.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/load/load_job.h"
 #include "dataserver/load/load_step.h"
 
 namespace ringhold {
 
-// `served`: the units of this shard. After an error, the operations before it have taken effect.
+// `served`: the units of this shard. After an error, the operations before it have taken effect. If a command
+// has no room under the context's ceiling, `context.writes` gets a LOAD STEP that fails there on any replica.
 Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context);
+
+// `args`: of LOAD STEP.
+Growth growth_of_step(std::span<const std::string_view> args);
 
 // Deletes the large values whose last part has not come.
 void drop_open_values(LoadJob& job, Store& store);

@@ -29,7 +29,9 @@ class ValueWriter {
   void write_top() {
     budget_.spend(1);
     // Tables may stand in themselves.
-    if (reply_.out().size() > limits::kScriptReplyBytesMax) luaL_error(lua_, "the reply is too large");
+    const std::size_t bytes = lua_type(lua_, -1) == LUA_TSTRING ? text_at(lua_, -1).size() : 0;
+    if (reply_.out().size() + bytes > limits::kScriptReplyBytesMax + limits::kKiB)
+      luaL_error(lua_, "the reply is too large");
     switch (lua_type(lua_, -1)) {
       case LUA_TSTRING:
         reply_.bulk(text_at(lua_, -1));

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "common/command/script_names.h"
+#include "common/command/envelopes.h"
 #include "common/process/slowlog.h"
 #include "common/tracking/limits.h"
 
@@ -63,12 +63,10 @@ void CommandMonitor::report(const Call& call, std::string_view client) {
   const auto add_word = [&](std::string_view word) { add_line({&word, 1}, call.database, client); };
   if (call.row->role >= Role::kAdmin) return;
   if (is_transaction(*call.row)) add_word("multi");
-  for_each_inner_command(*call.row, call.args,
-                         [&](const CommandRow& row, std::span<const std::string_view> args) {
-                           const std::vector<std::string_view> said = as_said(args);
-                           if (!row.has(kInternal) || said.front() != row.name)
-                             add_line(said, call.database, client);
-                         });
+  for_each_command(*call.row, call.args, [&](const CommandRow& row, std::span<const std::string_view> args) {
+    const std::vector<std::string_view> said = as_said(args);
+    if (!row.has(kInternal) || said.front() != row.name) add_line(said, call.database, client);
+  });
   if (is_transaction(*call.row)) add_word("exec");
 }
 

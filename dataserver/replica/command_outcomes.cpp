@@ -7,6 +7,7 @@ namespace ringhold {
 namespace {
 // The memory for this many outcomes is kept from one round to the next.
 constexpr std::size_t kEndsKept = 16384;
+constexpr std::size_t kLargeTextBytes = 64 * limits::kKiB;
 }  // namespace
 
 void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_view text,
@@ -16,7 +17,11 @@ void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_v
   ReplicaClient* client = std::exchange(pending.client, nullptr);
   if (client == nullptr) return;
   ends_.push_back({client, pending.tag, end, texts_.size(), text.size()});
-  texts_.append(text);
+  if (text.size() < kLargeTextBytes) {
+    texts_.append(text);
+  } else {
+    large_bytes_ += large_texts_.emplace_back(text).size();
+  }
   if (end == CommandEnd::kMoved) moved_.push_back(stamp);
   if (std::exchange(reports_soon_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] { report(); }));
@@ -35,9 +40,14 @@ void CommandOutcomes::report() {
       stamp = moved_.front();
       moved_.pop_front();
     }
-    if (end.client == nullptr) continue;
-    const std::string_view text = texts.view().substr(end.text_at, end.text_bytes);
-    end.client->on_end(end.tag, end.end, text, stamp);
+    if (end.text_bytes >= kLargeTextBytes) {
+      const std::string text = std::move(large_texts_.front());
+      large_texts_.pop_front();
+      large_bytes_ -= text.size();
+      if (end.client != nullptr) end.client->on_end(end.tag, end.end, text, stamp);
+    } else if (end.client != nullptr) {
+      end.client->on_end(end.tag, end.end, texts.view().substr(end.text_at, end.text_bytes), stamp);
+    }
     if (life.expired()) return;
   }
   // The memory serves the next ones: new memory costs more than all else that is done here.

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -42,7 +43,7 @@ struct ReplicaCommand {
   std::optional<Slot> slot;         // nullopt: several slots, by the command's keys
   bool is_followed = true;          // later reads by this sender of this slot must see it
   bool runs_ahead = false;          // the leader decides its outcome: a script, a chain, or a refusal
-  Growth growth = Growth::kNone;    // needed only if memory has a bound
+  Growth growth = {};               // needed only if memory has a bound
   std::uint64_t noloop_client = 0;  // see Call
 };
 
@@ -79,14 +80,14 @@ class CommandOutcomes {
   // The slots of the commands that have begun and not ended.
   const SlotWrites& writes() const { return writes_; }
   // The memory of the outcomes that are not reported yet.
-  std::size_t held_bytes() const { return texts_.size(); }
+  std::size_t held_bytes() const { return texts_.size() + large_bytes_; }
 
  private:
   struct End {
     ReplicaClient* client = nullptr;
     std::uint64_t tag = 0;
     CommandEnd end = CommandEnd::kDone;
-    std::size_t text_at = 0;  // in texts_
+    std::size_t text_at = 0;  // in texts_, unless it is large
     std::size_t text_bytes = 0;
   };
 
@@ -98,6 +99,9 @@ class CommandOutcomes {
   std::vector<End> ends_;  // outcomes to be reported
   std::vector<End> reporting_;
   ByteBuffer texts_;
+  // Each is freed once it is reported, and fits where the elements were that its command has taken out.
+  std::deque<std::string> large_texts_;
+  std::size_t large_bytes_ = 0;
   std::deque<Stamp> moved_;  // stamps of the commands in ends_ and reporting_ that have moved, in their order
   bool reports_soon_ = false;
   Guard guard_;

@@ -13,6 +13,7 @@ namespace ringhold {
 namespace {
 
 constexpr std::uint8_t kClustered = 1;
+constexpr std::uint8_t kHasReplyBound = 2;
 constexpr std::uint8_t kStamped = 4;
 constexpr std::uint8_t kInDatabase = 8;
 constexpr std::uint8_t kNextStamp = 16;
@@ -36,8 +37,11 @@ void BatchWriter::begin(const BatchHead& head, ReleaseLevel level) {
   writer.varint(static_cast<std::uint64_t>(head.wall_ms));
   writer.u64(head.seed);
   writer.u64(head.origin);
-  writer.u8(head.clustered ? kClustered : 0);
+  const bool has_reply_bound = head.reply_bytes_max != limits::kRequestBytesMax;
+  writer.u8(static_cast<std::uint8_t>((head.clustered ? kClustered : 0U) |
+                                      (has_reply_bound ? kHasReplyBound : 0U)));
   writer.varint(head.value_bytes_max);
+  if (has_reply_bound) writer.varint(head.reply_bytes_max);
   append(head_.view());
 }
 
@@ -100,8 +104,10 @@ BatchReader::BatchReader(std::string_view payload) : in_(payload) {
   head_.wall_ms = static_cast<UnixMs>(in_.varint());
   head_.seed = in_.u64();
   head_.origin = in_.u64();
-  head_.clustered = (in_.u8() & kClustered) != 0;
+  const std::uint8_t flags = in_.u8();
+  head_.clustered = (flags & kClustered) != 0;
   head_.value_bytes_max = in_.varint();
+  if ((flags & kHasReplyBound) != 0) head_.reply_bytes_max = in_.varint();
 }
 
 bool BatchReader::next(BatchCommand& command) {

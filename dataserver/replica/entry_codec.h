@@ -1,7 +1,8 @@
 // The payloads in a shard's log: of entries with raft::EntryKind::kCommand.
 //
 //   commands   u8 1 | varint wall clock, ms | u64 seed | u64 origin | u8 flags (1: there is a topology)
-//              | varint value_bytes_max | command ... to the end
+//              | varint value_bytes_max | varint reply_bytes_max, if 2 is added to the flags
+//              (kLevelOfReplyBounds) | command ... to the end
 //   topology   u8 2 | varint generation, varint epoch of the one that it follows | an encoded topology
 //   part       u8 3 | bytes      a payload that is larger than an entry may be comes in parts, one behind the
 //   last part  u8 4 | bytes      other and with nothing between them; of another term, they are forgotten
@@ -52,6 +53,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
+#include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/base/stamp.h"
 #include "common/resp/reply_writer.h"
@@ -76,7 +78,9 @@ struct BatchHead {
   std::uint64_t seed = 0;    // for random picks
   std::uint64_t origin = 0;  // a random number by which the proposer recognises its own batch
   bool clustered = false;
+  // The leader's bounds. They decide whether a write is refused, so all replicas go by them.
   std::uint64_t value_bytes_max = 0;
+  std::uint64_t reply_bytes_max = limits::kRequestBytesMax;
 };
 
 // The kind of sender that numbers a session's commands. The values stand in logs and snapshots.

@@ -8,8 +8,8 @@
 #include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/command/command_table.h"
+#include "common/command/envelopes.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/commands/command_writes.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/packed.h"
@@ -120,8 +120,8 @@ class BatchDigest {
     if (keys_left_ == 0 || !decode_arguments(command.arguments, args_)) return;
     const CommandRow* row = find_command(args_).row;
     if (row == nullptr || row->id != CommandId::kScriptWrites) return add_keys(row, args_, command.database);
-    WrittenCommands written(args_[3]);
-    for (CommandWrites::Args args; keys_left_ > 0 && written.next(args);)
+    Envelope written(*row, args_);
+    for (Envelope::Args args; keys_left_ > 0 && written.next(args);)
       add_keys(find_command(args).row, args, command.database);
   }
 
@@ -141,7 +141,7 @@ class BatchDigest {
   }
 
  private:
-  void add_keys(const CommandRow* row, CommandWrites::Args args, Database database) {
+  void add_keys(const CommandRow* row, Envelope::Args args, Database database) {
     if (row == nullptr || row->is_read_only()) return;
     const bool has_keys = row->routing == Routing::kKeys || row->routing == Routing::kSplit;
     if (!has_keys || !key_positions(*row, args, positions_)) return;

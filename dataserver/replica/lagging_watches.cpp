@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/base/limits.h"
-#include "common/command/transact_arguments.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold {
 
@@ -46,7 +46,7 @@ void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
     has_unstamped_writes_ = has_unstamped_writes_ || !may_be_read_only;
   }
   if (!is_transaction(row)) return;
-  const std::span<const std::string_view> watched = TransactArguments(args).watched();
+  const std::span<const std::string_view> watched = Envelope(row, args).watched();
   if (watched.empty()) return;
   const auto first = static_cast<std::size_t>(watched.data() - args.data());
   correct(std::span(args).subspan(first, watched.size()), command.database);

@@ -60,8 +60,8 @@ void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client,
   batch.commands.push_back(outcomes_.begin(command, client, tag));
   batch.runs_ahead = batch.runs_ahead || command.runs_ahead;
   batch.databases.add(command.command.database);
-  if (command.growth != Growth::kNone) {
-    batch.growth = std::max(batch.growth, command.growth);
+  if (!command.growth.is_none()) {
+    batch.growth.add(command.growth);
     batch.growing.add(command.command.database);
   }
   // One turn may bring many megabytes: an entry that has to be cut is copied once more.
@@ -105,6 +105,7 @@ void ProposalQueue::begin_writing(Proposal& batch) {
   head.origin = batch.origin = world_.rng.next();
   head.clustered = !state_.topology_version().is_none();
   head.value_bytes_max = state_.shard().store().options().value_bytes_max;
+  if (state_.log_level() >= kLevelOfReplyBounds) head.reply_bytes_max = limits::kReplyBytesMax;
   batch.writer.begin(head, state_.log_level());
 }
 
@@ -166,12 +167,14 @@ std::string_view ProposalQueue::obstacle() const {
 // A batch must if a command says so, or if it may take the store beyond its bound: replicas count their
 // memory differently, so only the leader can say where it ends.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
-  if (batch.runs_ahead || batch.growth == Growth::kNone) return batch.runs_ahead;
+  if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
   if (state_.log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
   Store& store = state_.shard().store();
-  const std::uint64_t added = limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes());
+  std::uint64_t added =
+      limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes()) + batch.growth.extra_bytes;
+  for (const Proposal& earlier : proposed_) added += earlier.growth.extra_bytes;
   const auto may_exceed = [&](const MemoryBound& bound, std::uint64_t most) {
-    return bound.bytes_max != 0 && (batch.growth == Growth::kAny || bound.used(store) + added > most);
+    return bound.bytes_max != 0 && (batch.growth.is_costly || bound.used(store) + added > most);
   };
   const MemoryBound memory = scripts_.memory();
   bool must = may_exceed(memory, memory.refuses_above());

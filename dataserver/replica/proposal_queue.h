@@ -101,12 +101,12 @@ class ProposalQueue {
     BatchWriter writer;     // until it is sealed
     raft::Payload payload;  // from then on: the whole batch, as sent by the clients
     std::vector<PendingCommand> commands;
-    bool runs_ahead = false;        // see must_run_ahead
-    Growth growth = Growth::kNone;  // the most of its commands
-    DatabaseSet databases;          // of its commands
-    DatabaseSet growing;            // the databases of those that have any
-    bool is_running = false;        // it is running ahead, and is not in the log yet
-    raft::Term term;                // in which it began to run
+    bool runs_ahead = false;  // see must_run_ahead
+    Growth growth;            // of all its commands
+    DatabaseSet databases;    // of its commands
+    DatabaseSet growing;      // the databases of those that have any
+    bool is_running = false;  // it is running ahead, and is not in the log yet
+    raft::Term term;          // in which it began to run
     MonoTime sealed_at{};
 
     bool is_batch() const { return !done; }

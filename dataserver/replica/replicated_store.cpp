@@ -272,6 +272,12 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   context.messages = taker == nullptr ? nullptr : &messages_;
   context.bounds.memory_ceiling = lead.memory_ceiling;
   context.bounds.quota_ceiling = lead.quota_ceiling;
+  context.bounds.logged_reply_bytes_max = head.reply_bytes_max;
+  // Only this replica executes a read, so it goes by its own memory.
+  if (found.row->is_read_only() && !CommandCost::is_negligible(*found.row)) {
+    context.bounds.memory_ceiling = scripts_.memory().ceiling();
+    context.bounds.quota_ceiling = quota_of(store_, command.database).ceiling();
+  }
   // Replicas of earlier releases execute it whatever the size of its reply.
   if (is_old_write && lead.writes == nullptr)
     context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;

@@ -200,6 +200,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
+  void run_step_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
   void keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key, BatchWriter& log);
   bool breaks_chain(const Stamp& stamp) const;
   // True if the command is refused for its stamp; then the log gets nothing.

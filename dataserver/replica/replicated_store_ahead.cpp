@@ -4,6 +4,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/log.h"
+#include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
@@ -110,11 +111,16 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
     command.stamp.sharing = StampSharing::kNone;
     if (row.is_read_only()) return keep_read_ahead(head, command, args[keys.front()], log);
   }
+  if (row.id == CommandId::kLoadStep && state_.level() >= kLevelOfFailedSteps) {
+    ahead_->touch(row, args, command.database);
+    return run_step_ahead(head, command, log);
+  }
   const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
   const bool is_bounded = (scripts_.memory().bytes_max != 0 || has_quota) && has_keys &&
                           !row.is_read_only() && !broken(Bug::kMemoryCheckedTooEarly);
-  const Growth growth = is_bounded ? growth_of(row, args) : Growth::kNone;
-  if (growth != Growth::kNone || (is_bounded && runs_scripts(row))) {
+  const Effects effects = is_bounded ? effects_of(row, args) : Effects{};
+  const Growth& growth = effects.growth;
+  if (growth.adds || (is_bounded && runs_scripts(row))) {
     if (has_quota) evict_ahead(head, command.database, log);
     evict_ahead(head, std::nullopt, log);
   }
@@ -125,15 +131,19 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   CommandWrites writes(seed, state_.level(), memory.script_writes_max());
   writes.can_undo = [this] { return undo_.can_roll_back(); };
   Lead lead;
-  if (runs_scripts(row) || (is_transaction(row) && growth == Growth::kAny)) lead.writes = &writes;
+  const auto may_pass_ceiling = [&](const MemoryBound& bound) {
+    return growth.is_costly || (growth.adds && bound.is_above_ceiling(store_, growth.extra_bytes));
+  };
+  if (runs_scripts(row) || (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
+    lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {
     lead.memory_ceiling = memory.ceiling();
     lead.quota_ceiling = quota.ceiling();
   }
   const auto refuses = [&](const MemoryBound& bound) {
-    if (bound.bytes_max == 0 || growth == Growth::kNone) return false;
-    if (needs_room(row, args)) return bound.used(store_) > bound.refuses_above();
+    if (bound.bytes_max == 0 || !growth.adds) return false;
+    if (effects.needs_room) return bound.used(store_) > bound.refuses_above();
     return lead.writes == nullptr && bound.used(store_) > bound.ceiling();
   };
   lead.is_refused = refuses(memory) || refuses(quota);
@@ -151,11 +161,15 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   }
   if (!is_executed) return log.add(command);
   const std::string_view reply = ahead_->reply();
-  if (lead.writes == nullptr && !lead.is_refused && !is_error(reply, kOutOfMemory)) return log.add(command);
+  // Other replicas skip a read, but would count an outcome as a write: see ChangedKeys.
+  const bool is_refused_write = !row.is_read_only() && (lead.is_refused || is_out_of_memory(reply));
+  if (lead.writes == nullptr && !is_refused_write) return log.add(command);
 
-  WrittenCommands commands(writes.bytes());
-  for (CommandWrites::Args one; commands.next(one);)
-    ahead_->touch(*find_command(one).row, one, command.database);
+  const CommandRow& outcome_row = command_row(CommandId::kScriptWrites);
+  const std::string_view written[] = {outcome_row.name, {}, {}, writes.bytes()};
+  for_each_command(outcome_row, written, [&](const CommandRow& inner, Envelope::Args one) {
+    ahead_->touch(inner, one, command.database);
+  });
   if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
     LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
@@ -164,6 +178,18 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const ByteBuffer outcome =
       encode_outcome(args[keys.front()], is_kept ? reply : std::string_view(), writes.bytes());
   command.arguments = outcome.view();
+  log.add(command);
+}
+
+// If a command in the step has no room, the log gets a step that fails there: see run_step.
+void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log) {
+  evict_ahead(head, std::nullopt, log);
+  const std::uint64_t seed = seed_of_next(head, log);
+  CommandWrites failed_step(seed);
+  run_stamped(head, command, seed, ahead_.get(),
+              {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling()});
+  undo_.after(command_row(CommandId::kLoadStep));
+  if (!failed_step.bytes().empty()) command.arguments = failed_step.bytes();
   log.add(command);
 }
 

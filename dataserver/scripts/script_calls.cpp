@@ -8,6 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
+#include "common/command/effects.h"
 #include "common/command/wait_time.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
@@ -121,7 +122,7 @@ std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std
     return "OOM command not allowed when used memory > 'maxmemory'.";
   if (context_.writes != nullptr && context_.writes->is_full())
     return "ERR the script has exceeded the write limit of a durable shard: write less per call";
-  if (context_.writes != nullptr && row.is_write() && level_of(row, args) > context_.writes->level())
+  if (context_.writes != nullptr && row.is_write() && needs_level_above(context_.writes->level(), row, args))
     return kNotKnownYet;
   if (context_.clustered && has_foreign_key(row, args)) return kForeignKey;
   return {};

@@ -1,7 +1,6 @@
 // Call: one command with all that is known about it. A session makes it once and hands it on.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -11,7 +10,7 @@
 #include "common/base/slot.h"
 #include "common/base/stamp.h"
 #include "common/command/command_table.h"
-#include "common/command/transact_arguments.h"
+#include "common/command/effects.h"
 #include "common/resp/reply_writer.h"
 
 namespace ringhold {
@@ -32,18 +31,12 @@ struct Call {
   std::uint64_t noloop_client = 0;  // its client's id, if that wants no invalidations for its own writes
 };
 
-// The level that the log must have before the command may enter it.
-inline ReleaseLevel level_of(const Call& call) {
-  const ReleaseLevel own = level_of(*call.row, call.args);
-  ReleaseLevel level = call.database.is_whole() ? std::max(own, kLevelOfDatabases) : own;
-  if (is_in_chain(call.stamp->sharing)) level = std::max(level, kLevelOfBounds);
-  if (!is_transaction(*call.row)) return level;
-  TransactArguments arguments(call.args);
-  for (std::span<const std::string_view> args; arguments.next(args);) {
-    if (const CommandRow* row = find_command(args).row; row != nullptr)
-      level = std::max(level, level_of(*row, args));
-  }
-  return level;
+// Whether a log of that level cannot take the command.
+inline bool needs_level_above(ReleaseLevel level, const Call& call) {
+  if (level >= kOwnLevel) return false;
+  return (call.database.is_whole() && level < kLevelOfDatabases) ||
+         (is_in_chain(call.stamp->sharing) && level < kLevelOfBounds) ||
+         needs_level_above(level, *call.row, call.args);
 }
 
 }  // namespace ringhold

@@ -180,7 +180,7 @@ bool DurableShard::needs_log(const Call& call) {
   const CommandRow& row = *call.row;
   if (!leads() || is_local_to_server(row)) return false;
   // A read that is too new is refused like a write: else it would work only now and then.
-  if (!row.is_read_only() || is_in_chain(call.stamp->sharing) || level_of(call) > log_level() ||
+  if (!row.is_read_only() || is_in_chain(call.stamp->sharing) || needs_level_above(log_level(), call) ||
       replica_->reads_by_log(call.sender, call.slot))
     return true;
   if (store_.lasting_keys() == store_.size()) return false;

@@ -167,7 +167,9 @@ class LocalShard {
     if (call.database.is_for_tenants())
       context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();
     context.owner = caller.owner;
-    context.may_reply_slowly = caller.takes_slow_replies;
+    // A reply in pieces keeps what its write has removed, and its client is closed if that is too much.
+    if (caller.takes_slow_replies)
+      context.slow_reply_bytes_max = is_write ? limits::kScratchBytesMax : SIZE_MAX;
     noloop_client_ = call.noloop_client;
     state_.execute(*call.row, context, shared);
     noloop_client_ = 0;

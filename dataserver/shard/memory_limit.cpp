@@ -90,6 +90,22 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
 
+// Commands that Redis runs on a full server go on up to the ceiling, so that clients can still drain it.
+bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args,
+                                     Database database) {
+  const MemoryBound memory{bytes_max_, {}};
+  if (args.size() > limits::kFewElements &&
+      args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling()))
+    return false;
+  if (row.has(kDenyOom)) return make_room(args, database);
+  const bool is_above_ceiling =
+      memory.is_above_ceiling(store_) ||
+      (database.is_for_tenants() && quota_of(store_, database).is_above_ceiling(store_));
+  if (!is_above_ceiling && !is_transaction(row)) return true;
+  const Effects effects = effects_of(row, args);
+  return !(effects.needs_room || (effects.growth.adds && is_above_ceiling)) || make_room(args, database);
+}
+
 bool MemoryLimit::has_room_for(const Store* arriving) const {
   if (bytes_max_ == 0) return true;
   std::uint64_t staying = 0;

@@ -32,7 +32,12 @@ class MemoryLimit {
   bool can_evict() const;
   MemoryBound bound() const { return {bytes_max_, can_evict() ? std::optional(evictable()) : std::nullopt}; }
 
-  // Call it before a command that may add to the store. False if there is no room for it.
+  // Call it before a command. False if it must be refused; it may evict.
+  bool has_room(const CommandRow& row, std::span<const std::string_view> args, Database database) {
+    const bool is_small_read = row.is_read_only() && args.size() <= limits::kFewElements;
+    return !may_bound(database) || is_small_read || has_room_in_bounds(row, args, database);
+  }
+  // The same for a command that is known to add to the store.
   bool make_room(std::span<const std::string_view> args, Database database);
   // Whether keys that arrive from another shard fit beside its own, if need be by eviction. Null: none.
   bool has_room_for(const Store* arriving) const;
@@ -47,6 +52,7 @@ class MemoryLimit {
  private:
   std::uint64_t unevictable_bytes(const DatabaseFigures& keys) const;
   bool is_far_above() const;
+  bool has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args, Database database);
   bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 
   const DataServerOptions& options_;

@@ -10,6 +10,7 @@
 #include <span>
 #include <string_view>
 
+#include "common/base/bit_fields.h"
 #include "common/base/ids.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/strings.h"
@@ -28,19 +29,6 @@ std::uint64_t count_ones(std::string_view bytes, const BitRange& range);
 // The first bit that is `bit`.
 std::optional<std::uint64_t> find_bit(std::string_view bytes, bool bit, const BitRange& range);
 
-enum class Operation : std::uint8_t {
-  kAnd,
-  kOr,
-  kXor,
-  kNot,
-  kDiff,   // the bits of the first source that no other has
-  kDiff1,  // the bits of the others that the first lacks
-  kAndOr,  // the bits of the first source that another has, too
-  kOne,    // the bits that exactly one source has
-};
-inline bool compares_first_with_others(Operation operation) {
-  return operation == Operation::kDiff || operation == Operation::kDiff1 || operation == Operation::kAndOr;
-}
 // `into` has as many bytes as the longest source, all zero; shorter sources count as zeros beyond their end.
 // kNot takes one source.
 void combine(char* into, Operation operation, std::span<const std::string_view> sources);

@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "common/base/limits.h"
+#include "common/base/stream_id.h"
 #include "dataserver/store/chunked_list.h"
-#include "dataserver/store/stream_id.h"
 
 namespace ringhold {
 

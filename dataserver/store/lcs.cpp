@@ -105,6 +105,13 @@ std::uint64_t lcs_table_bytes(std::size_t a_size, std::size_t b_size) {
   return (std::uint64_t{a_size} + 1) * (b_size + 1) * sizeof(std::uint32_t);
 }
 
+// The rows, the places of each byte that `a` may have, and a match for each byte of the shorter string.
+std::uint64_t lcs_scratch_bytes(std::size_t a_size, std::size_t b_size) {
+  const std::uint64_t row_bytes = (b_size / 64 + 1) * sizeof(std::uint64_t);
+  return (a_size + 1 + 3 * std::min<std::size_t>(a_size, 256)) * row_bytes +
+         3 * std::min(a_size, b_size) * (sizeof(LcsMatch) + 1);
+}
+
 // Among equally long subsequences, goes back the way that Redis does, so that texts and ranges are the same.
 Lcs longest_common_subsequence(std::string_view a, std::string_view b) {
   const GrowthTable table(a, b);

@@ -30,6 +30,8 @@ struct Lcs {
 // What Redis's table of intermediate lengths takes for strings of these sizes: it refuses what is too much,
 // so callers do so too. This one takes a 32nd of it, but for very short strings.
 std::uint64_t lcs_table_bytes(std::size_t a_size, std::size_t b_size);
+// The memory that longest_common_subsequence really takes, at most.
+std::uint64_t lcs_scratch_bytes(std::size_t a_size, std::size_t b_size);
 
 // Precondition: lcs_table_bytes() is a size that can be allocated. Time and memory grow with the product of
 // the sizes: 100,000 bytes with 1,000 others take some milliseconds.

@@ -59,6 +59,12 @@ const typename Source::Item* pick_one(const Source& source, RandomSequence& rand
   return item != nullptr ? item : source.first();
 }
 
+// The memory that pick_distinct takes.
+inline std::size_t bytes_to_pick_distinct(std::size_t size, std::size_t count) {
+  constexpr std::size_t kBytesOfPick = 48;  // a node of a hash table, and its buckets while they grow
+  return count > size / 3 ? 0 : count * kBytesOfPick;
+}
+
 // Visits `count` different items, or all there are, as const Item*. Costs what it visits.
 template <typename Source, typename Visit>
 void pick_distinct(const Source& source, std::size_t count, RandomSequence& random, Visit&& visit) {

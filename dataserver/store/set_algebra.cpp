@@ -63,7 +63,11 @@ class Stream {
 // Visits each member of any set once, in hash order: visit(member, whether the first set has it, whether
 // another one has).
 template <typename Visit>
-void merge(std::span<const SetMembers> sets, Visit&& visit) {
+void merge(std::span<const SetMembers> sets, Scratch& scratch, Visit&& visit) {
+  for (const SetMembers& set : sets) {
+    const std::size_t hashed = set.table() == nullptr ? set.size() : 0;
+    if (!scratch.take(sizeof(Stream) + hashed * 3 * sizeof(HashedItems::Item))) return;
+  }
   std::vector<Stream> streams;
   streams.reserve(sets.size());
   for (const SetMembers& set : sets) {
@@ -75,7 +79,7 @@ void merge(std::span<const SetMembers> sets, Visit&& visit) {
   const auto is_later = [](const Stream* a, const Stream* b) { return b->is_before(*a); };
   std::make_heap(heap.begin(), heap.end(), is_later);
   std::vector<Stream*> same;  // the streams that stand at the next member
-  while (!heap.empty()) {
+  while (!heap.empty() && !scratch.is_spent()) {
     same.clear();
     do {
       std::pop_heap(heap.begin(), heap.end(), is_later);
@@ -94,13 +98,17 @@ void merge(std::span<const SetMembers> sets, Visit&& visit) {
   }
 }
 
+void add_to_result(Result& result, const StringValue& member, Scratch& scratch) {
+  if (scratch.take_item<StringValue>()) result.members.push_back(member);
+}
+
 bool is_integer(const StringValue& member) {
   return member.is_integer() || StringValue::encode(member.bytes()).is_integer();
 }
 
 }  // namespace
 
-Result intersection(std::span<const SetMembers> sets, std::size_t count_max) {
+Result intersection(std::span<const SetMembers> sets, std::size_t count_max, Scratch& scratch) {
   std::vector<const SetMembers*> by_size;
   for (const SetMembers& set : sets) by_size.push_back(&set);
   std::stable_sort(by_size.begin(), by_size.end(),
@@ -110,21 +118,22 @@ Result intersection(std::span<const SetMembers> sets, std::size_t count_max) {
   const auto others = std::span(by_size).subspan(1);
   by_size.front()->visit_while([&](const StringValue& member) {
     const auto has_member = [&member](const SetMembers* set) { return set->contains(member); };
-    if (std::all_of(others.begin(), others.end(), has_member)) result.members.push_back(member);
-    return result.members.size() < count_max;
+    if (std::all_of(others.begin(), others.end(), has_member)) add_to_result(result, member, scratch);
+    return result.members.size() < count_max && !scratch.is_spent();
   });
   return result;
 }
 
-Result union_of(std::span<const SetMembers> sets) {
+Result union_of(std::span<const SetMembers> sets, Scratch& scratch) {
   Result result;
-  merge(sets, [&result](const StringValue& member, bool, bool) { result.members.push_back(member); });
+  merge(sets, scratch,
+        [&](const StringValue& member, bool, bool) { add_to_result(result, member, scratch); });
   return result;
 }
 
 // Redis's two ways and its choice between them, which shows in the result's encoding: to look up each member
 // of the first set in the others, or, if they are small, to take their members out of a copy of the first.
-Result difference(std::span<const SetMembers> sets, std::size_t integers_max) {
+Result difference(std::span<const SetMembers> sets, std::size_t integers_max, Scratch& scratch) {
   const SetMembers& first = sets.front();
   std::vector<const SetMembers*> others;
   std::size_t members = first.size();
@@ -137,9 +146,9 @@ Result difference(std::span<const SetMembers> sets, std::size_t integers_max) {
   Result result;
   if (lookups / 2 > members) {
     result.may_be_integers = first.size() <= integers_max;
-    merge(sets, [&](const StringValue& member, bool in_first, bool in_others) {
+    merge(sets, scratch, [&](const StringValue& member, bool in_first, bool in_others) {
       if (in_first && !is_integer(member)) result.may_be_integers = false;
-      if (in_first && !in_others) result.members.push_back(member);
+      if (in_first && !in_others) add_to_result(result, member, scratch);
     });
     return result;
   }
@@ -147,7 +156,7 @@ Result difference(std::span<const SetMembers> sets, std::size_t integers_max) {
                    [](const SetMembers* a, const SetMembers* b) { return a->size() > b->size(); });
   first.for_each([&](const StringValue& member) {
     const auto has_member = [&member](const SetMembers* set) { return set->contains(member); };
-    if (std::none_of(others.begin(), others.end(), has_member)) result.members.push_back(member);
+    if (std::none_of(others.begin(), others.end(), has_member)) add_to_result(result, member, scratch);
   });
   return result;
 }

@@ -1,4 +1,5 @@
 // Intersections, unions and differences of sets. All of it is pure; results are views of the sets.
+// They are incomplete if `scratch` is spent.
 // The sets must be ordered by one seed, as those of one slot or one whole database are.
 #pragma once
 
@@ -6,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "dataserver/store/scratch.h"
 #include "dataserver/store/set_members.h"
 
 namespace ringhold::sets {
@@ -18,11 +20,11 @@ struct Result {
 
 // The members of the smallest set that are in all others, in its order; no more than `count_max` of them.
 // Precondition: there is a set.
-Result intersection(std::span<const SetMembers> sets, std::size_t count_max);
+Result intersection(std::span<const SetMembers> sets, std::size_t count_max, Scratch& scratch);
 // In hash order.
-Result union_of(std::span<const SetMembers> sets);
+Result union_of(std::span<const SetMembers> sets, Scratch& scratch);
 // The members of the first set that are in none of the others. `integers_max` is
 // EncodingLimits::set_integers. Precondition: there is a set.
-Result difference(std::span<const SetMembers> sets, std::size_t integers_max);
+Result difference(std::span<const SetMembers> sets, std::size_t integers_max, Scratch& scratch);
 
 }  // namespace ringhold::sets

@@ -1,7 +1,7 @@
 #include "dataserver/store/stream_references.h"
 
 #include <algorithm>
-#include <utility>
+#include <span>
 #include <vector>
 
 #include "dataserver/store/items_among.h"
@@ -10,24 +10,21 @@ namespace ringhold::streams {
 
 namespace {
 
-using PendingIds = std::vector<std::pair<StreamGroup*, StreamId>>;
+// Entries are looked at so many at a time, so that a removal of millions takes little memory.
+constexpr std::size_t kIdsAtOnce = 4096;
 
-PendingIds pending_among(const StreamValue& stream, const IdSet& ids) {
-  const std::vector<StreamId> sorted(ids.begin(), ids.end());
-  PendingIds found;
-  for (const auto& named : stream.groups()) {
-    StreamGroup* group = named.second.get();
-    visit_items_among(group->pending(), sorted, [&](std::size_t /*index*/, const ItemById& item) {
-      found.emplace_back(group, item.id);
-    });
-  }
+// Those of the ascending `ids` that are among `items`.
+std::vector<StreamId> ids_among(const ItemsById& items, std::span<const StreamId> ids) {
+  std::vector<StreamId> found;
+  visit_items_among(items, ids,
+                    [&](std::size_t /*index*/, const ItemById& item) { found.push_back(item.id); });
   return found;
 }
 
-void remove_from_groups(Stream& stream, const PendingIds& pending) {
-  if (pending.empty()) return;
-  stream.edit([&pending](CountedHeap& heap, StreamValue&) {
-    for (const auto& [group, id] : pending) group->remove_pending(heap, id);
+void remove_from_group(Stream& stream, StreamGroup& group, const std::vector<StreamId>& ids) {
+  if (ids.empty()) return;
+  stream.edit([&](CountedHeap& heap, StreamValue&) {
+    for (const StreamId& id : ids) group.remove_pending(heap, id);
   });
 }
 
@@ -67,49 +64,57 @@ void add_not_pending(const StreamValue& stream, const std::vector<StreamId>& ids
 
 // Each round looks at as many entries as all rounds before it, so there are few. Counts cannot show that a
 // range of entries is pending, because deleted entries may be pending in between.
-std::vector<StreamId> first_unneeded(const StreamValue& stream, const CutRange& range) {
-  constexpr std::size_t kRoundIdsMax = 65'536;
-  std::vector<StreamId> found;
-  for (std::size_t at = 0; at < range.among_first && found.size() < range.count_max;) {
-    const std::size_t count = std::min({std::max(at, range.count_max), kRoundIdsMax, range.among_first - at});
-    add_not_pending(stream, ids_of(stream.entries(), at, count), found);
-    at += count;
+std::size_t remove_unneeded(Stream& stream, const CutRange& range) {
+  std::size_t removed = 0;
+  for (std::size_t seen = 0; seen < range.among_first && removed < range.count_max;) {
+    const std::size_t count =
+        std::min({std::max(seen, range.count_max), kIdsAtOnce, range.among_first - seen});
+    std::vector<StreamId> found;
+    add_not_pending(stream.value(), ids_of(stream.value().entries(), seen - removed, count), found);
+    found.resize(std::min(found.size(), range.count_max - removed));
+    seen += count;
+    removed += found.size();
+    if (found.empty()) continue;
+    stream.edit([&found](CountedHeap& heap, StreamValue& changed) {
+      for (const StreamId& id : found) changed.remove(heap, id);
+    });
   }
-  found.resize(std::min(found.size(), range.count_max));
-  return found;
+  return removed;
 }
 
 }  // namespace
 
 IdSet still_needed(const StreamValue& stream, const IdSet& ids) {
   IdSet needed(ids.upper_bound(last_read_by_all(stream)), ids.end());
-  for (const auto& [group, id] : pending_among(stream, ids)) needed.insert(id);
+  const std::vector<StreamId> sorted(ids.begin(), ids.end());
+  for (const auto& [name, group] : stream.groups()) {
+    for (const StreamId& id : ids_among(group->pending(), sorted)) needed.insert(id);
+  }
   return needed;
 }
 
 void forget_pending(Stream& stream, const IdSet& ids) {
-  remove_from_groups(stream, pending_among(stream.value(), ids));
+  const std::vector<StreamId> sorted(ids.begin(), ids.end());
+  for (const auto& [name, group] : stream.value().groups())
+    remove_from_group(stream, *group, ids_among(group->pending(), sorted));
 }
 
 void forget_first_pending(Stream& stream, std::size_t count) {
   if (count == 0) return;
   const StreamValue& value = stream.value();
   const StreamId last = value.entries().at(count - 1).id;
-  PendingIds found;
-  std::vector<StreamId> ids;
-  for (const auto& named : value.groups()) {
-    const ItemsById& pending = named.second->pending();
-    ids.clear();
-    pending.walk(pending.count_before(value.first_id()), ListEnd::kBack, [&](const ItemById& item) {
-      if (item.id > last) return false;
-      ids.push_back(item.id);
-      return true;
-    });
-    visit_items_among(value.entries(), ids, [&](std::size_t /*index*/, const ItemById& entry) {
-      found.emplace_back(named.second.get(), entry.id);
-    });
+  for (const auto& [name, group] : value.groups()) {
+    const ItemsById& pending = group->pending();
+    std::size_t at = pending.count_before(value.first_id());
+    for (std::size_t left = pending.count_through(last) - at; left > 0;) {
+      const std::vector<StreamId> ids = ids_of(pending, at, std::min(left, kIdsAtOnce));
+      // Entries that were deleted before stay pending.
+      const std::vector<StreamId> found = ids_among(value.entries(), ids);
+      remove_from_group(stream, *group, found);
+      left -= ids.size();
+      at += ids.size() - found.size();
+    }
   }
-  remove_from_groups(stream, found);
 }
 
 IdSet remove_entries(Stream& stream, IdSet ids) {
@@ -129,13 +134,7 @@ std::size_t cut_unneeded(Stream& stream, const CutRange& range) {
       std::min(range.among_first, value.entries().count_through(last_read_by_all(value)));
   const std::size_t front = std::min({read, range.count_max, count_before_pending(value)});
   if (front > 0) stream.cut(front);
-  const std::vector<StreamId> others =
-      first_unneeded(value, {.among_first = read - front, .count_max = range.count_max - front});
-  if (others.empty()) return front;
-  stream.edit([&others](CountedHeap& heap, StreamValue& changed) {
-    for (const StreamId& id : others) changed.remove(heap, id);
-  });
-  return front + others.size();
+  return front + remove_unneeded(stream, {.among_first = read - front, .count_max = range.count_max - front});
 }
 
 }  // namespace ringhold::streams

@@ -10,6 +10,9 @@ namespace ringhold::zsets {
 
 namespace {
 
+// Of a node of a hash table with a string in it, and its buckets while they grow.
+constexpr std::size_t kNamedNodeBytes = 96;
+
 double or_zero(double score) {
   return std::isnan(score) ? 0 : score;
 }
@@ -47,10 +50,10 @@ void visit_common(const std::vector<Source>& sources, Aggregate aggregate, Visit
 
 // The members of a source but for those of which `is_elsewhere(member)` is true.
 template <typename IsElsewhere>
-std::vector<Member> members_without(const Source& source, IsElsewhere&& is_elsewhere) {
+std::vector<Member> members_without(const Source& source, Scratch& scratch, IsElsewhere&& is_elsewhere) {
   std::vector<Member> members;
   source.for_each([&](std::string_view member, double score) {
-    if (!is_elsewhere(member)) members.push_back({std::string(member), score});
+    if (!is_elsewhere(member)) add_member(members, member, score, scratch);
   });
   return members;
 }
@@ -82,17 +85,25 @@ void Source::for_each(Visit&& visit) const {
   view.walk(0, view.size(), Direction::kForward, visit);
 }
 
-std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate) {
+void add_member(std::vector<Member>& members, std::string_view name, double score, Scratch& scratch) {
+  if (scratch.take_item<Member>(name.size())) members.push_back({std::string(name), score});
+}
+
+std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate, Scratch& scratch) {
   sort_by_size(sources);
+  if (!scratch.take(sources.back().size() * sizeof(void*))) return {};
   std::unordered_map<std::string, double> scores;
   scores.reserve(sources.back().size());
   for (const Source& source : sources) {
     source.for_each([&](std::string_view member, double score) {
+      if (scratch.is_spent()) return;
       const double weighted = or_zero(source.weight * score);
       const auto [at, added] = scores.try_emplace(std::string(member), weighted);
+      if (added) scratch.take(kNamedNodeBytes + sizeof(Member) + member.size());
       if (!added) at->second = combine(at->second, weighted, aggregate);
     });
   }
+  if (scratch.is_spent()) return {};
   std::vector<Member> members;
   members.reserve(scores.size());
   while (!scores.empty()) {
@@ -102,18 +113,17 @@ std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate) {
   return members;
 }
 
-std::vector<Member> intersect(std::vector<Source> sources, Aggregate aggregate) {
+std::vector<Member> intersect(std::vector<Source> sources, Aggregate aggregate, Scratch& scratch) {
   sort_by_size(sources);
   std::vector<Member> members;
-  visit_common(sources, aggregate, [&members](std::string_view member, double score) {
-    members.push_back({std::string(member), score});
-  });
+  visit_common(sources, aggregate,
+               [&](std::string_view member, double score) { add_member(members, member, score, scratch); });
   return members;
 }
 
 // As with plain sets, each member of the first is looked up in the others; or, if they are many and small,
 // all that they have in common with it is gathered first.
-std::vector<Member> subtract(const std::vector<Source>& sources) {
+std::vector<Member> subtract(const std::vector<Source>& sources, Scratch& scratch) {
   const Source& first = sources[0];
   std::vector<const Source*> others;
   std::size_t size = first.size();
@@ -123,7 +133,7 @@ std::vector<Member> subtract(const std::vector<Source>& sources) {
     size += source.size();
   }
   if (first.size() * (others.size() + 1) / 2 <= size) {
-    return members_without(first, [&others](std::string_view member) {
+    return members_without(first, scratch, [&others](std::string_view member) {
       return std::any_of(others.begin(), others.end(),
                          [member](const Source* other) { return other->score(member).has_value(); });
     });
@@ -131,11 +141,13 @@ std::vector<Member> subtract(const std::vector<Source>& sources) {
   std::unordered_set<std::string> gathered;
   for (const Source* other : others) {
     other->for_each([&](std::string_view member, double) {
-      if (first.score(member)) gathered.emplace(member);
+      if (!scratch.is_spent() && first.score(member) && gathered.emplace(member).second)
+        scratch.take(kNamedNodeBytes + member.size());
     });
   }
-  return members_without(
-      first, [&gathered](std::string_view member) { return gathered.contains(std::string(member)); });
+  return members_without(first, scratch, [&gathered](std::string_view member) {
+    return gathered.contains(std::string(member));
+  });
 }
 
 std::size_t count_common(std::vector<Source> sources, std::size_t limit) {

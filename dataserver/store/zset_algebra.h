@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "dataserver/store/entry.h"
+#include "dataserver/store/scratch.h"
 #include "dataserver/store/set_members.h"
 #include "dataserver/store/zsets.h"
 
@@ -39,12 +40,16 @@ class Source {
   std::uint64_t seed_;
 };
 
-// Results are in no particular order. Scores are multiplied by the weights, and combined in the order of the
-// sources' sizes, as in Redis: sums of doubles depend on it. What is not a number counts as 0.
-std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate);
-std::vector<Member> intersect(std::vector<Source> sources, Aggregate aggregate);
+// Appends a copy of the member, if `scratch` has room for it.
+void add_member(std::vector<Member>& members, std::string_view name, double score, Scratch& scratch);
+
+// Results are in no particular order, and incomplete if `scratch` is spent. Scores are multiplied by the
+// weights, and combined in the order of the sources' sizes, as in Redis: sums of doubles depend on it. What
+// is not a number counts as 0.
+std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate, Scratch& scratch);
+std::vector<Member> intersect(std::vector<Source> sources, Aggregate aggregate, Scratch& scratch);
 // The members of the first source that are in none of the others, with their scores.
-std::vector<Member> subtract(const std::vector<Source>& sources);
+std::vector<Member> subtract(const std::vector<Source>& sources, Scratch& scratch);
 // How many members an intersection has, but at most `limit`, unless that is 0.
 std::size_t count_common(std::vector<Source> sources, std::size_t limit);
 

@@ -7,10 +7,9 @@
 #include "cluster/peer/messages.h"
 #include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/command/envelopes.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
-#include "common/command/transact_arguments.h"
-#include "dataserver/commands/command_writes.h"
 
 namespace ringhold::transfer {
 
@@ -22,24 +21,12 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
   const CommandRow* row = find_command_row(args);
   DatabaseSet databases;
   if (row == nullptr) return databases;
-  if (is_flush(*row) && is_flush_option(args.subspan(1))) {
-    if (row->id == CommandId::kFlushall)
-      return TenantTable::of_users(topology != nullptr ? topology->users : std::string_view())
-          .flushed_with(database);
-    databases.add(database);
-  } else if (is_transaction(*row)) {
-    TransactArguments commands(args);
-    for (Args one; commands.next(one);) {
-      if (equals_ignore_case(one.front().substr(0, 5), "flush"))
-        databases.add(flushed_by(one, database, topology));
-    }
-  } else if (row->id == CommandId::kScriptWrites) {
-    WrittenCommands commands(args[3]);
-    for (Args one; commands.next(one);) {
-      if (equals_ignore_case(one.front().substr(0, 5), "flush"))
-        databases.add(flushed_by(one, database, topology));
-    }
-  }
+  for_each_command(*row, args, [&](const CommandRow& inner, Args command) {
+    if (!is_flush(inner) || !is_flush_option(command.subspan(1))) return;
+    if (inner.id != CommandId::kFlushall) return databases.add(database);
+    const std::string_view users = topology != nullptr ? topology->users : std::string_view();
+    databases.add(TenantTable::of_users(users).flushed_with(database));
+  });
   return databases;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/command/command_table.h"
+#include "common/command/effects.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/store.h"
@@ -101,7 +102,7 @@ TEST_CASE("newer options need their level, and fail in an older log as they did 
       {"XREAD", "COUNT", "1", "STREAMS", "t", "s", "0", "+"},
   };
   for (const auto& args : commands) {
-    CHECK(level_of(*find_command_row(args), args) == kLevelOfRedis74);
+    CHECK(effects_of(*find_command_row(args), args).level == kLevelOfRedis74);
     ShardAtLevel shard(kLevelOfRedis74 - 1);
     shard.reply_to({"SET", "k", "old"});
     shard.reply_to({"XADD", "s", "1", "f", "v"});
@@ -121,7 +122,7 @@ TEST_CASE("keys and values that look like newer options need no newer level") {
       {"XREAD", "STREAMS", "+", "0"},
   };
   for (const auto& args : commands) {
-    CHECK(level_of(*find_command_row(args), args) < kLevelOfRedis74);
+    CHECK(effects_of(*find_command_row(args), args).level < kLevelOfRedis74);
     CHECK_FALSE(ShardAtLevel(kLevelOfRedis74 - 1).reply_to(args).starts_with('-'));
   }
 }

@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_parser.h"
+#include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/store.h"
 
@@ -31,10 +32,9 @@ std::string run(Store& store, const std::vector<std::string>& words, RespVersion
     reply.error(found.error);
     return std::string(out.view());
   }
-  const Handler handler = store_handler(found.row->id);
-  REQUIRE(static_cast<bool>(handler));
+  REQUIRE(static_cast<bool>(store_handler(found.row->id)));
   CommandContext context{args, reply, store, now, 1};
-  handler(context);
+  run_handler(*found.row, context);
   return std::string(out.view());
 }
 

@@ -127,7 +127,7 @@ class Pipeline final : public ReplicaClient {
   void send(const std::vector<std::string_view>& args) {
     ByteBuffer arguments;
     encode_arguments(arguments, args);
-    const Growth growth = growth_of(*find_command(args).row, args);
+    const Growth growth = effects_of(*find_command(args).row, args).growth;
     server_.replica().submit({.command = {.arguments = arguments.view()}, .growth = growth}, *this, sent_++);
   }
   bool is_done() const { return replies.size() == sent_; }

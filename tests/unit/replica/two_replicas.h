@@ -127,15 +127,19 @@ class TwoReplicas {
   std::optional<ReplicaState> follower;
   raft::Term term{1};
   UnixMs now = 1000;
-  bool stamps = false;  // whether commands get one
+  bool stamps = false;                                     // whether commands get one
+  std::size_t reply_bytes_max = limits::kRequestBytesMax;  // in the heads of batches
   std::size_t last_entry_bytes = 0;
 
  private:
   void run(const std::function<void()>& code) { sim_.run_on(loop_, code); }
   std::string batch_of(const std::vector<Words>& commands) {
     BatchWriter writer;
-    writer.begin(
-        {.wall_ms = now, .seed = index_ * 1000, .origin = index_, .value_bytes_max = kValueBytesMax});
+    writer.begin({.wall_ms = now,
+                  .seed = index_ * 1000,
+                  .origin = index_,
+                  .value_bytes_max = kValueBytesMax,
+                  .reply_bytes_max = reply_bytes_max});
     for (const Words& words : commands) {
       ByteBuffer arguments;
       encode_arguments(arguments, std::vector<std::string_view>(words.begin(), words.end()));

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "dataserver/store/bit_fields.h"
+#include "common/base/bit_fields.h"
 #include "dataserver/store/bitmaps.h"
 #include "tests/unit/store/random.h"
 #include "tests/unit/store/values.h"

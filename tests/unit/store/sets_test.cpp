@@ -253,10 +253,11 @@ TEST_CASE("set algebra: as the standard library has it, in any mixture of forms"
       if (i > 0) std::erase_if(rest, [&model](const std::string& text) { return model.contains(text); });
     }
     const std::size_t no_limit = std::numeric_limits<std::size_t>::max();
-    CHECK(texts_of(sets::union_of(found).members) == all);
-    CHECK(texts_of(sets::intersection(found, no_limit).members) == common);
-    CHECK(sets::intersection(found, 2).members.size() == std::min<std::size_t>(2, common.size()));
-    CHECK(texts_of(sets::difference(found, 30).members) == rest);
+    Scratch scratch;
+    CHECK(texts_of(sets::union_of(found, scratch).members) == all);
+    CHECK(texts_of(sets::intersection(found, no_limit, scratch).members) == common);
+    CHECK(sets::intersection(found, 2, scratch).members.size() == std::min<std::size_t>(2, common.size()));
+    CHECK(texts_of(sets::difference(found, 30, scratch).members) == rest);
   }
 }
 

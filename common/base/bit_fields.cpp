@@ -1,4 +1,4 @@
-#include "dataserver/store/bit_fields.h"
+#include "common/base/bit_fields.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-// Integers of 1 to 64 bits anywhere in a string, for BITFIELD.
+// Integers of 1 to 64 bits anywhere in a string, for BITFIELD; and the operations of BITOP.
 #pragma once
 
 #include <cstdint>
@@ -6,6 +6,20 @@
 #include <string_view>
 
 namespace ringhold::bitmaps {
+
+enum class Operation : std::uint8_t {
+  kAnd,
+  kOr,
+  kXor,
+  kNot,
+  kDiff,   // the bits of the first source that no other has
+  kDiff1,  // the bits of the others that the first lacks
+  kAndOr,  // the bits of the first source that another has, too
+  kOne,    // the bits that exactly one source has
+};
+inline bool compares_first_with_others(Operation operation) {
+  return operation == Operation::kDiff || operation == Operation::kDiff1 || operation == Operation::kAndOr;
+}
 
 // i1 to i64, u1 to u63: an int64 holds each of their values.
 struct FieldType {

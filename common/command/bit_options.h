@@ -1,0 +1,38 @@
+// The arguments of BITFIELD and BITOP, and offsets of bits.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "common/base/bit_fields.h"
+#include "common/command/effects.h"
+
+namespace ringhold {
+
+// An offset within a string of `bytes_max`. If `field_bits` is not 0, "#3" means 3 * field_bits.
+std::optional<std::uint64_t> parse_bit_offset(std::string_view text, std::uint64_t bytes_max,
+                                              unsigned field_bits = 0);
+
+struct BitfieldStep {
+  enum class Action : std::uint8_t { kGet, kSet, kAdd };
+  Action action = Action::kGet;
+  bitmaps::Overflow overflow = bitmaps::Overflow::kWrap;
+  bitmaps::FieldType type;
+  std::uint64_t offset = 0;
+  std::int64_t value = 0;
+};
+struct BitfieldSteps {
+  std::vector<BitfieldStep> steps;
+  std::uint64_t bytes_written = 0;  // where the last field ends that is changed; 0: none is
+};
+Result<BitfieldSteps> parse_bitfield(std::span<const std::string_view> args, std::uint64_t bytes_max);
+
+Result<bitmaps::Operation> parse_bitop(std::span<const std::string_view> args, ReleaseLevel level);
+
+void bitfield_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void bitop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold

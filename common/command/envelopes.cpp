@@ -1,0 +1,72 @@
+#include "common/command/envelopes.h"
+
+#include <utility>
+
+#include "common/base/text.h"
+
+namespace ringhold {
+
+Envelope::Envelope(const CommandRow& row, Args args) {
+  if (is_transaction(row)) {
+    layout_ = Layout::kCounted;
+    rest_ = args.subspan(1);
+    take_counted(1);  // the keys: the session that made it knows them
+    watched_ = take_counted(2);
+    if (ok_ && rest_.size() >= 3 && rest_[1] == kAsUser && rest_[0] == "2") caller_ = take_counted(1)[1];
+  } else if (row.id == CommandId::kScriptWrites) {
+    layout_ = Layout::kEncoded;
+    encoded_ = args[3];
+  } else {
+    rest_ = args.subspan(2);
+    if (!runs_scripts(row) || rest_.size() <= 2 || rest_[0] != kAsUser) return;
+    caller_ = rest_[1];
+    rest_ = rest_.subspan(2);
+  }
+}
+
+bool Envelope::next(Args& command) {
+  if (!ok_ || (rest_.empty() && encoded_.empty())) return false;
+  command = layout_ == Layout::kCounted   ? take_counted(1)
+            : layout_ == Layout::kEncoded ? take_encoded()
+                                          : std::exchange(rest_, {});
+  ok_ = ok_ && !command.empty();
+  return ok_;
+}
+
+Envelope::Args Envelope::take_counted(std::size_t factor) {
+  const auto count = rest_.empty() ? std::nullopt : parse_uint64(rest_.front());
+  ok_ = ok_ && count && *count <= (rest_.size() - 1) / factor;
+  if (!ok_) return {};
+  const std::size_t size = static_cast<std::size_t>(*count) * factor;
+  const Args taken = rest_.subspan(1, size);
+  rest_ = rest_.subspan(1 + size);
+  return taken;
+}
+
+// The format is that of dataserver/commands/command_writes.h.
+Envelope::Args Envelope::take_encoded() {
+  decoded_.clear();
+  for (std::size_t left = take_varint(); left > 0 && ok_; --left) {
+    const std::size_t size = take_varint();
+    decoded_.push_back(encoded_.substr(0, size));
+    encoded_.remove_prefix(size);
+  }
+  return decoded_;
+}
+
+// A count or a length, so it cannot be more than the bytes that follow.
+std::size_t Envelope::take_varint() {
+  std::size_t number = 0;
+  for (unsigned shift = 0; shift < 64 && !encoded_.empty(); shift += 7) {
+    const auto byte = static_cast<unsigned char>(encoded_.front());
+    encoded_.remove_prefix(1);
+    number |= std::size_t{byte & 0x7FU} << shift;
+    if (byte >= 0x80U) continue;
+    if (number <= encoded_.size()) return number;
+    break;
+  }
+  ok_ = false;
+  return 0;
+}
+
+}  // namespace ringhold

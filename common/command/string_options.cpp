@@ -1,0 +1,118 @@
+#include "common/command/string_options.h"
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+
+namespace ringhold {
+
+namespace {
+
+constexpr std::uint16_t kBlindWrite = kKeyOw | kKeyUpdate;
+
+struct ExpireWord {
+  std::string_view word;
+  TimeUnit unit;
+  TimeBase base;
+};
+constexpr ExpireWord kExpireWords[] = {{"ex", TimeUnit::kSeconds, TimeBase::kNow},
+                                       {"px", TimeUnit::kMilliseconds, TimeBase::kNow},
+                                       {"exat", TimeUnit::kSeconds, TimeBase::kEpoch},
+                                       {"pxat", TimeUnit::kMilliseconds, TimeBase::kEpoch}};
+
+// "EX 10" and its like. False if it is no such option, or one of another kind was given already. As in Redis,
+// the same one may be repeated, and the last counts.
+bool take_expire(StringOptions& options, std::string_view word, std::string_view value) {
+  for (const ExpireWord& known : kExpireWords) {
+    if (!equals_ignore_case(word, known.word)) continue;
+    if (options.expire && (options.expire->unit != known.unit || options.expire->base != known.base))
+      return false;
+    options.expire = {value, known.unit, known.base};
+    return true;
+  }
+  return false;
+}
+
+bool take_comparison(StringOptions& options, std::string_view word, std::string_view value,
+                     ReleaseLevel level) {
+  const std::optional<Comparison> comparison = comparison_named(word);
+  if (!comparison || options.comparison.value_or(*comparison) != *comparison) return false;
+  options.comparison = comparison;
+  options.compared = value;
+  return comparison->is_ifeq() || level >= kLevelOfRedis74;
+}
+
+bool* set_flag_named(StringOptions& options, std::string_view word) {
+  return equals_ignore_case(word, "nx")        ? &options.only_new
+         : equals_ignore_case(word, "xx")      ? &options.only_existing
+         : equals_ignore_case(word, "get")     ? &options.get
+         : equals_ignore_case(word, "keepttl") ? &options.keep_deadline
+                                               : nullptr;
+}
+
+}  // namespace
+
+std::optional<Comparison> comparison_named(std::string_view word) {
+  if (equals_ignore_case(word, "ifeq")) return Comparison{};
+  if (equals_ignore_case(word, "ifne")) return Comparison{.wants_equal = false};
+  if (equals_ignore_case(word, "ifdeq")) return Comparison{.by_digest = true};
+  if (equals_ignore_case(word, "ifdne")) return Comparison{.wants_equal = false, .by_digest = true};
+  return std::nullopt;
+}
+
+std::optional<StringOptions> parse_set_options(std::span<const std::string_view> words, ReleaseLevel level) {
+  StringOptions options;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (bool* flag = set_flag_named(options, word)) {
+      *flag = true;
+    } else if (++i == words.size() ||
+               !(take_expire(options, word, words[i]) || take_comparison(options, word, words[i], level))) {
+      return std::nullopt;
+    }
+  }
+  const int conditions =
+      int{options.only_new} + int{options.only_existing} + int{options.comparison.has_value()};
+  if (conditions > 1 || (options.keep_deadline && options.expire)) return std::nullopt;
+  return options;
+}
+
+std::optional<StringOptions> parse_getex_options(std::span<const std::string_view> words) {
+  StringOptions options;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (equals_ignore_case(word, "persist")) {
+      options.persist = true;
+    } else if (++i == words.size() || !take_expire(options, word, words[i])) {
+      return std::nullopt;
+    }
+  }
+  if (options.persist && options.expire) return std::nullopt;
+  return options;
+}
+
+void set_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+  const auto options = args.size() == 3 ? StringOptions() : parse_set_options(args.subspan(3), kOwnLevel);
+  effects.is_valid = options.has_value();
+  if (!options) return;
+  if (!options->reads_value()) effects.first_key_flags = kBlindWrite;
+  if (options->comparison) effects.level = options->comparison->is_ifeq() ? kLevelOfWaiting : kLevelOfRedis74;
+}
+
+// A string that grows gets up to half of its size in reserve, until it consists of pages.
+void append_effects(const CommandRow& /*row*/, std::span<const std::string_view> /*args*/, Effects& effects) {
+  effects.growth.extra_bytes = limits::kLargeBytesMin / 2;
+}
+
+// A comparison tells something about the value.
+void delex_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+  effects.first_key_flags = args.size() == 2 ? kKeyRm | kKeyDelete : kKeyRw | kKeyAccess | kKeyDelete;
+}
+
+// REST PUT key value [option value ...]: any option but EX is a condition.
+void rest_put_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
+  const auto options = args.subspan(4);
+  if (options.empty() || (options.size() == 2 && equals_ignore_case(options[0], "ex")))
+    effects.first_key_flags = kBlindWrite;
+}
+
+}  // namespace ringhold

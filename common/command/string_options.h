@@ -1,0 +1,57 @@
+// The options of SET, MSETEX, GETEX and DELEX. Like all parsers of this folder, these see no store and write
+// no reply.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "common/command/effects.h"
+
+namespace ringhold {
+
+enum class TimeUnit : std::uint8_t { kSeconds, kMilliseconds };
+enum class TimeBase : std::uint8_t { kNow, kEpoch };
+
+// A time argument: its text, and how to interpret it.
+struct ExpireArgument {
+  std::string_view text;
+  TimeUnit unit = TimeUnit::kSeconds;
+  TimeBase base = TimeBase::kNow;
+};
+
+// How SET and DELEX compare a key's string with the word behind the option.
+struct Comparison {
+  bool wants_equal = true;
+  bool by_digest = false;
+  bool operator==(const Comparison&) const = default;
+  // IFEQ is older than the others.
+  bool is_ifeq() const { return wants_equal && !by_digest; }
+};
+std::optional<Comparison> comparison_named(std::string_view word);
+
+struct StringOptions {
+  bool only_new = false;       // NX
+  bool only_existing = false;  // XX
+  std::optional<Comparison> comparison;
+  std::string_view compared;
+  bool get = false;
+  bool keep_deadline = false;
+  bool persist = false;
+  std::optional<ExpireArgument> expire;
+
+  bool reads_value() const { return get || comparison; }
+};
+
+// `words` are the options alone. Nullopt is a syntax error: two contradict each other, or one is unknown at
+// that level.
+std::optional<StringOptions> parse_set_options(std::span<const std::string_view> words, ReleaseLevel level);
+std::optional<StringOptions> parse_getex_options(std::span<const std::string_view> words);
+
+void set_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void append_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void delex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void rest_put_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold
