@@ -58,7 +58,7 @@ ringhold_library(rh_sim_raft
 # The simulator counts the memory of its processes.
 add_library(ringhold_counted_allocation OBJECT everything/counted_allocation.cpp)
 target_link_libraries(ringhold_counted_allocation PRIVATE ringhold_flags)
-target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
+target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=posix_memalign,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
 
 add_executable(ringhold-sim main.cpp)
 target_link_libraries(ringhold-sim PRIVATE rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)

@@ -42,7 +42,8 @@ VocabularyOptions draw_vocabulary(std::uint64_t seed, std::uint64_t large_bytes)
   SimRng rng(seed, "vocabulary");
   return {.members = rng.pick(std::array<std::uint64_t, 4>{8, 30, 200, 900}),
           .large_bytes = large_bytes,
-          .long_percent = rng.pick(std::array<std::uint64_t, 3>{0, 3, 20})};
+          .long_percent = rng.pick(std::array<std::uint64_t, 3>{0, 3, 20}),
+          .extreme_percent = large_bytes > 0 ? 20U : 0U};
 }
 
 }  // namespace
@@ -67,7 +68,7 @@ CallDraw::CallDraw(const Options& options)
   depth_max_ = rng_.pick(std::array{2, 6, 16});
   for (std::int64_t i = rng_.between(1, 3); i > 0; --i) types_.push_back(rng_.pick(key_types()));
   if (options.large_bytes > 0) {
-    types_ = {rng_.one_in(2) ? "string" : "bitmap"};
+    types_ = {rng_.one_in(2) ? "string" : "bitmap", types_.front()};
     percent_.repetition = 20;
     percent_.split = 0;
   }
@@ -211,7 +212,7 @@ Call CallDraw::transaction() {
   Call call = frame(rng_.one_in(30) ? CommandId::kDiscard : CommandId::kExec);
   call.inner = series(Inside::kTransaction, words_of_a_command() / (rng_.one_in(10) ? 1 : 4));
   // A few words may ask for far more than a server's memory.
-  if (options_.large_bytes > 0 && options_.bounds_replies && rng_.one_in(8)) {
+  if (options_.large_bytes > 0 && rng_.one_in(8)) {
     constexpr std::size_t kWordsOfRead = 3;
     const Call read = command(command_row(CommandId::kGet), Inside::kTransaction, kWordsOfRead);
     call.inner.assign(rng_.below(words_of_a_command() / 4 / kWordsOfRead) + 1, read);

@@ -34,8 +34,7 @@ class CallDraw {
     std::uint64_t seed = 0;
     std::uint64_t large_bytes = 0;  // see VocabularyOptions
     bool reads_layout_in_transactions = true;
-    bool writes_sets = true;     // below kLevelOfOneOrder, that depends on the layout
-    bool bounds_replies = true;  // by the shrunk limits. A cache bounds them by its largest value instead
+    bool writes_sets = true;  // below kLevelOfOneOrder, that depends on the layout
   };
 
   explicit CallDraw(const Options& options);

@@ -1,5 +1,6 @@
-// Tells the MemoryMeter what the simulator's programs allocate. The linker sends their calls of malloc and
-// its kin here (--wrap, in CMakeLists.txt), and operator new is replaced by one that calls malloc.
+// Tells the MemoryMeter and the AllocationPeak what the simulator's programs allocate. The linker sends their
+// calls of malloc and its kin here (--wrap, in CMakeLists.txt), and operator new is replaced by one that
+// calls malloc.
 #include <malloc.h>
 #include <sys/mman.h>
 
@@ -7,13 +8,26 @@
 #include <cstdlib>
 #include <new>
 
+#include "tests/sim/everything/allocation_peak.h"
 #include "tests/sim/everything/memory_meter.h"
 
+using ringhold::sim::AllocationPeak;
 using ringhold::sim::MemoryMeter;
 
 namespace {
 
+void add_to_peak(void* block, std::int64_t sign) {
+  if (block != nullptr && AllocationPeak::is_counting())
+    AllocationPeak::add(sign * static_cast<std::int64_t>(malloc_usable_size(block)));
+}
+
+void count_mapped(std::int64_t bytes) {
+  MemoryMeter::on_map(bytes);
+  AllocationPeak::add(bytes);
+}
+
 void forget_block(void* block) {
+  add_to_peak(block, -1);
   if (block != nullptr && MemoryMeter::is_counting() &&
       malloc_usable_size(block) >= MemoryMeter::kBlockBytesMin)
     MemoryMeter::on_free(block);
@@ -26,6 +40,7 @@ extern "C" {
 
 void* __real_malloc(std::size_t bytes);
 void* __real_realloc(void* block, std::size_t bytes);
+int __real_posix_memalign(void** block, std::size_t alignment, std::size_t bytes);
 void __real_free(void* block);
 void* __real_mmap(void* place, std::size_t bytes, int protection, int flags, int file, off_t offset);
 void* __real_mremap(void* pages, std::size_t old_bytes, std::size_t new_bytes, int flags, ...);
@@ -34,6 +49,7 @@ int __real_munmap(void* pages, std::size_t bytes);
 void* __wrap_malloc(std::size_t bytes) {
   void* block = __real_malloc(bytes);
   MemoryMeter::on_allocate(block, bytes);
+  add_to_peak(block, 1);
   return block;
 }
 
@@ -41,7 +57,15 @@ void* __wrap_realloc(void* block, std::size_t bytes) {
   forget_block(block);
   void* moved = __real_realloc(block, bytes);
   MemoryMeter::on_allocate(moved, bytes);
+  add_to_peak(moved, 1);
   return moved;
+}
+
+// The store's slabs, which the MemoryMeter leaves to the store.
+int __wrap_posix_memalign(void** block, std::size_t alignment, std::size_t bytes) {
+  const int error = __real_posix_memalign(block, alignment, bytes);
+  if (error == 0) add_to_peak(*block, 1);
+  return error;
 }
 
 void __wrap_free(void* block) {
@@ -50,7 +74,7 @@ void __wrap_free(void* block) {
 }
 
 void* __wrap_mmap(void* place, std::size_t bytes, int protection, int flags, int file, off_t offset) {
-  MemoryMeter::on_map(static_cast<std::int64_t>(bytes));
+  count_mapped(static_cast<std::int64_t>(bytes));
   return __real_mmap(place, bytes, protection, flags, file, offset);
 }
 
@@ -62,12 +86,12 @@ void* __wrap_mremap(void* pages, std::size_t old_bytes, std::size_t new_bytes, i
   va_start(more, flags);
   void* place = va_arg(more, void*);
   va_end(more);
-  if ((flags & MREMAP_DONTUNMAP) == 0) MemoryMeter::on_map(-static_cast<std::int64_t>(old_bytes));
+  if ((flags & MREMAP_DONTUNMAP) == 0) count_mapped(-static_cast<std::int64_t>(old_bytes));
   return __real_mremap(pages, old_bytes, new_bytes, flags, place);
 }
 
 int __wrap_munmap(void* pages, std::size_t bytes) {
-  MemoryMeter::on_map(-static_cast<std::int64_t>(bytes));
+  count_mapped(-static_cast<std::int64_t>(bytes));
   return __real_munmap(pages, bytes);
 }
 

@@ -91,7 +91,8 @@ std::string Vocabulary::draw(const Spot& spot) {
   if (name == "group") return rng_.one_in(8) ? "g1" : "g0";
   if (name == "consumer") return "c" + number_between(rng_, 0, 2);
   if (is_one_of(name, {"longitude", "latitude"})) return fmt::format("13.{:03}", rng_.below(1000));
-  if (is_one_of(name, {"radius", "width", "height"})) return number_between(rng_, 1, 200);
+  if (is_one_of(name, {"radius", "width", "height"}))
+    return is_extreme() ? "40000000" : number_between(rng_, 1, 200);
   if (is_one_of(name, {"cursor", "destination-db"})) return "0";
   if (name == "pattern") return pattern(spot);
   if (name == "type") return std::string(rng_.pick(kValueTypeRows).name);
@@ -124,6 +125,8 @@ std::string Vocabulary::value() {
 }
 
 std::string Vocabulary::count() {
+  if (is_extreme())
+    return any_of_these(rng_, {"4000000", "-4000000", "2147483647", "-2147483648", "9223372036854775807"});
   return rng_.one_in(8) ? number_between(rng_, -20, 300) : number_between(rng_, rng_.one_in(4) ? -3 : 1, 4);
 }
 

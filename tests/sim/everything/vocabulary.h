@@ -15,9 +15,10 @@
 namespace ringhold::sim {
 
 struct VocabularyOptions {
-  std::uint64_t members = 20;      // so many different ones
-  std::uint64_t large_bytes = 0;   // some offsets make a string of about this size
-  std::uint64_t long_percent = 5;  // of members and values: too long for a packed encoding
+  std::uint64_t members = 20;         // so many different ones
+  std::uint64_t large_bytes = 0;      // some offsets make a string of about this size
+  std::uint64_t long_percent = 5;     // of members and values: too long for a packed encoding
+  std::uint64_t extreme_percent = 0;  // of counts and distances: more than any server has room for
 };
 
 class Vocabulary {
@@ -43,6 +44,7 @@ class Vocabulary {
  private:
   enum class Range : std::uint8_t { kRank, kScore, kLex, kId };
 
+  bool is_extreme() { return options_.extreme_percent > 0 && rng_.percent(options_.extreme_percent); }
   std::string member();
   std::string value();
   std::string count();

@@ -47,8 +47,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
               {has_no_certain_keys(plan),
                plan.replicas > 0 ? limits::kReplicaCommandBytesMax : limits::kValueBytesMax,
                plan.first_level < kOwnLevel}),
-      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.first_level >= kLevelOfOneOrder,
-             plan.replicas > 0},
+      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.first_level >= kLevelOfOneOrder},
             oracle_, first_complaint_to(world)) {
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.has_older_servers = plan.first_level < kLevelOfTracking;
