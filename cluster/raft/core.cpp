@@ -148,6 +148,13 @@ void Core::handle(MayLead event) {
   if (!std::holds_alternative<Follower>(role_)) become_follower(vote_.term, std::nullopt);
 }
 
+// As after a transfer to itself: its lease ends here, so others need not refuse their votes.
+void Core::handle(RenewTerm /*event*/) {
+  if (leading() == nullptr) return;
+  step_down();
+  if (may_campaign()) campaign(/*transfer=*/true);
+}
+
 void Core::handle(const Message& message) {
   if (message.to != self() || message.from == self()) return;
   receive(message);

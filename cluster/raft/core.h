@@ -231,6 +231,7 @@ class Core {
   void handle(DiskStalled event);
   void handle(DiskWorks event);
   void handle(MayLead event);
+  void handle(RenewTerm event);
   void handle(const Message& /*message*/, const CheckMessage& /*body*/) {}
   void receive(const Message& message);
   void say(ReplicaId to, MessageBody body);

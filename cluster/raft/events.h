@@ -94,10 +94,12 @@ struct Compacted {
 struct MayLead {
   bool may = true;
 };
+// If this replica leads, it ends its term and campaigns for the next one at once.
+struct RenewTerm {};
 
 using Event = std::variant<Message, Tick, Propose, Persisted, DiskStalled, DiskWorks, Read, ChangeMembership,
                            TransferLeadership, PeerLost, LogRead, SnapshotReady, SnapshotFailed, ChunkRead,
-                           ChunkStored, SnapshotInstalled, SnapshotUnusable, Compacted, MayLead>;
+                           ChunkStored, SnapshotInstalled, SnapshotUnusable, Compacted, MayLead, RenewTerm>;
 
 // --- what it wants done ---
 

@@ -155,6 +155,8 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // be called at any time.
   void distrust_state();
   bool is_rebuilding() const { return is_state_lost_ || rebuilt_to_.has_value(); }
+  // Whether it has led in this term without its state, and so must not serve before the next one.
+  bool has_spoiled_term() const { return core_ && spoiled_term_ == core_->term(); }
   // See StateMachine::may_change.
   void resume();
   // Takes a snapshot now, unless one is being taken.
@@ -270,6 +272,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void install(const raft::SnapshotMeta& snapshot);
   void on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFiles::Installed& outcome);
   void rebuild_more();
+  void end_rebuild();
   void rebuild_with(const std::vector<raft::Entry>& entries);
   void say_whether_it_may_lead();
   void take_snapshot_if_due();
@@ -319,6 +322,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::string answer_;         // to what was asked by ask()
   bool installing_ = false;    // a received snapshot is replacing the state
   bool is_state_lost_ = false;
+  std::optional<raft::Term> spoiled_term_;
   // Applied from the core's point of view, but not given to the state machine yet.
   std::vector<raft::Entry> held_;
   std::size_t held_bytes_ = 0;

@@ -168,8 +168,7 @@ void Driver::rebuild_more() {
     if (next > core_->applied()) {
       rebuilt_to_.reset();
       limit_replay();
-      say_whether_it_may_lead();
-      return handler_.on_change();
+      return end_rebuild();
     }
     if (next < core_->log().memory_first()) {
       log_->read(next, kBytesAtOnce, guard_.wrap([this, next](const std::vector<raft::Entry>& entries) {
@@ -183,6 +182,15 @@ void Driver::rebuild_more() {
     }
     rebuild_with(core_->log().slice(next, kBytesAtOnce));
   }
+}
+
+// A leader has sent commands back meanwhile. Their senders rely on it to execute no later ones in that term.
+void Driver::end_rebuild() {
+  const Guard::Watch life = guard_.watch();
+  if (core_->is_leader()) spoiled_term_ = core_->term();
+  say_whether_it_may_lead();
+  if (!life.expired() && has_spoiled_term()) feed(raft::RenewTerm{});
+  if (!life.expired()) handler_.on_change();
 }
 
 void Driver::rebuild_with(const std::vector<raft::Entry>& entries) {

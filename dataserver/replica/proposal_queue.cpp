@@ -299,8 +299,13 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     // A script that had to be ended must not block the next leader, too.
-    if (cancelled) outcomes_.end(batch.commands[executed - 1], CommandEnd::kDone, *cancelled);
+    PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};
     fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
+    if (cancelled) {
+      // Its client goes on at this reply, and must not overtake its own commands that are sent back.
+      if (!leads()) give_back_unproposed();
+      outcomes_.end(script, CommandEnd::kDone, *cancelled);
+    }
     return pump_at_turn_end();
   }
   // The time for a majority starts after the scripts.

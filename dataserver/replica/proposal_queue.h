@@ -49,7 +49,7 @@ class ProposalQueue {
   // Whether this replica may propose entries.
   bool leads() const {
     return core() != nullptr && core()->is_leader() && !driver_.faulty() && !state_.is_lost() &&
-           !driver_.is_rebuilding();
+           !driver_.is_rebuilding() && !driver_.has_spoiled_term();
   }
 
   // --- into the queue ---

@@ -91,6 +91,19 @@ def writes_that_were_not_set_aside_are_taken_back_too(replicas):
 
 
 @case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader})
+def a_pipeline_keeps_its_order_while_the_only_replica_rebuilds(door):
+    with ReplicatedCluster(1, flags=LIMIT) as cluster:
+        shop = two_tenants(cluster)
+        with shop.connect() as client, logged_in(door(cluster), "other") as other:
+            client.send_command("EVAL", FLUSH + LOOP, 0)
+            time.sleep(0.05)
+            send_all(other, ("SET", "k", "old"), ("SET", "pad", "x" * 400_000), ("SET", "k", "new"))
+            assert [other.reply() for _ in range(3)] == ["OK"] * 3
+            assert other.command("GET", "k") == b"new"
+        assert "rebuilding the keys" in cluster.leader().log()
+
+
+@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader})
 def a_neighbour_waits_no_longer_than_the_limit(door):
     with ReplicatedCluster(1, flags=LIMIT) as cluster:
         shop, node = two_tenants(cluster), door(cluster)

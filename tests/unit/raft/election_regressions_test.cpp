@@ -140,6 +140,20 @@ TEST_CASE("regression: a read is answered when the shard shrinks to the one that
   CHECK(shard.nodes.at(leader).reads.size() == 1);
 }
 
+TEST_CASE("a leader that renews its term is elected again at once, and a follower stays as it is") {
+  for (const int replicas : {1, 3}) {
+    Shard shard(static_cast<std::uint8_t>(replicas));
+    const std::uint8_t leader = shard.elect();
+    REQUIRE(leader != 0);
+    const Term term = shard.core(leader).term();
+    if (replicas > 1) shard.step(static_cast<std::uint8_t>(leader % 3 + 1), RenewTerm{});
+    shard.step(leader, RenewTerm{});
+    shard.pass(milliseconds(100));
+    CHECK(shard.core(leader).is_leader());
+    CHECK(shard.core(leader).term() == term.next());
+  }
+}
+
 TEST_CASE("regression: a leader that may not lead tries again to hand over") {
   Shard shard(3);
   const std::uint8_t leader = shard.elect();
