@@ -24,8 +24,9 @@ void Reconciler::begin_basis() {
 }
 
 void Reconciler::tell_basis_of_wanted() {
-  if (!wanted_ || wanted_->origin == Origin::kGiven) return;
-  const std::optional<ServersFile> file = resolved_file();
+  if (!wanted_ || wanted_->origin == Origin::kGiven || topology_ == nullptr) return;
+  // It is still applied if the file has become unreadable since, and must not count as another's edit then.
+  const Result<ServersFile> file = resolve_short_form(*topology_, wanted_->file);
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
   if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
   basis_.on_saved(*file, under_way_.has_value());
