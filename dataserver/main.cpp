@@ -124,7 +124,7 @@ Result<void> serve(const Flags& flags) {
   prepare_process();
   const std::uint64_t memory_limit = read_cgroup_limits().memory_bytes;
   const MemoryBudget budget = budget_of(flags, memory_limit);
-  fit_limits_into(budget.buffer_bytes, /*is_durable=*/!flags.data_dir.empty());
+  fit_limits_into(budget.buffer_bytes);
   if (memory_limit != 0 || !flags.data_dir.empty())
     keep_freed_memory(memory_limit != 0 ? kFreedMemoryTimeInCgroup : kFreedMemoryTime);
   give_memory_back_aside();

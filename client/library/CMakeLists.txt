@@ -20,6 +20,10 @@ set(layer_sources
   common/base/byte_buffer common/base/check common/base/ids common/base/json_text common/base/large_bytes
   common/base/sha256 common/base/text common/base/text_file
   common/command/command_table common/command/lookup_error common/command/absent_commands
+  # The rows of the table name their parsers.
+  common/command/bit_options common/command/command_arguments common/command/effects common/command/envelopes
+  common/command/pop_options common/command/scan_options common/command/stream_options common/command/string_options
+  common/command/wait_time common/base/bit_fields common/base/glob common/base/long_double
   common/tls/alpn common/tls/certificate common/tls/certificate_ends common/disk/files common/tls/own_chain
   common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session common/tls/trust_check
   common/reactor/address common/reactor/stream

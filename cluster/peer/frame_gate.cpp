@@ -21,6 +21,16 @@ bool is_caused_by_client(std::string_view frame) {
          type == PeerMessage::kReplies || type == PeerMessage::kEvent;
 }
 
+bool is_reply_frame(std::string_view frame) {
+  const auto type = static_cast<PeerMessage>(frame[kFrameHeaderBytes - 1]);
+  return type == PeerMessage::kReply || type == PeerMessage::kReplies;
+}
+
+// A reply may have elements that exist nowhere else, so it may be nearly as large as a client can hold.
+std::size_t frame_bytes_max(std::string_view frame, const BufferMemory& memory) {
+  return std::max(memory.message_bytes_max(), is_reply_frame(frame) ? memory.limit() / 4 * 3 : 0);
+}
+
 }  // namespace
 
 bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
@@ -30,7 +40,8 @@ bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
     const MonoTime now = clock_.turn_time();
     const bool is_late = now - waits_since_.value_or(now) >= limits::kFrameWaitMax;
     // What the sender has put in front of a request or reply must not count.
-    is_short_ = stream.input().size() + missing <= memory_->message_bytes_max() + limits::kSmallFrameBytesMax;
+    is_short_ = stream.input().size() + missing <=
+                frame_bytes_max(stream.input().view(), *memory_) + limits::kSmallFrameBytesMax;
     if (is_short_ && !make_room(stream, missing, is_late) && !is_late) {
       waits_since_ = waits_since_.value_or(now);
       timer_->start(limits::kMemoryRetryPause);
@@ -49,7 +60,11 @@ bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
   if (!memory_->begin_frame(bytes, insists)) return false;
   // The last read brings the beginning of the next frame, and a large buffer has a quarter to spare.
   const std::size_t room = missing + 2 * limits::kReadChunkBytes;
-  if (!stream.reserve(room + room / 4)) {
+  // A reply is not skipped for lack of room. Nor does it wait for links: at a data server that has forwarded
+  // a command to itself, they hold this very reply.
+  const bool is_needed =
+      is_reply_frame(stream.input().view()) && (insists || memory_->in_common() > memory_->limit() / 2);
+  if (!stream.reserve(room + room / 4) && !is_needed) {
     memory_->end_frame(bytes);
     return false;
   }

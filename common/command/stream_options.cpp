@@ -164,8 +164,7 @@ Result<StreamRead> parse_stream_read(std::span<const std::string_view> args, Rea
     words = words.subspan(*taken);
   }
   if (read.keys.empty()) return Error{errors::kSyntax};
-  if (reader == ReadingAs::kConsumer && !read.group)
-    return Error{"ERR Missing GROUP option for XREADGROUP"};
+  if (reader == ReadingAs::kConsumer && !read.group) return Error{"ERR Missing GROUP option for XREADGROUP"};
   return read;
 }
 

@@ -153,6 +153,12 @@ void BufferMemory::Account::update(Use use, std::size_t own, std::size_t shared)
   if (weight_ != weight) weight_ = weight;
   if (is_mostly_shared_ != (shared > counted)) is_mostly_shared_ = shared > counted;
   is_empty_ = counted == 0 && weight == 0;
+  // Closing a client whose replies have left meanwhile would free nothing, and lose what it has popped.
+  if (weight == 0 && is_chosen_) {
+    const std::scoped_lock lock(memory_->accounts_mutex_);
+    is_chosen_ = false;
+    --memory_->chosen_;
+  }
   if (counted > before) memory_->make_room(clock_.turn_time());
 }
 

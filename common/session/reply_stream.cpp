@@ -54,8 +54,9 @@ void ReplyStream::deliver(Ticket ticket, std::string_view reply, MonoTime now) {
   bool is_sent = false;
   if (reply.size() >= limits::kSendAtOnceBytesMin) {
     const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
-    if (!waiting.muted && !stream_->reserve(reply.size()))
-      reply = reply_too_large(changes_nothing(*waiting.row));
+    // What a write has removed exists only in its reply. The clients that hold most then make room.
+    if (!waiting.muted && !stream_->reserve(reply.size()) && changes_nothing(*waiting.row))
+      reply = reply_too_large(true);
     is_sent = queue_.is_next(ticket);
     if (is_sent) stream_->send(reply);
   }

@@ -1,5 +1,6 @@
 #include "dataserver/session/link_memory.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/log.h"
@@ -104,9 +105,15 @@ void LinkMemory::Link::on_backlog() {
   watch_progress();
 }
 
-std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_changed_nothing) {
+std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_changed_nothing,
+                                          std::uint64_t spare_bytes) {
   if (reply.size() < limits::kCountedStepBytes) return reply;
-  if (!stream_.reserve(reply.size())) return reply_too_large(has_changed_nothing);
+  if (!stream_.reserve(reply.size())) {
+    stream_.count_memory();
+    const std::size_t bytes = all_.memory_.in_common() + reply.size();
+    const bool has_spare = bytes - std::min(bytes, all_.memory_.limit()) <= spare_bytes;
+    if (has_changed_nothing || !has_spare) return reply_too_large(has_changed_nothing);
+  }
   all_.backlogged_.insert(id_);
   watch_progress();
   return reply;
@@ -114,13 +121,17 @@ std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_chang
 
 bool LinkMemory::Link::hold(const CommandMessage& message, const CommandRow& row,
                             std::span<const std::string_view> args) {
-  if (all_.held_.add({id_, message.request}, message.client, bytes_to_hold(row, args))) return true;
+  if (all_.held_.add({id_, message.request}, message.client, bytes_to_hold(row, args))) {
+    if (row.has(kBlocking) && row.is_read_only()) held_reads_.insert(message.request);
+    return true;
+  }
   hooks_.reply(message.request, kNoBufferMemory);
   return false;
 }
 
 bool LinkMemory::Link::release(std::uint64_t request) {
   all_.held_.remove({id_, request});
+  held_reads_.erase(request);
   return evicted_.erase(request) > 0;
 }
 

@@ -74,11 +74,13 @@ class LinkMemory::Link {
   // Call it when the link stops because much is unsent.
   void on_backlog();
   // Of a reply that exists already: the reply itself if the link has room for it, else an error.
-  std::string_view fitted(std::string_view reply, bool has_changed_nothing);
+  // That of a write may also take `spare_bytes`, which include all that the write has removed from the store.
+  std::string_view fitted(std::string_view reply, bool has_changed_nothing, std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
   // False: it must not be held, and has got its error.
   bool hold(const CommandMessage& message, const CommandRow& row, std::span<const std::string_view> args);
+  bool is_held_read(std::uint64_t request) const { return held_reads_.contains(request); }
   // A held request has ended. True if that was for lack of memory.
   bool release(std::uint64_t request);
   // Sends the message, or ends its subscriptions soon. False if it is neither sent nor has any.
@@ -100,6 +102,7 @@ class LinkMemory::Link {
   const Hooks hooks_;
   FrameGate gate_;
   std::set<std::uint64_t> evicted_;  // requests that have not ended yet
+  std::set<std::uint64_t> held_reads_;
   const std::unique_ptr<Timer> stall_timer_;
   // When that timer was started.
   MonoTime watched_at_{};  // by Clock::listening_time

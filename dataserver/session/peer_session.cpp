@@ -384,7 +384,8 @@ void PeerSession::on_end(std::uint64_t request, CommandEnd end, std::string_view
     answer(request, {&row, args, command.database, command.resp});
     timer_.settle();
   } else {
-    write_reply(request, ReplyStatus::kDone, memory_.fitted(text, row.is_read_only()));
+    write_reply(request, ReplyStatus::kDone,
+                memory_.fitted(text, row.is_read_only(), shard_.memory().spare_bytes()));
     const auto usec = (world_.clock.turn_time() - command.since).count();
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), text);
   }
@@ -490,9 +491,10 @@ void PeerSession::publish(std::uint64_t request, const Call& call) {
 
 void PeerSession::on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) {
   held_of_tenants_.erase(request);
+  const bool is_read = memory_.is_held_read(request);
   if (memory_.release(request) && status == ReplyStatus::kDone && is_nothing(reply)) reply = kNoBufferMemory;
   if (peer_.is_closing) return;
-  write_reply(request, status, memory_.fitted(reply, /*has_changed_nothing=*/false));
+  write_reply(request, status, memory_.fitted(reply, is_read, shard_.memory().spare_bytes()));
   stream_.flush();
   if (is_finishing_) close_if_done();
 }

@@ -43,6 +43,10 @@ class MemoryLimit {
   bool has_room_for(const Store* arriving) const;
   // Whether commands in that database may find no room.
   bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
+  // What the keys leave free, and the room of one command.
+  std::uint64_t spare_bytes() const {
+    return scratch_bytes_max(store_, MemoryBound{bytes_max_, {}}.ceiling());
+  }
   // Whether a client that adds a small key is refused.
   bool is_full() const;
   bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }

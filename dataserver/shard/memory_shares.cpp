@@ -6,7 +6,7 @@
 
 namespace ringhold {
 
-void fit_limits_into(std::uint64_t buffer_bytes, bool is_durable) {
+void fit_limits_into(std::uint64_t buffer_bytes) {
   const auto lower = [](limits::Knob& knob, std::uint64_t most) {
     knob = std::min<std::uint64_t>(knob, most);
   };
@@ -17,11 +17,11 @@ void fit_limits_into(std::uint64_t buffer_bytes, bool is_durable) {
   const std::uint64_t half_or_value =
       std::max<std::uint64_t>(half, limits::kReplicaCommandBytesMax + limits::kMiB);
 
-  // A leader holds a reply twice while it hands it on.
-  lower(limits::kReplyBytesMax, is_durable ? half_or_value : whole);
+  // A client whose buffer passes the whole is closed, and a leader holds a reply twice while it hands it on.
+  lower(limits::kReplyBytesMax, half_or_value);
   lower(limits::kScriptReplyBytesMax, limits::kReplyBytesMax);
   lower(limits::kHeldRepliesBytesMax, whole);
-  lower(limits::kReplyRecordsBytesMax, half / 2);
+  lower(limits::kReplyRecordsBytesMax, half);
   lower(limits::kScriptWritesBytesMax, half_or_value);
   lower(limits::kScriptMessagesBytesMax, half / 2);
   for (limits::Knob* knob :

@@ -6,6 +6,6 @@
 namespace ringhold {
 
 // Lowers the knobs in limits.h. Call it once, before the server is made.
-void fit_limits_into(std::uint64_t buffer_bytes, bool is_durable);
+void fit_limits_into(std::uint64_t buffer_bytes);
 
 }  // namespace ringhold

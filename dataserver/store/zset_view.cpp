@@ -1,7 +1,6 @@
 #include "dataserver/store/zset_view.h"
 
 #include <algorithm>
-#include <string>
 #include <vector>
 
 namespace ringhold {
@@ -56,19 +55,19 @@ RankRange ZsetView::name_range(const NameRange& range, Direction direction, std:
 }
 
 RankRange ZsetView::mixed_name_range(const NameRange& range, Direction direction, std::size_t skip) const {
-  std::vector<std::string> names;
-  walk(0, size(), Direction::kForward, [&names](std::string_view name, double) { names.emplace_back(name); });
-  if (range.is_empty() || !range.min.admits_from(names.back()) || !range.max.admits_to(names.front())) {
-    return {};
-  }
+  struct Name {
+    bool is_from_min;
+    bool is_up_to_max;
+  };
+  std::vector<Name> names;
+  walk(0, size(), Direction::kForward, [&](std::string_view name, double) {
+    names.push_back({range.min.admits_from(name), range.max.admits_to(name)});
+  });
+  if (range.is_empty() || !names.back().is_from_min || !names.front().is_up_to_max) return {};
   const bool forward = direction == Direction::kForward;
   if (!forward) std::reverse(names.begin(), names.end());
-  const auto reaches = [&](const std::string& name) {
-    return forward ? range.min.admits_from(name) : range.max.admits_to(name);
-  };
-  const auto is_beyond = [&](const std::string& name) {
-    return forward ? !range.max.admits_to(name) : !range.min.admits_from(name);
-  };
+  const auto reaches = [&](const Name& name) { return forward ? name.is_from_min : name.is_up_to_max; };
+  const auto is_beyond = [&](const Name& name) { return forward ? !name.is_up_to_max : !name.is_from_min; };
   auto first = std::find_if(names.begin(), names.end(), reaches);
   if (first == names.end() || is_beyond(*first)) return {};
   first += static_cast<std::ptrdiff_t>(

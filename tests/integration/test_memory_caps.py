@@ -85,11 +85,24 @@ def a_pop_delivers_what_it_removes():
         for _ in range(42):
             say("RPUSH", "list", b"x" * MB)
         assert "too large" in str(say("LPOP", "list", 40))
-        assert len(say("LPOP", "list", 20)) == 20
-        assert say("LLEN", "list") == 22
+        assert len(say("LPOP", "list", 16)) == 16
+        assert say("LLEN", "list") == 26
         assert say("DEL", "list") == 1 and say("SETRANGE", "string", 40 * MB, "x") == 40 * MB + 1
         assert "too large" in str(say("GETDEL", "string"))
         assert say("STRLEN", "string") == 40 * MB + 1
+
+
+@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader})
+def many_pops_at_once_deliver_more_than_the_buffers_hold(door):
+    with ReplicatedCluster(1, flags=FLAGS) as cluster, contextlib.ExitStack() as stack:
+        workers = [stack.enter_context(door(cluster).connect(timeout=30)) for _ in range(60)]
+        for pop in (["LPOP", "jobs"], ["BLPOP", "jobs", 0]):
+            for number in range(len(workers)):
+                assert workers[0].command("RPUSH", "jobs", b"x" * 1_000_000) == number + 1
+            for worker in workers:
+                worker.send_command(*pop)
+            replies = [worker.reply() for worker in workers]
+            assert [str(reply) for reply in replies if isinstance(reply, Exception) or reply is None] == [], pop
 
 
 @case(timeout=120)

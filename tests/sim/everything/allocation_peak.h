@@ -19,10 +19,11 @@ class AllocationPeak {
 
   // For the allocator.
   static bool is_counting() { return active != nullptr; }
-  static void add(std::int64_t bytes) {
+  // Address space that is only reserved makes no peak, until pages have moved there.
+  static void add(std::int64_t bytes, bool is_usable = true) {
     if (active == nullptr) return;
     active->held_ += bytes;
-    active->peak_ = std::max(active->peak_, active->held_);
+    if (is_usable) active->peak_ = std::max(active->peak_, active->held_);
   }
 
  private:

@@ -21,9 +21,9 @@ void add_to_peak(void* block, std::int64_t sign) {
     AllocationPeak::add(sign * static_cast<std::int64_t>(malloc_usable_size(block)));
 }
 
-void count_mapped(std::int64_t bytes) {
+void count_mapped(std::int64_t bytes, bool is_usable) {
   MemoryMeter::on_map(bytes);
-  AllocationPeak::add(bytes);
+  AllocationPeak::add(bytes, is_usable);
 }
 
 void forget_block(void* block) {
@@ -74,7 +74,7 @@ void __wrap_free(void* block) {
 }
 
 void* __wrap_mmap(void* place, std::size_t bytes, int protection, int flags, int file, off_t offset) {
-  count_mapped(static_cast<std::int64_t>(bytes));
+  count_mapped(static_cast<std::int64_t>(bytes), protection != PROT_NONE);
   return __real_mmap(place, bytes, protection, flags, file, offset);
 }
 
@@ -86,12 +86,12 @@ void* __wrap_mremap(void* pages, std::size_t old_bytes, std::size_t new_bytes, i
   va_start(more, flags);
   void* place = va_arg(more, void*);
   va_end(more);
-  if ((flags & MREMAP_DONTUNMAP) == 0) count_mapped(-static_cast<std::int64_t>(old_bytes));
+  if ((flags & MREMAP_DONTUNMAP) == 0) count_mapped(-static_cast<std::int64_t>(old_bytes), true);
   return __real_mremap(pages, old_bytes, new_bytes, flags, place);
 }
 
 int __wrap_munmap(void* pages, std::size_t bytes) {
-  count_mapped(-static_cast<std::int64_t>(bytes));
+  count_mapped(-static_cast<std::int64_t>(bytes), false);
   return __real_munmap(pages, bytes);
 }
 

@@ -39,6 +39,7 @@ class Reports final : public KeyEventQueue {
     keys_with_event.emplace(key.bytes);
   }
   std::size_t size() const override { return 0; }
+  void drop_from(std::size_t /*position*/) override {}
   KeyEventClass class_at(std::size_t /*position*/) const override { return KeyEventClass::kGeneric; }
 
   Store& store_;

@@ -40,7 +40,8 @@ Words addition(std::string_view type, const std::string& key, int number, const 
   if (type == "geo") return {"geoadd", key, fmt::format("13.{:05}", number), "13.5", element};
   if (type == "stream") return {"xadd", key, count + "-0", "m0", element};
   if (type == "hyperloglog") return {"pfadd", key, element};
-  return {"append", key, element + std::string(120, '.')};
+  // GET has no bound below limits::kLargeBytesMin, where the real one is always higher.
+  return {"append", key, element + element + element + std::string(120, '.')};
 }
 
 // Of each type: a key with many elements, one with a few large ones, and one with many numbers.

@@ -13,7 +13,7 @@
 namespace ringhold::testing {
 namespace {
 
-constexpr std::size_t kLarge = 50'000;
+constexpr std::size_t kValueBytes = 50'000;
 
 struct SmallShard : TwoReplicas {
   SmallShard() {
@@ -21,12 +21,12 @@ struct SmallShard : TwoReplicas {
     Words push = {"RPUSH", "list"};
     push.insert(push.end(), 200, "1");
     apply_one(push);
-    leader->memory = {10 * kLarge, {}};
+    leader->memory = {10 * kValueBytes, {}};
   }
 
-  const std::string large = std::string(kLarge, 'x');
-  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, kLarge};
-  const ShrunkLimit scratch{limits::kScratchBytesMax, kLarge};
+  const std::string large = std::string(kValueBytes, 'x');
+  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, kValueBytes};
+  const ShrunkLimit scratch{limits::kScratchBytesMax, kValueBytes};
 };
 
 TEST_CASE_FIXTURE(SmallShard, "costly: a SORT that has no room does not enter the log") {
@@ -42,7 +42,7 @@ TEST_CASE_FIXTURE(SmallShard, "costly: a SORT that has no room does not enter th
   const std::string entry = run_uncommitted({sent});
   CHECK(entry.find("weight_*") == std::string::npos);
   CHECK(commit(entry).front().find("OOM") != std::string::npos);
-  CHECK(follower->store.live_bytes() < 3 * kLarge);
+  CHECK(follower->store.live_bytes() < 3 * kValueBytes);
   CHECK(agree());
 }
 
@@ -65,7 +65,7 @@ TEST_CASE_FIXTURE(SmallShard, "costly: new consumers are refused at the ceiling"
     reads.push_back(
         {"XREADGROUP", "GROUP", "g", large + std::to_string(i), "COUNT", "1", "STREAMS", "s", "0"});
   CHECK(run_ahead(reads).back().starts_with("-OOM"));
-  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 3 * kLarge);
+  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 3 * kValueBytes);
   CHECK(run_ahead({{"XGROUP", "DELCONSUMER", "s", "g", large + "0"}}).front() == ":0\r\n");
   CHECK(agree());
 }
@@ -73,12 +73,12 @@ TEST_CASE_FIXTURE(SmallShard, "costly: new consumers are refused at the ceiling"
 TEST_CASE_FIXTURE(SmallShard, "costly: all replicas go by the bound on replies in the head of a batch") {
   apply_one({"RPUSH", "jobs", large, large});
   SUBCASE("their own is larger") {
-    reply_bytes_max = kLarge;
+    reply_bytes_max = kValueBytes;
     CHECK(apply_one({"LPOP", "jobs", "2"}).starts_with("-ERR the reply is too large"));
     CHECK(follower->store.size() == 4);
   }
   SUBCASE("their own is smaller") {
-    const ShrunkLimit own(limits::kReplyBytesMax, kLarge);
+    const ShrunkLimit own(limits::kReplyBytesMax, kValueBytes);
     CHECK(apply_one({"LPOP", "jobs", "2"}).starts_with("*2"));
     CHECK(follower->store.size() == 3);
   }
