@@ -144,7 +144,7 @@ TEST_CASE("effects: a handler changes, adds and pushes only what its row declare
 
 TEST_CASE("effects: a command that is declared valid waits for missing keys") {
   Faults faults;
-  walk_table(kRounds / 5, [&](Words words) {
+  walk_table(kRounds / 5, [&](const Words& words) {
     if (!row_of(words).has(kBlocking)) return;
     for (std::size_t spoiled = 0; spoiled < std::min<std::size_t>(words.size(), 12); ++spoiled) {
       Words sent = words;

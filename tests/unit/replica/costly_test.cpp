@@ -61,6 +61,7 @@ TEST_CASE_FIXTURE(SmallShard,
 TEST_CASE_FIXTURE(SmallShard, "costly: new consumers are refused at the ceiling") {
   apply({{"XADD", "s", "1", "f", "v"}, {"XGROUP", "CREATE", "s", "g", "$"}});
   std::vector<Words> reads;
+  reads.reserve(100);
   for (int i = 0; i < 100; ++i)
     reads.push_back(
         {"XREADGROUP", "GROUP", "g", large + std::to_string(i), "COUNT", "1", "STREAMS", "s", "0"});
