@@ -10,6 +10,24 @@ TIMEOUT_SECONDS = 300
 LONGEST_PROGRAMS = ("unit-net", "unit-store", "unit-sim")
 # The one that `tests/run sanitize` runs under ThreadSanitizer.
 THREADED_PROGRAM = "unit-net"
+# These repeat the code of shorter cases for statistics or for every bit, and take minutes under AddressSanitizer.
+# `tests/run sanitize` leaves them out, and `tests/run all unit --preset asan-ubsan` has them.
+LONG_WHEN_SANITIZED = (
+    "log store: a crash after each event of a run",
+    "log store: crash after crash*",
+    "damage: every bit of *",
+    "random histories of a correct key are accepted",
+    "raft? random: *",
+    "busy moves: a queue of large jobs moves",
+    "entry table: short and long keys are ordered by their whole hash",
+    "everything: each row of the command table is drawn*",
+    "memory: bytes per key of *",
+    "eviction: hit ratio *",
+    "lists: deleting from the middle leaves no trail of small chunks",
+    "score tree: whatever the order of insertion*",
+    "edits: every table meets the quotas*",
+    "effects: a log of the declared level *",
+)
 
 
 def run_unit(plan, report):
@@ -40,8 +58,9 @@ def run_programs(plan, report, kind):
 
 def run_program(plan, report, program, kind):
     prefix = f"{kind}.{program.name.removeprefix(kind + '-')}"
+    left_out = [f"--test-case-exclude={','.join(LONG_WHEN_SANITIZED)}"] if plan.length == "sanitize" else []
     outcome = run(
-        [program, "--reporters=xml", "--duration=true"],
+        [program, "--reporters=xml", "--duration=true", *left_out],
         TIMEOUT_SECONDS * (4 if plan.sanitized else 1),
         cwd=plan.root,
         separate=True,

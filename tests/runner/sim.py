@@ -20,19 +20,19 @@ class Seeds(NamedTuple):
         return range(first, last + 1)
 
 
-PLAIN = Seeds(per_case=100, standard=400, all=5000, sanitize=10)
+PLAIN = Seeds(per_case=100, standard=400, all=5000, sanitize=3)
 # Clients at the replicas themselves, replicas that come and go while their shard is in trouble, and shards that are founded by
 # hand: a seed takes nine times as long as a plain one.
-HASTY = Seeds(per_case=40, standard=40, all=320, sanitize=3)
+HASTY = Seeds(per_case=40, standard=40, all=320, sanitize=1)
 # The slowest first, so that no core waits at the end.
 SCENARIOS = {
-    "replicas": Seeds(per_case=100, standard=100, all=1500, sanitize=4),
+    "replicas": Seeds(per_case=100, standard=100, all=1500, sanitize=2),
     "cluster": PLAIN,
     **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding"), HASTY),
-    "applications": Seeds(per_case=25, standard=25, all=300, sanitize=3),  # 0.4 s a seed
+    "applications": Seeds(per_case=25, standard=25, all=300, sanitize=2),  # 0.4 s a seed
     "transfer": Seeds(per_case=20, standard=40, all=1000, sanitize=8),  # 0.4 s a seed
     **dict.fromkeys(("tenants", "tracking", "users"), Seeds(per_case=20, standard=20, all=400, sanitize=5)),
-    "everything": Seeds(per_case=30, standard=60, all=3000, sanitize=15),  # 0.3 s a seed
+    "everything": Seeds(per_case=30, standard=60, all=3000, sanitize=10),  # 0.3 s a seed
     "traffic": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
     "raft": Seeds(per_case=500, standard=1500, all=25000, sanitize=20),
     "store": PLAIN,

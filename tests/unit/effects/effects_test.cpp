@@ -9,7 +9,7 @@
 namespace ringhold::table_walk {
 namespace {
 
-constexpr int kRounds = 90;
+constexpr int kRounds = 90 / kFewerDraws;
 constexpr std::size_t kWordsMax = 300;
 
 // What the store reports during one command.

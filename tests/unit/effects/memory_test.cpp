@@ -141,7 +141,7 @@ void measure(LargeKeys& keys, const Words& words, Wrapping wrapping, Faults& fau
 }
 
 TEST_CASE("memory: no command takes more than its effects and the budget allow") {
-  constexpr int kDrawsOfRow = 40;
+  constexpr int kDrawsOfRow = 40 / kFewerDraws;
   LargeKeys keys;
   const sim::ShrunkKnobs knobs(1, kSmallBudget, /*all=*/true);
   // So that Lua's own start is not counted.

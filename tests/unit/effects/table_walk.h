@@ -22,6 +22,13 @@ namespace ringhold::table_walk {
 using sim::views_of;
 using sim::Words;
 
+// A sanitizer takes twenty times as long for each command.
+#ifdef __SANITIZE_ADDRESS__
+inline constexpr int kFewerDraws = 4;
+#else
+inline constexpr int kFewerDraws = 1;
+#endif
+
 inline constexpr UnixMs kNow = 1'700'000'000'000;
 inline constexpr std::string_view kKeyPrefix = "{t}";
 inline constexpr std::size_t kLuaBytesMax = 256 * limits::kKiB;
