@@ -159,8 +159,10 @@ bool Link::cut() {
 
 void Link::reset_if_half_dead() {
   for (const int side : {0, 1}) {
-    const State state = end(side).state;
-    if ((state == State::kGone || state == State::kDone) && is_live(end(1 - side))) reset_peer_of(side);
+    const End& own = end(side);
+    const bool died_before_accept = own.state == State::kNone && own.loop != nullptr && !own.loop->alive();
+    const bool is_dead = own.state == State::kGone || own.state == State::kDone || died_before_accept;
+    if (is_dead && is_live(end(1 - side))) reset_peer_of(side);
   }
 }
 
