@@ -19,7 +19,7 @@ using CommandSet = std::bitset<kCommandCount>;
 
 inline constexpr const char* kRuleSyntaxError = "Syntax error";
 
-// Who reads a text of rules. Peers may be of an older release: see README.md.
+// The reader that a text of rules is written for. Peers may run an older release: see README.md.
 enum class Audience : std::uint8_t { kPeople, kPeers };
 
 // The commands of each category, by its name without '@'.

@@ -167,7 +167,7 @@ struct CommandRow {
   // that level.
   ReleaseLevel level = kFirstLevel;
   Audit audit = Audit::kDefault;
-  // Of a write: the keyspace notification for its first key, if it has changed something.
+  // The keyspace notification that a write sends for its first key, if it has changed something.
   std::string_view event;
   AdjustEffects effects = nullptr;
   // The row that is executed in its place if the arguments say BLOCK (kMayBlock) or lack STORE (kMayStore).

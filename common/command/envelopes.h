@@ -31,7 +31,7 @@ class Envelope {
 
   // `args` begins with the name. Precondition: is_envelope(row), and the arity was checked.
   Envelope(const CommandRow& row, Args args);
-  // Of a transaction: a watched key and its state, in turn.
+  // The keys that a transaction watches, each followed by its state.
   Args watched() const { return watched_; }
   // Empty if there is no kAsUser.
   std::string_view caller() const { return caller_; }

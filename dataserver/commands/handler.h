@@ -34,7 +34,7 @@ struct CostBounds {
   std::uint64_t quota_ceiling = 0;
   // BatchHead::reply_bytes_max, by which all replicas go; 0: the command is not from a log.
   std::size_t logged_reply_bytes_max = 0;
-  // Of the reply to a command that was executed before under another bound; 0: the usual one.
+  // The bound on the reply to a command that was executed before under another one; 0: the usual bound.
   std::size_t recorded_reply_bytes_max = 0;
 
   bool has_ceiling() const { return memory_ceiling != 0 || quota_ceiling != 0; }

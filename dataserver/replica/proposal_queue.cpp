@@ -298,8 +298,8 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   batch.is_running = false;
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
-    // A script that had to be ended must not block the next leader, too.
     PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};
+    // A script that had to be ended must not block the next leader, too.
     fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
     if (cancelled) {
       // Its client goes on at this reply, and must not overtake its own commands that are sent back.

@@ -55,7 +55,7 @@ class TenantTimeLimit {
   DatabaseSet waiting_;
   std::map<TenantId, MonoTime::duration> used_;  // by scripts that have ended, in the present work
   std::map<TenantId, Probation> probations_;
-  // Of the running script.
+  // These describe the script that is running.
   TenantId tenant_ = kNoTenant;
   DatabaseSet own_;
   MonoTime began_{};

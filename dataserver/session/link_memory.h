@@ -73,8 +73,8 @@ class LinkMemory::Link {
   // --- replies ---
   // Call it when the link stops because much is unsent.
   void on_backlog();
-  // Of a reply that exists already: the reply itself if the link has room for it, else an error.
-  // That of a write may also take `spare_bytes`, which include all that the write has removed from the store.
+  // Returns `reply` if the link has room for it, and else an error to send in its place.
+  // A write's reply may also use `spare_bytes`, which include all that the write has removed from the store.
   std::string_view fitted(std::string_view reply, bool has_changed_nothing, std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
