@@ -58,7 +58,7 @@ def run_programs(plan, report, kind):
 
 def run_program(plan, report, program, kind):
     prefix = f"{kind}.{program.name.removeprefix(kind + '-')}"
-    left_out = [f"--test-case-exclude={','.join(LONG_WHEN_SANITIZED)}"] if plan.length == "sanitize" else []
+    left_out = [f"--test-case-exclude={','.join(LONG_WHEN_SANITIZED)}"] if plan.length == "sanitize" and kind == "unit" else []
     outcome = run(
         [program, "--reporters=xml", "--duration=true", *left_out],
         TIMEOUT_SECONDS * (4 if plan.sanitized else 1),

@@ -179,13 +179,20 @@ TEST_CASE("Client: silence ends with the call's time, and a late reply is nobody
   REQUIRE_FALSE(write.ok());
   CHECK(write.failure().outcome_unknown());
   CHECK(contains(write.failure().message, "call_timeout is 60 ms"));
+  // The handshake of the next connection may take longer than 60 ms.
+  const auto reconnect = [&] {
+    silent = false;
+    client.set_call_timeout(std::chrono::milliseconds(10000));
+    CHECK(client.call("GET", "k").as<std::string>().value_or("") == "fresh");
+  };
+  reconnect();
+  silent = true;
+  client.set_call_timeout(std::chrono::milliseconds(60));
   const auto read = client.call("GET", "k");
   REQUIRE_FALSE(read.ok());
   CHECK(read.failure().kind == Kind::kNoReply);
   CHECK(contains(read.failure().message, "no reply in time (call_timeout is 60 ms); GET got no reply"));
-  silent = false;
-  client.set_call_timeout(std::chrono::milliseconds(10000));
-  CHECK(client.call("GET", "k").as<std::string>().value_or("") == "fresh");
+  reconnect();
 }
 
 TEST_CASE("Client: reconnecting is bounded, and can be switched off") {
