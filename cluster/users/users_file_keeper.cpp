@@ -7,6 +7,7 @@
 #include "common/acl/limits.h"
 #include "common/acl/users_file.h"
 #include "common/base/log.h"
+#include "common/base/text.h"
 
 namespace ringhold {
 
@@ -34,7 +35,11 @@ Result<void> UsersFileKeeper::read() {
     mistake_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
     return Error{mistake_};
   }
-  form_ = read_text(*bytes)->form;
+  const TextFile file = *read_text(*bytes);
+  form_ = file.form;
+  is_always_newest_ = false;
+  for (std::string_view rest = file.text; !rest.empty() && !is_always_newest_;)
+    is_always_newest_ = take_line(rest) == acl::kAlwaysNewestLine;
   content_ = std::move(*parsed);
   mistake_.clear();
   refusal_.clear();
@@ -48,7 +53,8 @@ void UsersFileKeeper::on_quiet() {
 
 Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_chosen) {
   compare_with(running);
-  const std::string why = acl::why_file_refused(running, content_, is_chosen ? nullptr : &basis_);
+  const acl::UserSet& basis = is_always_newest_ ? running : basis_;
+  const std::string why = acl::why_file_refused(running, content_, is_chosen ? nullptr : &basis);
   if (why.empty()) return {};
   report(why);
   return Error{refusal_};
@@ -76,7 +82,8 @@ std::string UsersFileKeeper::warning() const {
 void UsersFileKeeper::save(const acl::UserSet& running, const DiskDone& done) {
   const std::uint64_t revision =
       content_.revision == 0 ? 0 : running.revision + (running.has_edits() ? 1 : 0);
-  std::string bytes = write_text(acl::format_users_file(running, revision), form_);
+  const std::string head = is_always_newest_ ? fmt::format("{}\n", acl::kAlwaysNewestLine) : "";
+  std::string bytes = write_text(head + acl::format_users_file(running, revision), form_);
   // The process would not start again with a file that it cannot read.
   if (const Result<acl::UserSet> again = acl::parse_users_file(bytes); !again) {
     return done(Error{

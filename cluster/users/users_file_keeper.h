@@ -48,10 +48,11 @@ class UsersFileKeeper {
   std::string stamp_;  // Disk::file_stamp before the last read
   TextForm form_;
   acl::UserSet content_;
-  acl::UserSet basis_;      // see why_file_refused
-  std::string mistake_;     // of the last read
-  std::string refusal_;     // of content_
-  std::string difference_;  // between content_ and the running users
+  acl::UserSet basis_;             // see why_file_refused
+  bool is_always_newest_ = false;  // see kAlwaysNewestLine
+  std::string mistake_;            // of the last read
+  std::string refusal_;            // of content_
+  std::string difference_;         // between content_ and the running users
 };
 
 }  // namespace ringhold

@@ -14,6 +14,10 @@ Result<UserSet> parse_users_file(std::string_view bytes);
 // `revision`: 0 for none. A line that parse_users_file would not take as text is written with escapes.
 std::string format_users_file(const UserSet& set, std::uint64_t revision);
 
+// With this line, a file counts as newer than the running users whenever it is read, as one with a higher
+// revision does. To Redis and to older releases it is a comment.
+inline constexpr std::string_view kAlwaysNewestLine = "# always the newest";
+
 // For people: the users and revocations in which two sets differ; empty if they mean the same.
 std::string describe_difference(const UserSet& a, const UserSet& b);
 
