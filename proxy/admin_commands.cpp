@@ -169,7 +169,7 @@ void ProxyAdminCommands::change(const Question& asked, const ClusterChange& chan
     } else {
       asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow
           ? writer.bulk(*outcome)
-          : writer.ok();
+          : writer.simple(escape_controls(*outcome));
     }
     answer(asked, out.view());
     replies_.release();
@@ -285,7 +285,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
                                 worker_.world().clock.turn_time(),
                                 extra,
                                 /*backup=*/{},
-                                /*replication=*/{},
+                                worker_.replication_at(client_.local_address),
                                 client_.first_database};
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);

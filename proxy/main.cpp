@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/topology/server_address.h"
 #include "common/base/log.h"
 #include "common/cli/command_line.h"
 #include "common/cli/memory_budget.h"
@@ -43,6 +44,7 @@ constexpr unsigned kThreadsDefaultMax = 16;
 struct Flags : ServerFlags {
   std::optional<Address> one_redis;
   SentinelOptions sentinel;
+  std::string sentinel_peers;  // read into `sentinel`
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
   CgroupLimits cgroup = read_cgroup_limits();
@@ -176,12 +178,23 @@ Result<void> serve(const Flags& flags) {
 
 Result<void> check_sentinel(const Flags& flags) {
   const SentinelOptions& sentinel = flags.sentinel;
-  if (!sentinel.addr && (sentinel.master || sentinel.name != SentinelOptions().name))
-    return Error{"--sentinel-name and --sentinel-master need --sentinel HOST:PORT"};
+  if (!sentinel.addr && (sentinel.master || sentinel.replica || !flags.sentinel_peers.empty() ||
+                         sentinel.name != SentinelOptions().name))
+    return Error{"the flags that begin with --sentinel- need --sentinel HOST:PORT"};
   if (sentinel.addr && !flags.one_redis)
     return Error{"--sentinel needs --one-redis HOST:PORT, which it names as the master"};
   if (sentinel.name.empty() || sentinel.name.find_first_of(" \t\r\n,") != std::string::npos)
     return Error{"--sentinel-name must be one word, without commas"};
+  return {};
+}
+
+Result<void> read_sentinel_peers(Flags& flags) {
+  if (flags.sentinel_peers.empty()) return {};
+  for (const std::string_view text : split_at(flags.sentinel_peers, ',')) {
+    const Result<Address> peer = parse_server_address(text);
+    if (!peer) return Error{"--sentinel-peers: " + peer.error().message};
+    flags.sentinel.peers.push_back(*peer);
+  }
   return {};
 }
 
@@ -196,6 +209,12 @@ int run(int argc, char** argv) {
   line.text("sentinel-name", flags.sentinel.name, "The master's name that clients of --sentinel ask for");
   line.address("sentinel-master", flags.sentinel.master,
                "HOST:PORT that --sentinel names as master (default: that of --one-redis)");
+  line.address(
+      "sentinel-replica", flags.sentinel.replica,
+      "HOST:PORT to listen on as that master's replica (default: a free port, or the master itself)");
+  line.text(
+      "sentinel-peers", flags.sentinel_peers,
+      "HOST:PORT,... that --sentinel names as the other sentinels (default: two free ports of this proxy)");
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
   line.number("threads", flags.threads, {1, 64},
@@ -205,6 +224,7 @@ int run(int argc, char** argv) {
   if (const auto code = line.parse(argc, argv)) return *code;
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
   if (const auto good = check_sentinel(flags); !good) return line.usage_error(good.error().message);
+  if (const auto read = read_sentinel_peers(flags); !read) return line.usage_error(read.error().message);
   if (const auto delay = parse_duration(flags.stop_delay); !delay)
     return line.usage_error(fmt::format("--stop-delay {}: {}", flags.stop_delay, delay.error().message));
   const auto served = serve(flags);

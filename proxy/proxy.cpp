@@ -52,15 +52,16 @@ class Proxy::Impl final : private WorkerHost {
   Result<Address> start() {
     Result<Address> address = listen(options_.addr, {});
     if (!address) return address;
+    if (options_.health_addr) {
+      if (const Result<void> health = workers_.front()->listen_for_health(*options_.health_addr); !health)
+        return health.error();
+    }
     if (options_.one_redis) {
       Result<Address> second = listen(*options_.one_redis, kOneRedis);
       if (!second) return second;
       log::info("applications that were written for one Redis connect to {}", second->text());
+      // Last, so that the free ports that it takes are none that a flag names.
       if (const Result<void> named = listen_as_sentinel(*second); !named) return named.error();
-    }
-    if (options_.health_addr) {
-      if (const Result<void> third = workers_.front()->listen_for_health(*options_.health_addr); !third)
-        return third.error();
     }
     if (const Result<void> started = control_.start(); !started) return started.error();
     facts_.kind = "proxy";
@@ -93,6 +94,9 @@ class Proxy::Impl final : private WorkerHost {
   }
 
  private:
+  // The usual size of a set of sentinels. Redisson does not start with fewer than two.
+  static constexpr std::size_t kOwnSentinels = 3;
+
   Result<Address> listen(const Address& wanted, Database first_database) {
     Result<Address> address = wanted;
     for (std::size_t i = 0; address.ok() && i < workers_.size(); ++i)
@@ -100,21 +104,52 @@ class Proxy::Impl final : private WorkerHost {
     return address;
   }
 
-  Result<void> listen_as_sentinel(Address one_redis) {
+  // The address by which clients reach one that this proxy listens on.
+  Address advertised(Address address) const {
+    if (address.is_wildcard() || address.host == options_.addr.host)
+      address.host = options_.advertise.value_or(options_.addr).host;
+    return address;
+  }
+
+  Result<void> listen_as_sentinel(const Address& one_redis) {
     const SentinelOptions& sentinel = options_.sentinel;
     if (!sentinel.addr) return {};
-    if (one_redis.is_wildcard() || one_redis.host == options_.addr.host)
-      one_redis.host = options_.advertise.value_or(options_.addr).host;
-    const Address master = sentinel.master.value_or(one_redis);
+    const Address master = sentinel.master.value_or(advertised(one_redis));
     if (master.is_wildcard() || master.port == 0)
       return Error{"clients of --sentinel cannot connect to " + master.text() +
                    ": give --sentinel-master HOST:PORT, where they reach --one-redis"};
-    const Result<Address> address =
-        workers_.front()->listen_as_sentinel(*sentinel.addr, {sentinel.name, master});
-    if (!address) return address.error();
-    log::info("the Sentinel address {} names {} as the master '{}'", address->text(), master.text(),
-              sentinel.name);
+    const Result<Address> first = workers_.front()->listen_as_sentinel(*sentinel.addr);
+    if (!first) return first.error();
+    const Result<Address> replica = listen_as_replica(one_redis, master);
+    if (!replica) return replica.error();
+    std::vector<Address> own = {advertised(*first)};
+    while (sentinel.peers.empty() && !own.front().is_wildcard() && own.size() < kOwnSentinels) {
+      const Result<Address> next = workers_.front()->listen_as_sentinel({sentinel.addr->host, 0});
+      if (!next) return next.error();
+      own.push_back(advertised(*next));
+    }
+    std::vector<SentinelMaster> masters;
+    for (const Address& address : own) {
+      masters.push_back({sentinel.name, master, *replica, sentinel.peers.empty() ? own : sentinel.peers});
+      std::erase(masters.back().other_sentinels, address);
+    }
+    workers_.front()->announce(masters);
+    log::info(
+        "the Sentinel address {} names {} as the master '{}', {} as its replica, and {} other sentinels",
+        first->text(), master.text(), sentinel.name, replica->text(), masters.front().other_sentinels.size());
     return {};
+  }
+
+  // Returns the address that the sentinels name as the replica.
+  Result<Address> listen_as_replica(const Address& one_redis, const Address& master) {
+    const SentinelOptions& sentinel = options_.sentinel;
+    // No load balancer or container forwards a port that was chosen here, and clients would fail at it.
+    if (!sentinel.replica && (sentinel.master || options_.advertise)) return master;
+    Result<Address> address = listen(sentinel.replica.value_or(Address{one_redis.host, 0}), kOneRedis);
+    if (!address) return address;
+    for (const auto& worker : workers_) worker->pose_as_replica(*address, master);
+    const Address own = advertised(*address);
+    return Address{sentinel.master || own.is_wildcard() ? master.host : own.host, own.port};
   }
 
   // Runs `task` when the workers from `first` on have handled what was posted to them before.

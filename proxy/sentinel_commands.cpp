@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <cstdint>
-#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -13,6 +12,28 @@
 #include "common/base/text.h"
 
 namespace ringhold {
+
+namespace {
+
+using SentinelFields = std::vector<std::pair<std::string_view, std::string>>;
+
+// `more` follows the fields that masters, replicas and sentinels all have.
+void describe_instance(ReplyWriter& reply, const std::string& name, const Address& address,
+                       const std::string& flags, const SentinelFields& more) {
+  SentinelFields fields = {{"name", name},
+                           {"ip", address.host},
+                           {"port", std::to_string(address.port)},
+                           {"runid", cluster_proxy_id(address)},
+                           {"flags", flags}};
+  fields.insert(fields.end(), more.begin(), more.end());
+  reply.map(fields.size());
+  for (const auto& [field, value] : fields) {
+    reply.bulk(field);
+    reply.bulk(value);
+  }
+}
+
+}  // namespace
 
 void SentinelCommands::execute(const CommandRow* row, Words args, ReplyWriter& reply) {
   if (equals_ignore_case(args[0], "sentinel")) return sentinel(args, reply);
@@ -55,7 +76,7 @@ void SentinelCommands::sentinel(Words args, ReplyWriter& reply) const {
         "GET-MASTER-ADDR-BY-NAME, MASTER, REPLICAS, SLAVES or SENTINELS");
   if (args[2] != master_.name)
     return wants_address ? reply.null_array() : reply.error("ERR No such master with that name");
-  if (wants_others) return reply.array(0);
+  if (wants_others) return question == "sentinels" ? describe_sentinels(reply) : describe_replica(reply);
   if (!wants_address) return describe_master(reply);
   reply.array(2);
   reply.bulk(master_.address.host);
@@ -63,30 +84,37 @@ void SentinelCommands::sentinel(Words args, ReplyWriter& reply) const {
 }
 
 void SentinelCommands::describe_master(ReplyWriter& reply) const {
-  const std::pair<std::string_view, std::string> fields[] = {
-      {"name", master_.name},
-      {"ip", master_.address.host},
-      {"port", std::to_string(master_.address.port)},
-      {"runid", cluster_proxy_id(master_.address)},
-      {"flags", "master"},
-      {"role-reported", "master"},
-      {"config-epoch", "0"},
-      {"num-slaves", "0"},
-      {"num-other-sentinels", "0"},
-      {"quorum", "1"},
-  };
-  reply.map(std::size(fields));
-  for (const auto& [name, value] : fields) {
-    reply.bulk(name);
-    reply.bulk(value);
-  }
+  describe_instance(reply, master_.name, master_.address, "master",
+                    {{"role-reported", "master"},
+                     {"config-epoch", "0"},
+                     {"num-slaves", "1"},
+                     {"num-other-sentinels", std::to_string(master_.other_sentinels.size())},
+                     {"quorum", "1"}});
+}
+
+void SentinelCommands::describe_replica(ReplyWriter& reply) const {
+  reply.array(1);
+  describe_instance(reply, master_.replica.text(), master_.replica, "slave",
+                    {{"role-reported", "slave"},
+                     {"master-link-down-time", "0"},
+                     {"master-link-status", "ok"},
+                     {"master-host", master_.address.host},
+                     {"master-port", std::to_string(master_.address.port)},
+                     {"slave-priority", "100"},
+                     {"slave-repl-offset", "0"}});
+}
+
+void SentinelCommands::describe_sentinels(ReplyWriter& reply) const {
+  reply.array(master_.other_sentinels.size());
+  for (const Address& other : master_.other_sentinels)
+    describe_instance(reply, cluster_proxy_id(other), other, "sentinel", {});
 }
 
 void SentinelCommands::info(ReplyWriter& reply) const {
   reply.verbatim(fmt::format(
       "# Server\r\nredis_version:{}\r\nredis_mode:sentinel\r\n\r\n# Sentinel\r\nsentinel_masters:1\r\n"
-      "sentinel_tilt:0\r\nmaster0:name={},status=ok,address={},slaves=0,sentinels=1\r\n",
-      kCompatibleRedisVersion, master_.name, master_.address.text()));
+      "sentinel_tilt:0\r\nmaster0:name={},status=ok,address={},slaves=1,sentinels={}\r\n",
+      kCompatibleRedisVersion, master_.name, master_.address.text(), master_.other_sentinels.size() + 1));
 }
 
 void SentinelCommands::subscribe(Names& names, const CommandRow& row, Words wanted, ReplyWriter& reply) {

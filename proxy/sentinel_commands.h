@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/command/command_table.h"
 #include "common/reactor/address.h"
@@ -15,9 +16,12 @@
 
 namespace ringhold {
 
+// What one Sentinel address tells its clients.
 struct SentinelMaster {
   std::string name;
   Address address;
+  Address replica;
+  std::vector<Address> other_sentinels = {};
 };
 
 class SentinelCommands {
@@ -34,6 +38,8 @@ class SentinelCommands {
   using Names = std::set<std::string, std::less<>>;
   void sentinel(Words args, ReplyWriter& reply) const;
   void describe_master(ReplyWriter& reply) const;
+  void describe_replica(ReplyWriter& reply) const;
+  void describe_sentinels(ReplyWriter& reply) const;
   void info(ReplyWriter& reply) const;
   void subscribe(Names& names, const CommandRow& row, Words wanted, ReplyWriter& reply);
   void unsubscribe(Names& names, const CommandRow& row, Words unwanted, ReplyWriter& reply);

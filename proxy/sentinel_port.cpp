@@ -125,8 +125,7 @@ class SentinelPort::Session final : public StreamHandler {
   bool is_closed_ = false;
 };
 
-SentinelPort::SentinelPort(World& world, const UserDirectory& users, SentinelMaster master)
-    : world_(world), users_(users), master_(std::move(master)) {}
+SentinelPort::SentinelPort(World& world, const UserDirectory& users) : world_(world), users_(users) {}
 
 SentinelPort::~SentinelPort() = default;
 

@@ -1,12 +1,13 @@
-// SentinelPort: the address of --sentinel, and its clients. The first worker owns it, on whose loop it lives.
+// SentinelPort: an address of --sentinel, and its clients. The first worker owns it, on whose loop it lives.
 //
-// Its clients learn only the master's name and address. So any certificate that is not revoked is enough, as
+// Its clients learn only a name and some addresses. So any certificate that is not revoked is enough, as
 // libraries send no password to a Sentinel unless they are told to. Without a certificate, AUTH is needed.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "common/base/guard.h"
 #include "common/base/result.h"
@@ -19,10 +20,12 @@ namespace ringhold {
 class SentinelPort final : private AcceptHandler {
  public:
   // `world` and `users` outlive it.
-  SentinelPort(World& world, const UserDirectory& users, SentinelMaster master);
+  SentinelPort(World& world, const UserDirectory& users);
   ~SentinelPort() override;
 
   Result<Address> listen(const Address& address, const ListenOptions& options);
+  // Call it before the loop runs.
+  void announce(SentinelMaster master) { master_ = std::move(master); }
   // Closes the connections of revoked certificates and deleted users.
   void on_users_changed(bool are_first);
 

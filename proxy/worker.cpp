@@ -56,7 +56,7 @@ void Worker::take_users_of_topology(bool are_first) {
 void Worker::replace_users(acl::UserSetPtr users, bool are_first) {
   users_.replace(std::move(users), are_first, world_.clock);
   for (const auto& [id, session] : sessions_) session->on_users_changed(are_first);
-  if (sentinel_port_ != nullptr) sentinel_port_->on_users_changed(are_first);
+  for (const auto& port : sentinel_ports_) port->on_users_changed(are_first);
 }
 
 Result<Address> Worker::listen(const Address& address, Database first_database) {
@@ -70,9 +70,18 @@ Result<Address> Worker::listen(const Address& address, Database first_database) 
   return port.listener->address();
 }
 
-Result<Address> Worker::listen_as_sentinel(const Address& address, SentinelMaster master) {
-  sentinel_port_ = std::make_unique<SentinelPort>(world_, users_, std::move(master));
-  return sentinel_port_->listen(address, {options_.connections_max, options_.connections_per_address_max});
+Result<Address> Worker::listen_as_sentinel(const Address& address) {
+  SentinelPort& port = *sentinel_ports_.emplace_back(std::make_unique<SentinelPort>(world_, users_));
+  return port.listen(address, {options_.connections_max, options_.connections_per_address_max});
+}
+
+void Worker::announce(const std::vector<SentinelMaster>& masters) {
+  for (std::size_t i = 0; i < masters.size(); ++i) sentinel_ports_.at(i)->announce(masters[i]);
+}
+
+ReplicationFigures Worker::replication_at(const Address& local) const {
+  if (!is_replica(local)) return {};
+  return {.follows = true, .leader = replica_->master};
 }
 
 void Worker::sample() {
@@ -144,7 +153,8 @@ void Worker::accept(std::unique_ptr<Stream> stream, const Address& local, Databa
   if (stream->peer().protocol == Protocol::kPeer) return;  // nobody peers with a proxy
   const std::uint64_t id = next_id_;
   next_id_ += place_.count;
-  const SessionEnvironment environment{world_, users_, identity_,     stats_, slowlog_, turns_,
+  const ServerIdentity& identity = is_replica(local) ? replica_identity_ : identity_;
+  const SessionEnvironment environment{world_, users_, identity,      stats_, slowlog_, turns_,
                                        audit_, keys_,  host_.pause(), *this,  pages,    first_database};
   auto session = std::make_unique<ProxySession>(id, local, std::move(stream), environment, *this);
   ProxySession& made = *session;
@@ -190,7 +200,7 @@ void Worker::stop(std::function<void()> done) {
   done_ = std::move(done);
   client_ports_.clear();
   health_port_.close();
-  sentinel_port_.reset();
+  sentinel_ports_.clear();
   for (const auto& [id, session] : sessions_) session->finish();
   report_if_done();
 }

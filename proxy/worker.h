@@ -96,7 +96,11 @@ class Worker final : private SessionOwner {
   Result<void> listen_for_health(const Address& address) {
     return health_port_.listen(world_.network, address);
   }
-  Result<Address> listen_as_sentinel(const Address& address, SentinelMaster master);
+  Result<Address> listen_as_sentinel(const Address& address);
+  // Likewise: what the Sentinel addresses tell, in the order in which they were opened.
+  void announce(const std::vector<SentinelMaster>& masters);
+  // Likewise, at every worker: from now on, the address that listen() has returned calls itself a replica.
+  void pose_as_replica(const Address& address, const Address& master) { replica_ = {address, master}; }
 
   // From any thread: runs `task` on this worker's loop.
   void post(std::function<void()> task) { world_.scheduler.post(std::move(task)); }
@@ -118,6 +122,8 @@ class Worker final : private SessionOwner {
   const UserDirectory& users() const { return users_; }
   const ProxyOptions& options() const { return options_; }
   const TopologyPtr& topology() const { return topology_.current(); }
+  // What ROLE and INFO tell the clients of this address.
+  ReplicationFigures replication_at(const Address& local) const;
 
  private:
   // An address on which clients connect.
@@ -131,6 +137,11 @@ class Worker final : private SessionOwner {
     Database first_database;
     std::unique_ptr<Listener> listener;
   };
+  struct ReplicaPose {
+    Address address;
+    Address master;
+  };
+  bool is_replica(const Address& local) const { return replica_ && replica_->address == local; }
   void accept(std::unique_ptr<Stream> stream, const Address& local, Database first_database,
               const HttpPages& pages);
   void on_session_closed(RespSession& session) override;
@@ -163,6 +174,7 @@ class Worker final : private SessionOwner {
   ConfigTable config_;
   // Clients need not know Redis Cluster: those that see "cluster" here refuse commands over several slots.
   ServerIdentity identity_{.mode = "standalone", .kind = "proxy"};
+  ServerIdentity replica_identity_{.mode = "standalone", .kind = "proxy", .role = "replica"};
   std::uint64_t bulk_bytes_max_ = limits::kBulkBytesMax;
   // Parameters of the data servers, as last set through this proxy.
   template <typename T>
@@ -177,7 +189,8 @@ class Worker final : private SessionOwner {
   HealthPort health_port_{[this](std::unique_ptr<Stream> stream, const HttpPages& pages) {
     accept(std::move(stream), *options_.health_addr, {}, pages);
   }};
-  std::unique_ptr<SentinelPort> sentinel_port_;  // may be null
+  std::vector<std::unique_ptr<SentinelPort>> sentinel_ports_;
+  std::optional<ReplicaPose> replica_;
   std::unique_ptr<Timer> sample_timer_;
   std::uint64_t next_id_;
   std::map<std::uint64_t, std::unique_ptr<ProxySession>> sessions_;

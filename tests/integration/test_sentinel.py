@@ -22,6 +22,16 @@ def with_sentinel(*flags, make=lambda *flags: Cluster(1, *flags)):
         yield cluster, door, port
 
 
+def instances(client, kind):
+    """Of SENTINEL SENTINELS and the like, in either version of the protocol."""
+    lists = [one if isinstance(one, dict) else dict(zip(one[::2], one[1::2])) for one in client.command("SENTINEL", kind, "mymaster")]
+    return [{name.decode(): value.decode() for name, value in fields.items()} for fields in lists]
+
+
+def address_of(instance):
+    return instance["ip"], int(instance["port"])
+
+
 @case(timeout=180)
 def redis_py_follows_a_failover_and_a_resize():
     with with_sentinel("--deadline", "20s", make=growing_cluster) as (cluster, door, port):
@@ -45,7 +55,7 @@ def it_answers_as_a_sentinel_and_shows_no_data():
             assert client.command(*WHERE[:2], "other") is None
             assert "No such master" in str(client.command("SENTINEL", "MASTER", "other"))
             assert "unknown subcommand" in str(client.command("SENTINEL", "FAILOVER", "mymaster"))
-            assert [client.command("SENTINEL", word, "mymaster") for word in ("REPLICAS", "SLAVES", "SENTINELS")] == [[]] * 3
+            assert [address_of(replica) for replica in instances(client, "REPLICAS")] == [("localhost", 6380)], "no other port is known to be open"
             assert client.command("ROLE") == [b"sentinel", [b"mymaster"]]
             assert b"redis_mode:sentinel" in client.command("INFO")
             known = """auth hello ping echo quit info role subscribe psubscribe unsubscribe punsubscribe
@@ -62,6 +72,75 @@ def it_answers_as_a_sentinel_and_shows_no_data():
             client.send(encode("SENTINEL", "MASTER", "mymaster") * 1000)
             assert all(client.reply()[b"flags"] == b"master" for _ in range(1000))
             assert "Protocol error" in str(client.command("ECHO", "x" * 20_000)) and client.closed_within(5)
+
+
+@case()
+def it_answers_what_redisson_asks():
+    """As its SentinelConnectionManager does, at the start and at each scan: it needs two sentinels that it can connect to."""
+    with with_sentinel() as (cluster, door, port):
+        found, unasked = set(), {("127.0.0.1", port)}
+        while unasked:
+            host, number = unasked.pop()
+            found.add((host, number))
+            with Connection(number, cluster.certs.context(), host=host) as client:
+                assert client.command("PING") == "PONG" and client.command(*WHERE) == [b"127.0.0.1", b"%d" % door.port]
+                (replica,), others = instances(client, "SLAVES"), instances(client, "SENTINELS")
+                assert (replica["flags"], replica["master-link-status"]) == ("slave", "ok")
+                assert (replica["master-host"], int(replica["master-port"])) == ("127.0.0.1", door.port)
+                assert [other["flags"] for other in others] == ["sentinel"] * 2 and (host, number) not in map(address_of, others)
+                assert b"slaves=1,sentinels=3" in client.command("INFO")
+                unasked |= set(map(address_of, others)) - found
+        assert len(found) == 3
+        # It reads and subscribes at the replica. Its locks wait for as many replicas as the master's INFO counts.
+        with door.connect() as master, Connection(int(replica["port"]), cluster.certs.context(), host=replica["ip"]) as reader:
+            assert master.command("SET", "k", "v") == "OK" and reader.command("GET", "k") == b"v"
+            assert reader.command("SUBSCRIBE", "lock") == [b"subscribe", b"lock", 1]
+            master.command("PUBLISH", "lock", "free")
+            assert reader.reply() == [b"message", b"lock", b"free"]
+            assert b"connected_slaves:0" in master.command("INFO", "replication")
+
+
+@case()
+def it_answers_what_rueidis_asks():
+    """As its sentinel.go does. To read from a replica, it needs one without `s-down-time` whose ROLE is `slave`."""
+    channels = ("+sentinel", "+slave", "-sdown", "+sdown", "+switch-master", "+reboot")
+
+    def connect(host, port):
+        client = Connection(int(port), cluster.certs.context(), host=host)
+        client.hello = client.command("HELLO", 3)
+        assert client.command("CLIENT", "TRACKING", "ON", "OPTIN") == client.command("CLIENT", "SETINFO", "LIB-NAME", "rueidis") == "OK"
+        return client
+
+    with with_sentinel("--threads", "2") as (cluster, door, port), connect("127.0.0.1", port) as sentinel:
+        sentinel.send(encode("UNSUBSCRIBE", *channels) + encode("PING") + encode("SUBSCRIBE", *channels))
+        replies = [sentinel.reply() for _ in range(2 * len(channels) + 1)]
+        assert replies[len(channels)] == "PONG" and list(replies[-1]) == [b"subscribe", b"+reboot", len(channels)]
+        (replica,) = instances(sentinel, "REPLICAS")
+        assert "s-down-time" not in replica and len(instances(sentinel, "SENTINELS")) == 2
+        with connect(*sentinel.command(*WHERE)) as master:
+            assert master.command("ROLE")[0] == master.hello[b"role"] == b"master"
+        # Each thread of the proxy gets some of them.
+        for _ in range(8):
+            with connect(*address_of(replica)) as reader:
+                assert reader.command("ROLE")[:4] == [b"slave", b"127.0.0.1", door.port, b"connected"] and reader.hello[b"role"] == b"replica"
+                assert b"role:slave" in reader.command("INFO", "replication")
+
+
+@case()
+def behind_a_load_balancer_it_names_the_given_addresses():
+    replica = workspace.free_port()
+    flags = ("--sentinel-master", "localhost:6380", "--sentinel-replica", f"127.0.0.1:{replica}", "--sentinel-peers", "localhost:26380,[::1]:26381")
+    with with_sentinel(*flags) as (cluster, door, port), Connection(port, cluster.certs.context()) as client:
+        assert list(map(address_of, instances(client, "SENTINELS"))) == [("localhost", 26380), ("::1", 26381)]
+        assert list(map(address_of, instances(client, "REPLICAS"))) == [("localhost", replica)]
+        with Connection(replica, cluster.certs.context()) as reader:
+            assert reader.command("ROLE")[:3] == [b"slave", b"localhost", 6380]
+
+
+@case()
+def in_a_container_it_names_no_replica_that_may_be_out_of_reach():
+    with with_sentinel("--advertise", "localhost:6380") as (cluster, door, port), Connection(port, cluster.certs.context()) as client:
+        assert list(map(address_of, instances(client, "REPLICAS"))) == [("localhost", door.port)]
 
 
 @case()
@@ -96,6 +175,8 @@ def flags_that_cannot_work_are_refused():
     for flags, text in (
         (both[2:], "needs --one-redis"),
         (["--sentinel-name", "shop"], "need --sentinel"),
+        (["--sentinel-peers", "localhost:1"], "need --sentinel"),
+        ([*both, "--sentinel-peers", "localhost:1,nowhere"], "--sentinel-peers: "),
         ([*both, "--sentinel-name", "a b"], "one word"),
         ([*both, "--sentinel-master", "127.0.0.1:0"], "give --sentinel-master"),
     ):
