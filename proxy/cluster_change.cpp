@@ -96,4 +96,15 @@ Result<std::vector<ShardSpec>> changed(std::vector<ShardSpec> specs, const Clust
   return specs;
 }
 
+bool has_change(const std::vector<ShardSpec>& specs, const ClusterChange& change) {
+  const auto shard = std::ranges::find(specs, change.shard, &ShardSpec::name);
+  const bool adds = change.command == CommandId::kClusterAdd || change.command == CommandId::kMemberAdd;
+  if (shard == specs.end()) return !adds;
+  if (change.command == CommandId::kClusterRemove) return false;
+  return std::ranges::all_of(change.addresses, [&shard, adds](const std::string& text) {
+    const Result<Address> address = parse_server_address(text);
+    return address && (std::ranges::count(shard->replicas, *address) > 0) == adds;
+  });
+}
+
 }  // namespace ringhold

@@ -16,6 +16,8 @@ namespace ringhold {
 
 // The beginning of an error that has a code of its own.
 inline constexpr std::string_view kTryAgain = "TRYAGAIN";
+// The beginning of the reply to an edit that is saved, but that the cluster has not decided on yet.
+inline constexpr std::string_view kEditPending = "PENDING";
 
 struct ClusterChange {
   CommandId command = CommandId::kMemberAdd;
@@ -31,5 +33,7 @@ Result<ClusterChange> cluster_change_of(const CommandRow& row, std::span<const s
 
 // The list of shards after adding or removing a shard or a replica. Errors say why that is not possible.
 Result<std::vector<ShardSpec>> changed(std::vector<ShardSpec> specs, const ClusterChange& change);
+// Whether the list is as that change leaves it.
+bool has_change(const std::vector<ShardSpec>& specs, const ClusterChange& change);
 
 }  // namespace ringhold

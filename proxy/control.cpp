@@ -33,6 +33,10 @@ Control::Control(World world, ControlOptions options)
                     if (on_users) on_users(users, are_first);
                   }}),
       reconciler_(world_.rng, file_.basis()),
+      edits_(world_, file_, reconciler_, topology_,
+             [this](const ServersFile& file) {
+               take(control::FileRead{file, control::Origin::kGiven});
+             }),
       spread_timer_(world_.scheduler.make_timer([this] { spread_leaders(); })),
       update_timer_(world_.scheduler.make_timer([this] { update_file(); })),
       tick_timer_(world_.scheduler.make_timer([this] { take(control::Tick{}); })),

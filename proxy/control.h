@@ -24,6 +24,7 @@
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 #include "proxy/cluster_change.h"
+#include "proxy/file_edits.h"
 #include "proxy/key_use.h"
 #include "proxy/servers_file_keeper.h"
 
@@ -50,7 +51,7 @@ class Control final : private PeerLinkHandler {
   void refresh_figures(std::function<void()> done);
   // Carries out a client's request: saves an edit of servers.json, as if a person had made it, or sends a
   // request to the authority. `done` may be called later.
-  using ChangeDone = std::function<void(const Result<std::string>&)>;
+  using ChangeDone = FileEdits::Done;
   void change(const ClusterChange& change, ChangeDone done);
   UserKeeper& users() { return users_; }
   const TopologyPtr& topology() const { return topology_.current(); }
@@ -101,9 +102,6 @@ class Control final : private PeerLinkHandler {
   void send(const control::EditRequest& request);
 
   // Parts of change().
-  void edit_file(const ClusterChange& change, ChangeDone done);
-  void apply(const std::string& text, ChangeDone done);
-  Result<std::string> outcome_of_apply() const;
   void ask(const control::ChangeAsked& change, ChangeDone done);
   void answer_asked(const Result<std::string>& outcome);
   void forget(const ClusterChange& change, ChangeDone done);
@@ -136,6 +134,7 @@ class Control final : private PeerLinkHandler {
   TopologyHolder topology_;
   UserKeeper users_;
   control::Reconciler reconciler_;
+  FileEdits edits_;
   std::map<Address, Server> servers_;
   control::LeaderPlan leader_plan_;
   KeyUse use_;

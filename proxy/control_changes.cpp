@@ -1,5 +1,5 @@
-// Changes that are requested by commands. Everything that servers.json can express is written there, and then
-// applied like an edit by a person.
+// Changes that are requested by commands. Everything that servers.json can express is written there
+// (file_edits.h), and then applied like an edit by a person.
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -28,17 +28,6 @@ std::string databases_at(const Topology& topology, const Shard& shard) {
   return names.empty() ? "" : fmt::format("; it also has the databases {}", fmt::join(names, ", "));
 }
 
-// A copy of what CLUSTER SHOW printed may lack edits that were made at this very proxy, unlike its own file.
-std::string why_outdated(const Topology& running, const ServersFile& copy) {
-  if (copy.revision || !copy.epoch || *copy.epoch >= running.edited_at().epoch.value) return {};
-  const std::vector<std::string> difference = describe_difference(running.specs(), copy.servers);
-  if (difference.empty()) return {};
-  return fmt::format(
-      "the cluster was edited after this file's epoch {}, and the file would make: {}; make your edit in "
-      "what `ringhold cluster show` prints",
-      *copy.epoch, fmt::join(difference, ", "));
-}
-
 }  // namespace
 
 void Control::change(const ClusterChange& change, ChangeDone done) {
@@ -48,8 +37,6 @@ void Control::change(const ClusterChange& change, ChangeDone done) {
       return done(plan(change.text));
     case CommandId::kClusterShow:
       return done(format_servers_file(reconciler_.running_file()));
-    case CommandId::kClusterApply:
-      return apply(change.text, std::move(done));
     case CommandId::kClusterPause:
       return ask({EditMessage::Pace::kPause, {}}, std::move(done));
     case CommandId::kClusterResume:
@@ -60,53 +47,8 @@ void Control::change(const ClusterChange& change, ChangeDone done) {
     case CommandId::kClusterUndrain:
       return drain(change, std::move(done));
     default:
-      return edit_file(change, std::move(done));
+      return edits_.add(change, std::move(done));
   }
-}
-
-void Control::edit_file(const ClusterChange& change, ChangeDone done) {
-  if (file_.is_saving()) return done(Error{kChangeInProgress});
-  file_.read_if_new();
-  ServersFile file = reconciler_.file_to_edit();
-  Result<std::vector<ShardSpec>> specs = changed(std::move(file.servers), change);
-  if (!specs) return done(specs.error());
-  file.servers = std::move(*specs);
-  if (const Result<void> harmless = reconciler_.check_replacing(file); !harmless)
-    return done(harmless.error());
-  const std::string text = format_servers_file(file);
-  if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return done(parsed.error());
-  file_.save(text, control::Origin::kCommand, [done = std::move(done)](const Result<void>& saved) {
-    done(saved ? Result<std::string>(std::string("OK")) : saved.error());
-  });
-}
-
-void Control::apply(const std::string& text, ChangeDone done) {
-  if (text.empty()) {
-    file_.read(control::Origin::kConfirmed);
-    return done(outcome_of_apply());
-  }
-  Result<ServersFile> file = parse_servers_file(text);
-  if (!file) return done(file.error());
-  if (std::string why = why_revision_refused(*topology_.current(), *file); !why.empty())
-    return done(Error{std::move(why)});
-  if (std::string why = why_outdated(*topology_.current(), *file); !why.empty())
-    return done(Error{std::move(why)});
-  if (file_.is_saving()) return done(Error{kChangeInProgress});
-  file_.read_if_new();
-  file_.save(text, control::Origin::kConfirmed,
-             [this, file = std::move(*file), done = std::move(done)](const Result<void>& saved) {
-               // The revision keeps the older file, and any that are on their way here, from undoing it.
-               if (!saved && !file.revision) return done(saved.error());
-               if (!saved) take(control::FileRead{file, control::Origin::kGiven});
-               done(outcome_of_apply());
-             });
-}
-
-// What the authority says later is in the status.
-Result<std::string> Control::outcome_of_apply() const {
-  const std::optional<control::Pending>& pending = reconciler_.pending();
-  if (pending && !pending->error.empty()) return Error{fmt::format("servers.json: {}", pending->error)};
-  return std::string("OK");
 }
 
 void Control::ask(const control::ChangeAsked& change, ChangeDone done) {

@@ -4,6 +4,7 @@
 // Owned by Control, on its loop.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -22,6 +23,7 @@ class ServersFileKeeper {
   // See ServersWatch.
   Result<ServersFile> start() { return watch_.start(); }
   void read_if_new() { watch_.read_if_new(); }
+  std::uint64_t reports() const { return watch_.reports(); }
   // Reports the file, even if it has not changed.
   void read(control::Origin origin);
   // Called when the file was saved with the content that it had.

@@ -25,6 +25,8 @@ namespace {
 constexpr std::string_view kVerbs[] = {"add",  "apply",  "drain",  "forget", "pause",
                                        "plan", "remove", "resume", "show",   "undrain"};
 constexpr int kLookPauseMs = 200;
+// The beginning of the reply to an edit that the cluster has not decided on yet.
+constexpr std::string_view kPendingReply = "PENDING ";
 
 Result<std::string> read_file(const std::string& path) {
   if (path == "-") return read_whole_input(STDIN_FILENO);
@@ -219,6 +221,11 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if (wait != ClusterWait::kNone) {
     if (const int code = wait_for_change(session, std::move(*connection), wait, file); code != kExitOk)
       return code;
+  } else if (reply->text.starts_with(kPendingReply)) {
+    return report(Error{fmt::format(
+        "the edit is saved, but not in effect yet: {}. The proxy applies it when it can, unless another edit "
+        "comes first; `ringhold status` shows it",
+        printable(reply->text.substr(kPendingReply.size()), kSentenceBytesMax))});
   }
   return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;
 }

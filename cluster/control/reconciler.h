@@ -116,6 +116,8 @@ class Reconciler {
   const Servers& servers() const { return servers_; }
   // Nullopt if the topology matches the file.
   const std::optional<Pending>& pending() const { return pending_; }
+  // Whether the last content that was read has been neither applied nor refused yet.
+  bool has_unsettled_edit() const { return wanted_.has_value(); }
   // Whether the request is still waiting for its answer.
   bool awaits(std::uint64_t request) const { return under_way_ && under_way_->request.number == request; }
   // The topology that an edit would produce, or why it is not possible. Precondition: there is a running

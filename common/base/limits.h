@@ -147,6 +147,11 @@ inline constexpr std::size_t kTlsTicketsMax = 4096;
 inline constexpr auto kCertificateWarning = std::chrono::hours(30 * 24);
 
 // --- Connections ---
+// Commands that edit servers.json and wait for each other at one proxy. A client has one at a time.
+inline constexpr std::size_t kFileEditsMax = 64;
+// How long such a command waits for the authority's decision: longer than an election, and than
+// kTakeoverAfter.
+inline constexpr std::chrono::seconds kEditPatience{4};
 // Redis's Sentinel has about forty channels, and clients subscribe to a few.
 inline constexpr std::size_t kSentinelSubscriptionsMax = 64;
 // `ringhold tunnel` has a thread for each connection, and buffers about this much in each direction.

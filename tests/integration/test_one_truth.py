@@ -1,8 +1,6 @@
 """Several proxies, each with a servers.json of its own; revisions; and a cluster that has lost its authority."""
 
-import contextlib
 import json
-import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import workspace
@@ -10,18 +8,8 @@ from harness.case import case
 from harness.cluster import Cluster, key_slot, proxy
 from harness.replicas import ReplicatedCluster
 from harness.scraping import scrape
+from harness.second_proxy import second_proxy
 from harness.wait import eventually, holds_for
-
-
-@contextlib.contextmanager
-def second_proxy(cluster):
-    """The cluster as seen from another machine, which has a copy of the file."""
-    there = Cluster(0)
-    shutil.copy(cluster.servers_file, there.servers_file)
-    there.proxy.start()
-    there.wait_serving()
-    yield there
-    there.proxy.stop()
 
 
 def admin(cluster, *words, **options):
@@ -34,6 +22,10 @@ def weights(cluster):
 
 def refusal(cluster):
     return eventually(lambda: cluster.status()["pending"]["error"], "the edit is refused", 10, 0.1)
+
+
+def is_pending(done):
+    return done.returncode == 1 and "saved, but not in effect yet" in done.stderr
 
 
 @case()
@@ -107,7 +99,7 @@ def a_command_keeps_an_edit_that_waits():
     with ReplicatedCluster(1, 2, spare_shards=1) as cluster:
         cluster["a1"].stop()
         cluster.write(cluster.entries("a1", "b1", b=3))
-        assert admin(cluster, "add", "c", cluster.address("c1")).returncode == 0
+        assert is_pending(admin(cluster, "add", "c", cluster.address("c1")))
         cluster["a1"].start()
         eventually(lambda: weights(cluster) == {"a": 1, "b": 3, "c": 1}, "both edits are applied", 20, 0.1)
 
@@ -132,7 +124,7 @@ def commands_at_two_proxies_with_revisions():
         with second_proxy(cluster) as there:
             cluster["a1"].stop()
             for where, shard in ((cluster, "c"), (cluster, "d"), (there, "e")):
-                assert admin(where, "add", shard, cluster.address(f"{shard}1")).returncode == 0
+                assert is_pending(admin(where, "add", shard, cluster.address(f"{shard}1")))
             cluster.proxy.pause()
             cluster["a1"].start()
             eventually(lambda: "e" in weights(there), "the first edit is applied", 20)

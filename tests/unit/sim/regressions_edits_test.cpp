@@ -27,7 +27,8 @@ TEST_CASE("regression: a MEMBER command keeps an edit that still waits for the s
   w.listed.back().replicas.push_back(w.server(3).address);
   w.save();
   w.sim.run_for(seconds(1));
-  REQUIRE(w.ask(w.connect(Role::kAdmin), {"MEMBER", "ADD", "s0", w.server(1).address.text()}) == "+OK\r\n");
+  REQUIRE(w.ask(w.connect(Role::kAdmin), {"MEMBER", "ADD", "s0", w.server(1).address.text()})
+              .starts_with("+PENDING "));
   w.listed.front().replicas.push_back(w.server(1).address);
   w.sim.run_for(seconds(1));
   w.cluster.start(w.server(0));
@@ -89,14 +90,14 @@ TEST_CASE("regression: a MEMBER command counts though servers.json says the same
   const std::vector<std::string> command = {"MEMBER", "ADD", "s1", w.server(3).address.text()};
   w.cluster.crash(w.server(0), CrashMode::kReset);
   w.sim.run_for(milliseconds(500));
-  REQUIRE(w.ask(w.connect(Role::kAdmin), command) == "+OK\r\n");
+  REQUIRE(w.ask(w.connect(Role::kAdmin), command).starts_with("+PENDING "));
   SimProxy& proxy = w.cluster.proxies().front();
   w.cluster.crash(proxy, CrashMode::kReset);
   REQUIRE(w.cluster.start(proxy));
   w.sim.run_for(seconds(1));
   RespClient& admin = w.connect(Role::kAdmin);
   REQUIRE(w.ask(admin, {"CLUSTER", "STATUS"}).find("it differed from the running") != std::string::npos);
-  REQUIRE(w.ask(admin, command) == "+OK\r\n");
+  REQUIRE(w.ask(admin, command).starts_with("+PENDING "));
   w.cluster.start(w.server(0));
   w.listed.back().replicas.push_back(w.server(3).address);
   CHECK(w.agrees_within(seconds(10)));

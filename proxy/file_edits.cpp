@@ -1,0 +1,147 @@
+#include "proxy/file_edits.h"
+
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+namespace {
+
+// How often the first edit looks at the reconciler.
+constexpr std::chrono::milliseconds kEditLookPause{10};
+
+// A copy of what CLUSTER SHOW printed may lack edits that were made at this very proxy, unlike its own file.
+std::string why_outdated(const Topology& running, const ServersFile& copy) {
+  if (copy.revision || !copy.epoch || *copy.epoch >= running.edited_at().epoch.value) return {};
+  const std::vector<std::string> difference = describe_difference(running.specs(), copy.servers);
+  if (difference.empty()) return {};
+  return fmt::format(
+      "the cluster was edited after this file's epoch {}, and the file would make: {}; make your edit in "
+      "what `ringhold cluster show` prints",
+      *copy.epoch, fmt::join(difference, ", "));
+}
+
+}  // namespace
+
+FileEdits::FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
+                     const TopologyHolder& topology, std::function<void(const ServersFile&)> give)
+    : world_(world),
+      file_(file),
+      reconciler_(reconciler),
+      topology_(topology),
+      give_(std::move(give)),
+      timer_(world.scheduler.make_timer([this] { proceed(); })) {}
+
+void FileEdits::add(ClusterChange change, Done done) {
+  if (edits_.size() == limits::kFileEditsMax)
+    return done(Error{fmt::format("{} too many changes of the cluster wait", kTryAgain)});
+  edits_.push_back({std::move(change), std::move(done), world_.clock.turn_time() + limits::kEditPatience});
+  if (edits_.size() == 1) proceed();
+}
+
+void FileEdits::proceed() {
+  if (edits_.empty()) return;
+  timer_->start(kEditLookPause);
+  if (file_.is_saving()) return;
+  Edit& edit = edits_.front();
+  if (edit.is_handed_over) return judge(edit);
+  file_.read_if_new();
+  edit.running_before = running().specs();
+  edit.change.command == CommandId::kClusterApply ? begin_apply(edit) : begin_command(edit);
+}
+
+void FileEdits::begin_command(Edit& edit) {
+  edit.wanted = reconciler_.file_to_edit();
+  Result<std::vector<ShardSpec>> specs = changed(edit.wanted.servers, edit.change);
+  if (!specs) return refuse(specs.error());
+  edit.wanted.servers = std::move(*specs);
+  if (const Result<void> harmless = reconciler_.check_replacing(edit.wanted); !harmless)
+    return refuse(harmless.error());
+  const std::string text = format_servers_file(edit.wanted);
+  if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return refuse(parsed.error());
+  // If it adds to an edit that waits, beginning again or putting the file back would drop that one.
+  const bool is_alone = !reconciler_.has_unsettled_edit();
+  file_.save(text, control::Origin::kCommand, [this, &edit, is_alone](const Result<void>& saved) {
+    if (!saved) return finish(saved.error());
+    edit.has_written = is_alone;
+    hand_over(edit);
+  });
+}
+
+void FileEdits::begin_apply(Edit& edit) {
+  if (edit.change.text.empty()) {
+    file_.read(control::Origin::kConfirmed);
+    return hand_over(edit);
+  }
+  Result<ServersFile> file = parse_servers_file(edit.change.text);
+  if (!file) return finish(file.error());
+  for (std::string why : {why_revision_refused(running(), *file), why_outdated(running(), *file)}) {
+    if (!why.empty()) return finish(Error{std::move(why)});
+  }
+  edit.wanted = std::move(*file);
+  file_.save(edit.change.text, control::Origin::kConfirmed, [this, &edit](const Result<void>& saved) {
+    // The revision keeps the older file, and any that are on their way here, from undoing it.
+    if (!saved && !edit.wanted.revision) return finish(saved.error());
+    if (!saved) give_(edit.wanted);
+    edit.has_written = saved.ok();
+    hand_over(edit);
+  });
+}
+
+void FileEdits::hand_over(Edit& edit) {
+  edit.is_handed_over = true;
+  edit.reports = file_.reports();
+}
+
+void FileEdits::judge(Edit& edit) {
+  const std::optional<control::Pending>& pending = reconciler_.pending();
+  const bool is_late = world_.clock.turn_time() >= edit.deadline;
+  const bool is_refused = pending && !pending->error.empty();
+  if (reconciler_.has_unsettled_edit() && !is_refused) {
+    if (is_late) finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
+    return;
+  }
+  // Then the reconciler's verdict is about another content.
+  if (file_.reports() != edit.reports) {
+    if (is_in_effect(edit)) return finish(std::string("OK"));
+    return finish(Error{"servers.json was changed again meanwhile; see `ringhold cluster show`"});
+  }
+  if (!is_refused) return finish(std::string("OK"));
+  const bool is_overtaken = running().specs() != edit.running_before;
+  if (is_overtaken && edit.has_written && edit.change.command != CommandId::kClusterApply && !is_late) {
+    edit.is_handed_over = false;
+    return proceed();
+  }
+  refuse(Error{fmt::format("servers.json: {}", pending->error)});
+}
+
+bool FileEdits::is_in_effect(const Edit& edit) const {
+  if (edit.change.command != CommandId::kClusterApply) return has_change(running().specs(), edit.change);
+  if (edit.change.text.empty()) return !reconciler_.pending();
+  const Result<ServersFile> resolved = resolve_short_form(running(), edit.wanted);
+  return resolved && describe_difference(running().specs(), resolved->servers).empty();
+}
+
+// A command that fails leaves no refused edit in the file.
+void FileEdits::refuse(const Error& why) {
+  const Edit& edit = edits_.front();
+  if (!edit.has_written || file_.reports() != edit.reports) return finish(why);
+  ServersFile file = reconciler_.running_file();
+  if (!edit.wanted.revision) file.revision.reset();
+  file_.save(format_servers_file(file), control::Origin::kSaved,
+             [this, why](const Result<void>& /*saved*/) { finish(why); });
+}
+
+void FileEdits::finish(const Result<std::string>& outcome) {
+  const Done done = std::move(edits_.front().done);
+  edits_.pop_front();
+  done(outcome);
+}
+
+}  // namespace ringhold
