@@ -10,6 +10,7 @@ import time
 
 from harness import certs, workspace
 from harness.case import case, note
+from harness.control_plane import is_kept_waiting
 from harness.namespaces import HUB
 from harness.resp import Connection, ReplyError
 from harness.s3 import S3, weed
@@ -129,10 +130,16 @@ def fewer_replicas_and_more_again():
 
 @case(timeout=LIMIT)
 def a_drained_node():
+    """One of its replicas loses its volume meanwhile, so that only the spread keeps it from joining another."""
     with operation() as release:
         nodes = [pod["spec"]["nodeName"] for name, pod in release.pods().items() if "-proxy-" in name]
         release.kube.kubectl("drain", nodes[0], "--force", "--delete-emptydir-data", timeout=PATIENCE)
         assert nodes[0] not in leaders(release) and "replica-down" in [warning["kind"] for warning in release.status()["warnings"]]
+        (pod,) = eventually(lambda: [name for name, pod in release.pods().items() if "-s0-" in name and "nodeName" not in pod["spec"]], "it is back", 60, 1)
+        release.kube.kubectl("delete", "persistentvolumeclaim", f"data-{pod}", timeout=PATIENCE)
+        release.kube.kubectl("delete", "pod", pod, timeout=PATIENCE)
+        eventually(lambda: is_kept_waiting(release.pods()[pod]), f"{pod} waits for a node of its own", 120, 1)
+        release.check_apart()
         release.kube.kubectl("uncordon", nodes[0])
         release.wait_calm()
         eventually(lambda: nodes[0] in leaders(release), "it gets a leader again", 60, 1)
@@ -197,6 +204,7 @@ def backup_and_restore():
         other.helm("install", shards=2, replicas=1, s3=bucket, restore={"from": s3.url("prod")})
         other.look_up()
         other.check_keys(release.kept)
+        assert release.kube.get("configmaps")["restored-ringhold-restore"]["data"] == {"state": "restored"}
         release.kube.must("helm", "uninstall", other.name)
 
         release.ask("FLUSHALL")

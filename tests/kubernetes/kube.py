@@ -7,18 +7,18 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from harness import certs, cgroups, namespaces, workspace
+from harness import cgroups, namespaces, workspace
 from harness.aside import from_conda
 from harness.case import Skip
+from harness.control_plane import PACKAGES, local_volumes, make_credentials
 from harness.namespaces import HUB, do
 from harness.processes import run
 from harness.wait import eventually
 from image import write_images
 
-PACKAGES = ("kubernetes-server=1.34", "kubernetes-node=1.34", "kubernetes-client=1.34", "kubernetes-helm", "etcd", "coredns")
 NODES = ("node1", "node2", "node3")
 SERVICES = "10.96.0.0/16"
-VOLUMES_PER_NODE = 12
+VOLUMES_PER_NODE = 16
 CONTAINERD = """\
 version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt"]
@@ -89,7 +89,7 @@ class Kubernetes:
 
     def start(self):
         self._make_network()
-        self._make_credentials()
+        make_credentials(self.folder, f"https://{HUB}:6443", HUB, SERVICES.replace("0/16", "1"))
         self._start_control_plane()
         (self.folder / "images").mkdir()
         write_images(self.folder / "images" / "all.tar")
@@ -165,22 +165,6 @@ class Kubernetes:
             for other in set(NODES) - {node}:
                 do("ip", "-n", node, "route", "add", pods_of(other), "via", address_of(other))
 
-    def _make_credentials(self):
-        """One certificate serves all parts."""
-        made = certs.make_certs(self.folder / "pki", "--host", HUB, "--host", SERVICES.replace("0/16", "1"))
-        certs.openssl("req", "-x509", "-new", "-key", made.key("admin"), "-subj", "/O=system:masters/CN=admin", "-CA", made.ca,
-                      "-CAkey", made.key("ca"), "-out", made.cert("admin"))  # fmt: skip
-        config = {
-            "apiVersion": "v1",
-            "kind": "Config",
-            "clusters": [{"name": "test", "cluster": {"server": f"https://{HUB}:6443", "certificate-authority": made.ca}}],
-            "users": [{"name": "test", "user": {"client-certificate": made.cert("admin"), "client-key": made.key("admin")}}],
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
-            "current-context": "test",
-        }
-        (self.folder / "kubeconfig").write_text(json.dumps(config))
-        (self.folder / "kubeconfig").chmod(0o600)
-
     def _start_control_plane(self):
         self._spawn("etcd", "etcd", "--data-dir=etcd", "--unsafe-no-fsync")
         self._spawn(
@@ -219,14 +203,7 @@ class Kubernetes:
         self._spawn(node, *cgroups.joining(groups.values()), "ip", "netns", "exec", node, *own, boot, folder, *self.hierarchies)
 
     def _make_volumes(self):
-        default = {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
-        kind = {"provisioner": "kubernetes.io/no-provisioner", "volumeBindingMode": "WaitForFirstConsumer"}
-        objects = [{"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": default, **kind}]
         for node in NODES:
-            there = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}
             for number in range(VOLUMES_PER_NODE):
                 (self.folder / node / "lib" / "volumes" / str(number)).mkdir(parents=True)
-                spec = {"storageClassName": "local", "capacity": {"storage": "8Gi"}, "accessModes": ["ReadWriteOnce"]}
-                spec |= {"local": {"path": f"/var/lib/volumes/{number}"}, "nodeAffinity": {"required": {"nodeSelectorTerms": [there]}}}
-                objects.append({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": f"{node}-{number}"}, "spec": spec})
-        self.apply(*objects)
+            self.apply(*local_volumes(node, VOLUMES_PER_NODE))

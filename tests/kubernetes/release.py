@@ -61,7 +61,7 @@ class Release:
         return json.loads(self.ask("CLUSTER", "STATUS"))
 
     def wait_calm(self):
-        """Until the pods and the topology are what the values say, nothing moves, and nothing needs attention."""
+        """Until the pods and the topology are what the values say, nothing moves, and nothing needs attention. Then replicas must be apart."""
         shards, replicas = self.values.get("shards", 3), 1 if self.values.get("cache") else self.values.get("replicas", 3)
 
         def is_calm():
@@ -72,6 +72,13 @@ class Release:
             return all(container["ready"] for pod in pods for container in pod["status"]["containerStatuses"])
 
         eventually(is_calm, f"{self.name} is calm", PATIENCE, 2)
+        self.check_apart()
+
+    def check_apart(self):
+        """No two replicas of a shard share a node."""
+        pods = [pod for pod in self.pods().values() if "ringhold/shard" in pod["metadata"]["labels"] and "nodeName" in pod["spec"]]
+        places = sorted((pod["metadata"]["labels"]["ringhold/shard"], pod["spec"]["nodeName"]) for pod in pods)
+        assert places and len(set(places)) == len(places), places
 
     def fill(self, count):
         self.kept |= {f"kept:{number}": b"%d" % number * 20 for number in range(count)}

@@ -15,9 +15,20 @@ revision: null
 # Built from the repository's Dockerfile.
 image:
   repository: ringhold
+  # In a file of values, put a tag like "1.0" or "007" in quotes: YAML reads it as a number.
   tag: latest
+  # sha256:HASH. It takes the place of the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
+
+# For all pods.
+podLabels: {}
+# The chart makes the account if `create` is true or it has annotations. Without a name either, pods use the namespace's default.
+serviceAccount:
+  create: false
+  name: ""
+  annotations: {}
 
 clusterDomain: cluster.local
 # "[::]" where pods have IPv6 addresses.
@@ -36,7 +47,10 @@ dataServer:
   extraArgs: []
   # A cache writes its backup when it stops.
   terminationGracePeriodSeconds: 600
+  podLabels: {}
   podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []
   nodeSelector: {}
   tolerations: []
   affinity: {}
@@ -56,14 +70,21 @@ proxy:
   service:
     type: ClusterIP
     annotations: {}
+  podLabels: {}
   podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []
   nodeSelector: {}
   tolerations: []
   affinity: {}
   priorityClassName: ""
 
-# How strictly the replicas of a shard, and the proxies, are spread. With `required`, a pod waits rather than joins the
-# others, and needs a node that has the label topology.kubernetes.io/zone.
+# How strictly the replicas of a shard, and the proxies, are spread.
+#   preferred: if possible.
+#   required:  a replica waits rather than joins another, as long as there is a node without one, even if that is drained or
+#              tainted. Leave out nodes that will never take one with dataServer.nodeSelector.
+#   always:    it also waits if there are fewer nodes than replicas.
+# Unless `zones` is preferred, nodes need the label topology.kubernetes.io/zone.
 spread:
   nodes: required
   zones: preferred
@@ -111,25 +132,43 @@ monitoring:
   labels: {}
 
 s3:
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Not needed with a role: see backup.serviceAccount.
   secret: ""
   # https://HOST[:PORT] of another service than AWS.
   endpoint: ""
   region: ""
+  # Connect to BUCKET.HOST of that endpoint.
+  hostStyle: false
+  # The id, alias or ARN of a key for SSE-KMS.
+  kmsKey: ""
 
 backup:
   # s3://BUCKET/PREFIX: every write is archived there.
   to: ""
   keep: 7d
+  # A Secret whose key `key` encrypts the archive. Keep a copy outside Kubernetes: without it, the archive is lost.
+  encryptionSecret: ""
   extraArgs: []
-  # Also those of a restore, which needs the memory of the largest shard.
+  # The rest also applies to a restore. Like `serviceAccount`, but only for the pods that use the bucket:
+  #   annotations: {eks.amazonaws.com/role-arn: "arn:aws:iam::111122223333:role/backups"}
+  serviceAccount:
+    create: false
+    name: ""
+    annotations: {}
+  podLabels: {}
+  podAnnotations: {}
+  extraVolumes: []
+  extraVolumeMounts: []
+  # A restore needs the memory of the largest shard.
   resources:
     requests: {cpu: 50m, memory: 128Mi}
 
 restore:
-  # s3://BUCKET/PREFIX: `helm install` fills the new cluster from this archive. Upgrades ignore it.
+  # s3://BUCKET/PREFIX: `helm install` fills the new cluster from this archive, with its users and revocations. Upgrades ignore it.
   from: ""
-  # Such as [--to, "2026-03-01 14:05:00"].
+  # The Secret with this archive's key, or "" if it has none. By default backup.encryptionSecret.
+  encryptionSecret: null
+  # Such as [--to, "2026-03-01 14:05:00"], or [--no-users].
   extraArgs: []
 
 # For all pods. Where the platform assigns users, as OpenShift does, set the three numbers to null.

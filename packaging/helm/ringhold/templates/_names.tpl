@@ -68,3 +68,21 @@ labels:
 {{- define "ringhold.usersSecret" -}}
 {{- if or .Values.users .Values.tenants }}{{ include "ringhold.name" . }}-users{{ else }}{{ .Values.usersSecret }}{{ end -}}
 {{- end }}
+
+{{/* Of `serviceAccount` or `backup.serviceAccount`: not empty if the chart makes that account. */}}
+{{- define "ringhold.makesAccount" -}}
+{{- if and . (or .create .annotations) }}yes{{ end -}}
+{{- end -}}
+
+{{/* The service account of the servers and proxies; empty: the namespace's default. */}}
+{{- define "ringhold.account" -}}
+{{- $values := .Values.serviceAccount | default dict -}}
+{{- $values.name | default (and (include "ringhold.makesAccount" $values) (include "ringhold.name" .)) -}}
+{{- end -}}
+
+{{/* That of the pods that use the bucket. */}}
+{{- define "ringhold.bucketAccount" -}}
+{{- $values := .Values.backup.serviceAccount | default dict -}}
+{{- $made := and (include "ringhold.makesAccount" $values) (printf "%s-backup" (include "ringhold.name" .)) -}}
+{{- $values.name | default $made | default (include "ringhold.account" .) -}}
+{{- end -}}

@@ -1,3 +1,27 @@
+{{/* `helm upgrade --reuse-values` keeps the defaults of the earlier chart, so a value that was added since may be missing. */}}
+
+{{/* (list . SELECTOR VALUES): the labels of a pod. Those of the selector cannot be replaced. */}}
+{{- define "ringhold.podLabels" -}}
+{{- merge (index . 1 | fromYaml) ((last .).podLabels | default dict) ((first .).Values.podLabels | default dict) | toYaml -}}
+{{- end -}}
+
+{{/* Items that continue a list. */}}
+{{- define "ringhold.items" -}}
+{{- range . }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{/* A value as text. Helm reads the numbers of a file as floats, which it would print as 2.0260301e+07. */}}
+{{- define "ringhold.text" -}}
+{{- if and (kindIs "float64" .) (eq (floor .) .) -}}
+{{- if ge . 9007199254740992.0 }}{{ fail (printf "a number of about %v has lost its last digits: put it in quotes" .) }}{{ end -}}
+{{- int64 . -}}
+{{- else -}}
+{{- . -}}
+{{- end -}}
+{{- end -}}
+
 {{/* What the spec of every pod has. */}}
 {{- define "ringhold.pod" -}}
 enableServiceLinks: false
@@ -14,25 +38,14 @@ imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
 {{- end }}
 {{- end -}}
 
-{{/* (list . SELECTOR) */}}
-{{- define "ringhold.spread" -}}
-{{- $spread := (first .).Values.spread -}}
-{{- $selector := last . -}}
-topologySpreadConstraints:
-  {{- range $key, $strictness := dict "kubernetes.io/hostname" $spread.nodes "topology.kubernetes.io/zone" $spread.zones }}
-  - topologyKey: {{ $key }}
-    maxSkew: 1
-    whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq $strictness "required") }}
-    nodeTaintsPolicy: Honor
-    labelSelector:
-      matchLabels:
-        {{- $selector | nindent 8 }}
-  {{- end }}
-{{- end -}}
-
 {{/* What every container has. */}}
 {{- define "ringhold.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (toString .Values.image.tag) | quote }}
+{{- $image := .Values.image -}}
+{{- if $image.digest -}}
+image: "{{ $image.repository }}@{{ $image.digest }}"
+{{- else -}}
+image: "{{ $image.repository }}:{{ include "ringhold.text" $image.tag }}"
+{{- end }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{ toJson .Values.securityContext }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -60,7 +73,7 @@ readinessProbe:
 {{- define "ringhold.certs" -}}
 - name: certs
   secret:
-    secretName: {{ include "ringhold.secret" . }}
+    secretName: {{ include "ringhold.secret" . | quote }}
     defaultMode: 0440
     items:
       - {key: ca.crt, path: ca.crt}
@@ -73,41 +86,38 @@ readinessProbe:
 {{/* Further flags, as items of a list. */}}
 {{- define "ringhold.args" -}}
 {{- range . }}
-- {{ if kindIs "float64" . }}{{ int64 . | quote }}{{ else }}{{ quote . }}{{ end }}
+- {{ include "ringhold.text" . | quote }}
 {{- end }}
 {{- end -}}
 
-{{/* (list . ROLE): the spec of a pod that runs a tool, up to and with the settings of its one container. */}}
+{{/*
+The spec of a pod that runs a tool, up to and with the variables of its one container. It takes a dict with `top` and `role`, and
+optionally: `account`, `volumes`, `mounts`, `hasToken` for Kubernetes' API, and `mayLackCerts`.
+*/}}
 {{- define "ringhold.tool" -}}
-{{- $top := first . -}}
-{{ include "ringhold.pod" $top }}
-{{- include "ringhold.placement" (omit $top.Values.proxy "affinity") }}
-automountServiceAccountToken: false
+{{ include "ringhold.pod" .top }}
+{{- include "ringhold.placement" (omit .top.Values.proxy "affinity") }}
+{{- with .account }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+automountServiceAccountToken: {{ .hasToken | default false }}
 volumes:
-  {{- include "ringhold.certs" . | nindent 2 }}
+  {{- include "ringhold.certs" (list .top .role) | nindent 2 }}
+      {{- if .mayLackCerts }}
+      optional: true
+      {{- end }}
   - {name: work, emptyDir: {}}
+  {{- include "ringhold.items" .volumes | indent 2 }}
 containers:
   - name: ringhold
-    {{- include "ringhold.container" $top | nindent 4 }}
+    {{- include "ringhold.container" .top | nindent 4 }}
     volumeMounts:
       - {name: certs, mountPath: /ringhold/certs, readOnly: true}
       - {name: work, mountPath: /var/tmp}
+      {{- include "ringhold.items" .mounts | indent 6 }}
     env:
-      - {name: RINGHOLD_ADDR, value: "{{ include "ringhold.proxyHost" $top }}:9443"}
+      - {name: RINGHOLD_ADDR, value: "{{ include "ringhold.proxyHost" .top }}:9443"}
       - {name: TMPDIR, value: /var/tmp}
-{{- end -}}
-
-{{/* Continues "ringhold.tool" for a container that uses the bucket. */}}
-{{- define "ringhold.bucket" -}}
-{{- with .Values.s3.endpoint }}
-  - {name: AWS_ENDPOINT_URL, value: {{ quote . }}}
-{{- end }}
-{{- with .Values.s3.region }}
-  - {name: AWS_REGION, value: {{ quote . }}}
-{{- end }}
-envFrom:
-  - secretRef: {name: {{ required "s3.secret must name a Secret with the keys of the bucket" .Values.s3.secret | quote }}}
-resources: {{ toJson .Values.backup.resources }}
 {{- end -}}
 
 {{- define "ringhold.smallResources" -}}
@@ -116,10 +126,7 @@ resources:
   limits: {memory: 256Mi}
 {{- end -}}
 
-{{/* The first items of a command that waits up to ten minutes for all shards, and then gives the other items to `ringhold`. */}}
-{{- define "ringhold.whenReady" -}}
-- bash
-- -c
-- for _ in {1..300}; do ringhold READY && break; sleep 2; done; exec ringhold "$@"
-- bash
+{{/* A line of bash that waits up to ten minutes for all shards. */}}
+{{- define "ringhold.awaitShards" -}}
+for _ in {1..300}; do ringhold READY && break; sleep 2; done
 {{- end -}}

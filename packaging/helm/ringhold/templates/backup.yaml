@@ -1,5 +1,7 @@
 {{- if .Values.backup.to }}
 {{- $selector := include "ringhold.selector" (list . "backup") }}
+{{- $values := .Values.backup }}
+{{- $bucket := dict "top" . "account" (include "ringhold.bucketAccount" .) "key" $values.encryptionSecret }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,11 +15,16 @@ spec:
   template:
     metadata:
       labels:
-        {{- $selector | nindent 8 }}
+        {{- include "ringhold.podLabels" (list . $selector $values) | nindent 8 }}
+      annotations: {{ $values.podAnnotations | default dict | toJson }}
     spec:
-      {{- include "ringhold.tool" (list . "admin") | nindent 6 }}
-          {{- include "ringhold.bucket" . | indent 10 }}
+      {{- include "ringhold.bucketTool" $bucket | nindent 6 }}
           command:
-            {{- include "ringhold.whenReady" . | nindent 12 }}
-            {{- include "ringhold.args" (concat (list "backup" .Values.backup.to "--follow" "--keep" .Values.backup.keep) .Values.backup.extraArgs) | indent 12 }}
+            - bash
+            - -c
+            - {{ include "ringhold.awaitShards" . }}; exec ringhold "$@"
+            - bash
+            {{- include "ringhold.args" (list "backup" $values.to "--follow" "--keep" $values.keep) | indent 12 }}
+            {{- include "ringhold.bucketArgs" $bucket | indent 12 }}
+            {{- include "ringhold.args" $values.extraArgs | indent 12 }}
 {{- end }}

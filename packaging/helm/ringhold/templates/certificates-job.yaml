@@ -41,7 +41,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "ringhold.selector" (list . "certificates") | nindent 8 }}
+        {{- include "ringhold.podLabels" (list . (include "ringhold.selector" (list . "certificates")) dict) | nindent 8 }}
     spec:
       {{- include "ringhold.pod" . | nindent 6 }}
       {{- include "ringhold.placement" (omit .Values.proxy "affinity") | indent 6 }}

@@ -16,6 +16,7 @@ spec:
 {{- range $number := until (int .Values.shards) }}
 {{- $shard := printf "s%d" $number }}
 {{- $selector := printf "%s\nringhold/shard: %s" (include "ringhold.selector" (list $ "data")) $shard }}
+{{- $nodes := ternary $.Values.spread.nodes "preferred" (include "ringhold.isCrowded" (list $ $shard) | empty) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -32,16 +33,20 @@ spec:
   template:
     metadata:
       labels:
-        {{- $selector | nindent 8 }}
+        {{- include "ringhold.podLabels" (list $ $selector $values) | nindent 8 }}
       annotations: {{ toJson $values.podAnnotations }}
     spec:
       {{- include "ringhold.pod" $ | nindent 6 }}
       {{- include "ringhold.placement" $values | indent 6 }}
-      {{- include "ringhold.spread" (list $ $selector) | nindent 6 }}
+      {{- include "ringhold.spread" (dict "selector" $selector "nodes" $nodes "zones" $.Values.spread.zones "replicas" $replicas) | nindent 6 }}
+      {{- with include "ringhold.account" $ }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: {{ int $values.terminationGracePeriodSeconds }}
       volumes:
         {{- include "ringhold.certs" (list $ "server") | nindent 8 }}
+        {{- include "ringhold.items" $values.extraVolumes | indent 8 }}
       containers:
         - name: dataserver
           {{- include "ringhold.container" $ | nindent 10 }}
@@ -70,6 +75,7 @@ spec:
           volumeMounts:
             - {name: certs, mountPath: /ringhold/certs, readOnly: true}
             - {name: data, mountPath: /ringhold/data}
+            {{- include "ringhold.items" $values.extraVolumeMounts | indent 12 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

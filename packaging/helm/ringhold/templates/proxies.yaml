@@ -28,12 +28,15 @@ spec:
   template:
     metadata:
       labels:
-        {{- $selector | nindent 8 }}
+        {{- include "ringhold.podLabels" (list . $selector $values) | nindent 8 }}
       annotations: {{ toJson $values.podAnnotations }}
     spec:
       {{- include "ringhold.pod" . | nindent 6 }}
       {{- include "ringhold.placement" $values | indent 6 }}
-      {{- include "ringhold.spread" (list . $selector) | nindent 6 }}
+      {{- include "ringhold.spread" (merge (dict "selector" $selector) .Values.spread) | nindent 6 }}
+      {{- with include "ringhold.account" . }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: {{ add $values.stopDelaySeconds 30 }}
       volumes:
@@ -45,6 +48,7 @@ spec:
         {{- with include "ringhold.usersSecret" . }}
         - {name: users, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
+        {{- include "ringhold.items" $values.extraVolumes | indent 8 }}
       containers:
         - name: proxy
           {{- include "ringhold.container" . | nindent 10 }}
@@ -82,6 +86,7 @@ spec:
             {{- if include "ringhold.usersSecret" . }}
             - {name: users, mountPath: /ringhold/users, readOnly: true}
             {{- end }}
+            {{- include "ringhold.items" $values.extraVolumeMounts | indent 12 }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

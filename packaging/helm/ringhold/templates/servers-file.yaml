@@ -28,6 +28,9 @@ data:
     {{- dict "revision" $revision "servers" $servers | toPrettyJson | nindent 4 }}
 {{- /* An upgrade that changes no server must be possible while the cluster is down: it may be the repair. */}}
 {{- $hooks := ternary (list "rollback") (list "upgrade" "rollback") (eq (toJson $shapeBefore) (toJson $shape)) }}
+{{- /* A hook runs before all other objects exist, such as a service account, or the Certificate behind a Secret. */}}
+{{- $account := and (include "ringhold.makesAccount" .Values.serviceAccount | not) (include "ringhold.account" .) }}
+{{- $tool := dict "top" . "role" "admin" "account" $account "mayLackCerts" true }}
 {{- range $hook := $hooks }}
 ---
 apiVersion: batch/v1
@@ -42,10 +45,10 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "ringhold.selector" (list $ "resize") | nindent 8 }}
+        {{- include "ringhold.podLabels" (list $ (include "ringhold.selector" (list $ "resize")) dict) | nindent 8 }}
     spec:
       restartPolicy: Never
-      {{- include "ringhold.tool" (list $ "admin") | nindent 6 }}
+      {{- include "ringhold.tool" $tool | nindent 6 }}
             - {name: SHAPE, valueFrom: {configMapKeyRef: {name: {{ $name }}-servers, key: shape, optional: true}}}
           {{- include "ringhold.smallResources" $ | nindent 10 }}
           command:

@@ -3,8 +3,9 @@
 {{- fail "set usersSecret, or users and tenants, but not both" }}
 {{- end }}
 {{- $before := (lookup "v1" "Secret" .Release.Namespace (include "ringhold.usersSecret" .)).data | default dict }}
-{{- $revisionBefore := get $before "users.acl" | b64dec | regexFind "[0-9]+" | int64 }}
-{{- $lines := list (printf "# revision %d" (.Values.revision | default (max (now | unixEpoch) (add1 $revisionBefore)) | int64)) }}
+{{- $revisionBefore := get $before "users.acl" | b64dec | regexFind "^# revision [0-9]+" | trimPrefix "# revision " | int64 }}
+{{- /* A fixed revision belongs to servers.json. In this file, it would have every change refused until it is raised. */}}
+{{- $lines := list (ternary (printf "# revision %d" (max (now | unixEpoch) (add1 $revisionBefore))) "# always the newest" (empty .Values.revision)) }}
 {{- range $name, $settings := .Values.tenants }}
 {{- $lines = append $lines (printf "tenant %s %s" $name $settings) }}
 {{- end }}

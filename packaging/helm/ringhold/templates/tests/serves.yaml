@@ -1,13 +1,15 @@
 apiVersion: v1
 kind: Pod
 metadata:
-  {{- include "ringhold.metadata" (list . "test" "test") | nindent 2 }}
+  {{- merge (include "ringhold.metadata" (list . "test" "test") | fromYaml) (dict "labels" (.Values.podLabels | default dict)) | toYaml | nindent 2 }}
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation
 spec:
   restartPolicy: Never
-  {{- include "ringhold.tool" (list . (include "ringhold.usersSecret" . | empty | ternary "client" "admin")) | nindent 2 }}
+  {{- /* A restore may have brought users, too. */}}
+  {{- $role := or (include "ringhold.usersSecret" .) .Values.restore.from | empty | ternary "client" "admin" }}
+  {{- include "ringhold.tool" (dict "top" . "role" $role "account" (include "ringhold.account" .)) | nindent 2 }}
       {{- include "ringhold.smallResources" . | nindent 6 }}
       command:
         - bash
