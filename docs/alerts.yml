@@ -152,6 +152,24 @@ groups:
           description: Run `ringhold backup`, and find out why its schedule did not. If you back up less than daily, raise the limit of this alert.
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#the-age-of-backups
 
+      - alert: RingholdLoadStuck
+        expr: max by (job) (ringhold_load_jobs_stuck) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A restore or import has failed, or its process has stopped. Its databases may refuse clients until it ends.
+          description: "`ringhold status --check` names it. Repeat its command to go on, or give it up with --abort."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/backups#jobs
+
+      - alert: RingholdTenantFull
+        expr: max by (job, tenant, database) (ringhold_tenant_full) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Database {{ $labels.database }} of tenant {{ $labels.tenant }} is at its quota, and refuses writes.
+          description: Have the tenant delete keys, or give it more memory or an eviction policy with `ringhold tenant set`.
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/metrics#tenants
+
       # --- Edits of the cluster ---
       - alert: RingholdServersFileRefused
         expr: ringhold_servers_file_error == 1

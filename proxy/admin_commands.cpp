@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/admin/cluster_metrics.h"
+#include "cluster/admin/load_status.h"
 #include "cluster/admin/member_commands.h"
 #include "cluster/upstream/script_texts.h"
 #include "cluster/upstream/upstream_metrics.h"
@@ -188,6 +189,7 @@ void ProxyAdminCommands::ask_for_status(const Question& asked) {
     auto whole = std::make_shared<ClusterStatus>(status);
     whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
                                      worker_.world().clock.turn_time());
+    whole->missing_users = still_left_out(status.shards, worker_.users().users());
     answer_status({asked.row, asked.args, asked.ticket, std::move(whole)});
     replies_.release();
   };
@@ -266,7 +268,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
   if (asked.status != nullptr) {
     const std::vector<ShardStatus>& shards = asked.status->shards;
-    const auto has_job = [](const ShardStatus& shard) { return shard.job.has_value(); };
+    const auto has_job = [](const ShardStatus& shard) { return !shard.jobs.empty(); };
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
   worker_.host().wait_watch().add_info(extra);

@@ -99,8 +99,8 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   status.release_level = leader.log_level;
   const TransferFigures& transfers = leader.transfers;
   status.archive = archive_status(transfers.backup_at, transfers.is_followed, world_.clock.wall_ms());
-  if (!transfers.job_phase.empty())
-    status.job = JobStatus{transfers.job_title, transfers.job_phase, transfers.job_error};
+  status.jobs = transfers.jobs;
+  status.left_out_users = transfers.left_out_users;
   const KeyFigures use = use_.of(shard.name);
   status.use = {use.hits, use.misses, use.expired, use.evicted};
   const UnixMs ahead = link.log_time() - world_.clock.wall_ms();

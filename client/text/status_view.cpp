@@ -259,26 +259,33 @@ std::string backup_text(const Json& backup, const std::vector<Json>& shards, con
   return "\n" + (style.colours && is_stale ? coloured(text, Colour::kRed) : text) + "\n";
 }
 
-// A restore or import that is open. The cluster does not know whether its process still runs.
+// A restore or import that is open.
 std::string job_text(const Json& job, const StatusStyle& style) {
   if (!job.is_object()) return "";
   const std::string error = text_of(job, "error");
-  const std::string state = !error.empty() ? "has failed: " + error + ". `--abort` gives it up"
-                            : text_of(job, "phase") == "readable"
-                                ? "follows its source until `ringhold import --finish`. If it was "
-                                  "interrupted, the same command goes on with it, and `--abort` gives it up"
-                                : "has not ended. If it was interrupted, the same command goes on with it, "
-                                  "and `--abort` gives it up";
-  const std::string text =
-      fitted(fmt::format("job: `{}` {}", dash_if_empty(text_of(job, "title")), state), style.columns);
-  return "\n" + (style.colours ? coloured(text, error.empty() ? Colour::kYellow : Colour::kRed) : text) +
+  const bool is_stalled = field(job, "stalled") == true;
+  const std::string id = text_of(job, "id");
+  const std::string state =
+      !error.empty() ? "has failed: " + error + ". `--abort` gives it up"
+      : is_stalled   ? "has stopped sending. The same command goes on with it, and `--abort` gives it up"
+      : text_of(job, "phase") == "readable"
+          ? "follows its source until `ringhold import --finish`. If it was "
+            "interrupted, the same command goes on with it, and `--abort` gives it up"
+          : "has not ended. If it was interrupted, the same command goes on with it, "
+            "and `--abort` gives it up";
+  const std::string text = fitted(fmt::format("job: `{}`{} {}", dash_if_empty(text_of(job, "title")),
+                                              id.empty() ? "" : " (--job " + id + ")", state),
+                                  style.columns);
+  return "\n" +
+         (style.colours ? coloured(text, error.empty() && !is_stalled ? Colour::kYellow : Colour::kRed)
+                        : text) +
          "\n";
 }
 
 // The warnings that no other part shows.
 std::string warnings_text(const Json& status, const StatusStyle& style) {
-  constexpr std::string_view kKinds[] = {"directory", "disk",   "draining", "zone",
-                                         "replicas",  "behind", "users",    "wait"};
+  constexpr std::string_view kKinds[] = {"directory", "disk",  "draining", "zone", "replicas",
+                                         "behind",    "users", "quota",    "wait"};
   std::string text;
   for (const Json& warning : list_of(status, "warnings")) {
     if (std::find(std::begin(kKinds), std::end(kKinds), text_of(warning, "kind")) == std::end(kKinds))
@@ -319,7 +326,9 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += databases_text(shards);
   out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
-  out += job_text(field(status, "job"), style);
+  // Earlier releases report one job.
+  if (list_of(status, "jobs").empty()) out += job_text(field(status, "job"), style);
+  for (const Json& job : list_of(status, "jobs")) out += job_text(job, style);
   out += failovers_text(shards, style);
   out += times_text(shards, style);
   out += differences_text(shards, style);

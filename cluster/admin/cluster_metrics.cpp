@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/admin/cluster_warnings.h"
+#include "cluster/admin/load_status.h"
 #include "common/base/text.h"
 
 namespace ringhold {
@@ -91,6 +92,7 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
              "Whether servers.json lacks an edit that was made elsewhere.")
       .sample(status.behind ? 1 : 0);
   write_archive_metrics(out, archive_of(status.shards));
+  write_job_metrics(out, jobs_of(status.shards));
   write_tenant_use_metrics(out, status.tenants);
   write_tenant_key_metrics(out, status.tenants);
 }

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cluster/admin/cluster_warnings.h"
+#include "cluster/admin/load_status.h"
 #include "common/base/database_name.h"
 #include "common/base/ids.h"
 
@@ -179,14 +180,17 @@ Json archive_json(const ArchiveStatus& archive) {
   return {{"age_ms", number_or_null(archive.age_ms)}, {"follows", archive.follows}};
 }
 
-// All shards have the same job; one at which it has failed says most about it.
-Json job_json(const std::vector<ShardStatus>& shards) {
-  const JobStatus* job = nullptr;
-  for (const ShardStatus& shard : shards) {
-    if (shard.job && (job == nullptr || (job->error.empty() && !shard.job->error.empty()))) job = &*shard.job;
+Json job_json(const JobStatus& job) {
+  return {{"title", job.title}, {"phase", job.phase}, {"error", job.error}};
+}
+
+Json jobs_json(const std::vector<JobStatus>& jobs) {
+  Json list = Json::array();
+  for (const JobStatus& job : jobs) {
+    list.push_back(job_json(job));
+    list.back().update({{"id", job.id}, {"silent_ms", job.silent_ms}, {"stalled", is_stalled(job)}});
   }
-  if (job == nullptr) return nullptr;
-  return {{"title", job->title}, {"phase", job->phase}, {"error", job->error}};
+  return list;
 }
 
 }  // namespace
@@ -280,6 +284,7 @@ std::string move_plan_json(const std::vector<MoveStatus>& moves) {
 std::string cluster_status_json(const ClusterStatus& status) {
   Json shards = Json::array();
   for (const ShardStatus& shard : status.shards) shards.push_back(shard_json(shard));
+  const std::vector<JobStatus> jobs = jobs_of(status.shards);
   Json document = {{"cluster", status.cluster},
                    {"epoch", status.epoch},
                    {"generation", status.generation},
@@ -291,10 +296,11 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"given_up", given_up_json(status.given_up)},
                    {"pending", pending_json(status.pending)},
                    {"backup", archive_json(archive_of(status.shards))},
-                   {"job", job_json(status.shards)},
+                   {"job", jobs.empty() ? Json(nullptr) : job_json(jobs.front())},
                    {"revision", status.revision == 0 ? Json(nullptr) : Json(status.revision)},
                    {"behind", behind_json(status.behind)},
                    {"warnings", warnings_json(status)}};
+  if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
   for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);

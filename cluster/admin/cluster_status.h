@@ -11,6 +11,7 @@
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
+#include "common/base/job_status.h"
 #include "common/base/limits.h"
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
@@ -55,13 +56,6 @@ struct ArchiveStatus {
 // `backup_at`: 0 if there has been no backup.
 ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now);
 
-// A restore or import that has begun, and has neither ended nor been given up.
-struct JobStatus {
-  std::string title;  // "import redis://old:6379"
-  std::string phase;  // "begun", "loading", "readable"
-  std::string error;  // why it cannot go on; empty if it can
-};
-
 struct ShardStatus {
   std::string name;
   std::uint32_t weight = 1;
@@ -94,7 +88,8 @@ struct ShardStatus {
   ReleaseLevel release_level = kFirstLevel;
   std::vector<DatabaseFigures> databases = {};  // whole ones that have keys
   ArchiveStatus archive = {};
-  std::optional<JobStatus> job = {};
+  std::vector<JobStatus> jobs = {};
+  LeftOutUsers left_out_users = LeftOutUsers::kNone;
   bool leaves = false;  // servers.json no longer lists it
   // Members that were taken off its list, and have not left yet; nullopt: no leader has said.
   std::optional<std::uint64_t> unlisted_replicas = {};
@@ -150,7 +145,8 @@ struct ClusterStatus {
   std::optional<PendingEdit> pending;
   std::optional<PendingEdit> behind;  // the file lacks edits that were made elsewhere: `note` says which
   std::uint64_t revision = 0;
-  std::string users_warning;  // about --acl-file; empty: none
+  std::string users_warning;                         // about --acl-file; empty: none
+  LeftOutUsers missing_users = LeftOutUsers::kNone;  // see still_left_out()
   std::vector<TenantStatus> tenants;
   std::vector<WaitStatus> long_waits;  // the longest first
 };

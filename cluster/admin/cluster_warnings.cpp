@@ -6,6 +6,9 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/admin/load_status.h"
+#include "common/base/text.h"
+
 namespace ringhold {
 
 namespace {
@@ -71,21 +74,51 @@ void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
                                          few.size() == 1 ? "has" : "have", most)});
 }
 
+void warn_of_job(const JobStatus& job, Warnings& out) {
+  const std::string abort = fmt::format("give it up with `ringhold {} --abort{}`",
+                                        job.title.starts_with("import") ? "import" : "restore",
+                                        job.id.empty() ? "" : " --job " + job.id);
+  if (!job.error.empty()) {
+    out.push_back({"job", fmt::format("`{}` has failed: {}", job.title, abort)});
+  } else if (is_stalled(job)) {
+    out.push_back(
+        {"job", fmt::format("`{}` has sent nothing for {} s: if it has stopped, repeat that command, or {}",
+                            job.title, job.silent_ms / 1000, abort)});
+  }
+}
+
+void warn_of_missing_users(LeftOutUsers missing, Warnings& out) {
+  if (missing == LeftOutUsers::kNone) return;
+  out.push_back(
+      {"users",
+       fmt::format(
+           "a restore has left out the backup's {}, so every certificate may do all that its role allows: "
+           "repeat it with --users, or define users. `ringhold restore --no-users` waives that",
+           missing == LeftOutUsers::kUsers ? "users and revocations" : "revocations")});
+}
+
+void warn_of_quota(const TenantStatus& status, Warnings& out) {
+  for (const TenantStatus::Keys& keys : status.databases) {
+    if (!status.is_full(keys)) continue;
+    out.push_back({"quota", fmt::format("database {} of tenant {} is at its quota of {}, and refuses writes: "
+                                        "delete keys, or raise it with `ringhold tenant set`",
+                                        keys.database, status.tenant.name,
+                                        format_bytes(status.tenant.settings.memory))});
+  }
+}
+
 void warn_of_work(const ClusterStatus& status, Warnings& out) {
   const ArchiveStatus archive = archive_of(status.shards);
   if (archive.follows && archive.age_ms > kArchiveStaleMs)
     out.push_back({"backup", "the archive is more than a minute behind"});
-  const auto failed = std::find_if(status.shards.begin(), status.shards.end(), [](const ShardStatus& shard) {
-    return shard.job && !shard.job->error.empty();
-  });
-  if (failed != status.shards.end())
-    out.push_back({"job", fmt::format("`{}` has failed", failed->job->title)});
+  for (const JobStatus& job : jobs_of(status.shards)) warn_of_job(job, out);
   if (!status.moves.empty()) {
     for (const std::string& why : status.waits) out.push_back({"move", "slots do not move: " + why});
   }
   if (const auto& edit = status.pending; edit && !edit->error.empty())
     out.push_back({"edit", fmt::format("{}: {}", edit->file, edit->error)});
   if (!status.users_warning.empty()) out.push_back({"users", status.users_warning});
+  warn_of_missing_users(status.missing_users, out);
   if (const auto& behind = status.behind)
     out.push_back({"behind", fmt::format("{}: {}", behind->file, behind->note)});
 }
@@ -127,6 +160,7 @@ std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
       warnings.push_back(
           {"time", fmt::format("the expiry time of shard {} is ahead of the clock", shard.name)});
   }
+  for (const TenantStatus& tenant : status.tenants) warn_of_quota(tenant, warnings);
   warn_of_waits(status.long_waits, warnings);
   warn_of_placement(status.shards, warnings);
   if (warnings.size() <= limits::kWarningsMax) return warnings;

@@ -37,6 +37,14 @@ void sample_databases(MetricsWriter& out, std::span<const TenantStatus> tenants,
 
 }  // namespace
 
+bool TenantStatus::is_full(const Keys& keys) const {
+  const TenantSettings& settings = tenant.settings;
+  if (tenant.is_removed || settings.memory == 0 || !keys.figures || keys.figures->bytes <= settings.memory)
+    return false;
+  return settings.eviction == EvictionPolicy::kNone ||
+         (!evicts_any_key(settings.eviction) && keys.figures->expires == 0);
+}
+
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
                                           const std::vector<ShardStatus>& shards, MonoTime now) {
   std::vector<TenantStatus> all;
@@ -75,6 +83,15 @@ void write_tenant_key_metrics(MetricsWriter& out, std::span<const TenantStatus> 
   out.family("ringhold_tenant_memory_max_bytes", MetricsWriter::Kind::kGauge,
              "The quota for each database of a tenant; 0 is none.");
   sample_tenants(out, tenants, [](const TenantStatus& one) { return one.tenant.settings.memory; });
+  out.family("ringhold_tenant_full", MetricsWriter::Kind::kGauge,
+             "Whether a database of a tenant is at its quota, and has no key to evict.");
+  for (const TenantStatus& one : tenants) {
+    for (const TenantStatus::Keys& keys : one.databases) {
+      if (keys.figures)
+        out.sample({{"tenant", one.tenant.name}, {"database", std::to_string(keys.database)}},
+                   one.is_full(keys) ? 1 : 0);
+    }
+  }
 }
 
 }  // namespace ringhold

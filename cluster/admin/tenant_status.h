@@ -20,6 +20,9 @@ struct TenantStatus {
     std::string shard;
     std::optional<DatabaseFigures> figures;  // nullopt: the shard does not answer
   };
+  // Whether writes to that database are refused. One that can evict is meant to stay at its quota.
+  bool is_full(const Keys& keys) const;
+
   Tenant tenant;
   TenantMeter::Stats use;  // at this process
   std::vector<Keys> databases;

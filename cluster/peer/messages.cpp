@@ -72,22 +72,56 @@ bool has_payload(const EditMessage& message) {
          message.ask == EditAsk::kUsers;
 }
 
+void write_job_texts(WireWriter& out, const JobStatus& job) {
+  out.bytes(job.phase);
+  out.bytes(job.title);
+  out.bytes(job.error);
+}
+
+JobStatus read_job_texts(WireReader& in) {
+  JobStatus job;
+  job.phase = in.bytes();
+  job.title = in.bytes();
+  job.error = in.bytes();
+  return job;
+}
+
+// Earlier releases know of one job. All jobs follow at the end of the pong.
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
   out.varint(static_cast<std::uint64_t>(transfers.backup_at));
   out.u8(transfers.is_followed ? 1 : 0);
-  out.bytes(transfers.job_phase);
-  out.bytes(transfers.job_title);
-  out.bytes(transfers.job_error);
+  write_job_texts(out, transfers.jobs.empty() ? JobStatus() : transfers.jobs.front());
 }
 
 TransferFigures read_transfers(WireReader& in) {
   TransferFigures transfers;
   transfers.backup_at = std::max<UnixMs>(0, static_cast<UnixMs>(in.varint()));
   transfers.is_followed = in.u8() != 0;
-  transfers.job_phase = in.bytes();
-  transfers.job_title = in.bytes();
-  transfers.job_error = in.bytes();
+  if (JobStatus job = read_job_texts(in); !job.phase.empty()) transfers.jobs.push_back(std::move(job));
   return transfers;
+}
+
+void write_open_jobs(WireWriter& out, const TransferFigures& transfers) {
+  out.varint(transfers.jobs.size());
+  for (const JobStatus& job : transfers.jobs) {
+    write_job_texts(out, job);
+    out.bytes(job.id);
+    out.varint(static_cast<std::uint64_t>(job.silent_ms));
+  }
+  out.u8(static_cast<std::uint8_t>(transfers.left_out_users));
+}
+
+bool read_open_jobs(WireReader& in, TransferFigures& transfers) {
+  const std::uint64_t count = in.varint();
+  if (count > limits::kLoadJobsMax) return false;
+  transfers.jobs.resize(count);
+  for (JobStatus& job : transfers.jobs) {
+    job = read_job_texts(in);
+    job.id = in.bytes();
+    job.silent_ms = static_cast<std::int64_t>(in.varint());
+  }
+  transfers.left_out_users = std::min(static_cast<LeftOutUsers>(in.u8()), LeftOutUsers::kUsers);
+  return in.ok();
 }
 
 void write_site(WireWriter& out, const SiteFigures& site) {
@@ -366,7 +400,10 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_site = message.site != SiteFigures{} || !message.long_waits.empty();
+  const bool has_jobs =
+      !message.transfers.jobs.empty() || message.transfers.left_out_users != LeftOutUsers::kNone;
+  const bool has_long_waits = !message.long_waits.empty() || has_jobs;
+  const bool has_site = message.site != SiteFigures{} || has_long_waits;
   const bool has_transfers = message.transfers != TransferFigures{} || has_site;
   const bool has_tail = message.differs || message.differences > 0 || message.ping != 0 ||
                         message.resident_bytes > 0 || has_transfers;
@@ -395,7 +432,8 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.varint(figure);
   if (has_transfers) write_transfers(writer, message.transfers);
   if (has_site) write_site(writer, message.site);
-  if (!message.long_waits.empty()) write_long_waits(writer, message.long_waits);
+  if (has_long_waits) write_long_waits(writer, message.long_waits);
+  if (has_jobs) write_open_jobs(writer, message.transfers);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -448,7 +486,8 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.site = {};
   message.long_waits.clear();
   if (in.left() > 0 && !read_site(in, message.site)) return false;
-  return in.left() > 0 ? read_long_waits(in, message.long_waits) : in.ok();
+  if (in.left() > 0 && !read_long_waits(in, message.long_waits)) return false;
+  return in.left() > 0 ? read_open_jobs(in, message.transfers) : in.ok();
 }
 
 void write_message(ByteBuffer& out, const TopologyMessage& message) {

@@ -25,6 +25,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
 #include "common/base/ids.h"
+#include "common/base/job_status.h"
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 #include "common/base/stamp.h"
@@ -191,13 +192,12 @@ struct FollowerLag {
   bool operator==(const FollowerLag&) const = default;
 };
 
-// What a shard knows of its backups, and of the restore or import that is filling it.
+// What a shard knows of its backups, and of the restores and imports that fill it.
 struct TransferFigures {
   UnixMs backup_at = 0;      // the newest moment that a backup can restore, by the archiver's clock; 0: none
   bool is_followed = false;  // an archive is meant to get every write
-  std::string job_phase;     // "begun", "loading" or "readable"; empty: no job is open
-  std::string job_title;     // "import redis://old:6379"
-  std::string job_error;     // why the job cannot go on; empty if it can
+  std::vector<JobStatus> jobs = {};  // the open ones; at most limits::kLoadJobsMax
+  LeftOutUsers left_out_users = LeftOutUsers::kNone;
   bool operator==(const TransferFigures&) const = default;
 };
 

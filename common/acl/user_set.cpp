@@ -83,6 +83,11 @@ bool UserSet::has_edits() const {
   }) || std::any_of(users.begin(), users.end(), [](const auto& one) { return one.second.is_edited; });
 }
 
+bool UserSet::makes_up_for(LeftOutUsers left_out) const {
+  return left_out == LeftOutUsers::kNone || !users.empty() || !deleted.empty() ||
+         (left_out == LeftOutUsers::kRevocations && !revoked.empty());
+}
+
 const UserSet::Entry* UserSet::find(std::string_view name) const {
   if (const auto found = users.find(name); found != users.end()) return &found->second;
   return name == kDefaultUser ? &open_default() : nullptr;

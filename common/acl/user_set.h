@@ -13,6 +13,7 @@
 
 #include "common/acl/user.h"
 #include "common/base/ids.h"
+#include "common/base/job_status.h"
 #include "common/base/release_level.h"
 #include "common/base/tenants.h"
 
@@ -39,6 +40,8 @@ struct UserSet {
   bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
   // Whether commands have changed users since a file was last applied.
   bool has_edits() const;
+  // Whether somebody has seen to what a restore has left out.
+  bool makes_up_for(LeftOutUsers left_out) const;
   // Null if there is none. Unless `default` is defined, it may do everything and needs no password.
   const Entry* find(std::string_view name) const;
 

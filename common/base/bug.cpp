@@ -265,6 +265,9 @@ constexpr std::array kBugs = {
     BugRow{Bug::kRepliesBehindFence, "replies-behind-fence", "all kept replies are sent behind the fence"},
     BugRow{Bug::kRepliesAheadDropped, "replies-ahead-dropped",
            "replies that come ahead of the fence are dropped"},
+    BugRow{Bug::kOverlappingJobs, "overlapping-jobs",
+           "a job begins although another one has some of its databases"},
+    BugRow{Bug::kEndOpensAllJobs, "end-opens-all-jobs", "the end of one job opens the databases of all"},
 };
 }  // namespace
 

@@ -178,6 +178,9 @@ enum class Bug {
   kOneRoomForReplies,    // the replies of all kinds of sessions share one bound
   kRepliesBehindFence,   // all kept replies are sent behind the fence
   kRepliesAheadDropped,  // replies that come ahead of the fence are dropped
+  // loads side by side
+  kOverlappingJobs,  // a job begins although another one has some of its databases
+  kEndOpensAllJobs,  // the end of one job opens the databases of all
 };
 
 struct BugRow {

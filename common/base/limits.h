@@ -593,6 +593,13 @@ inline constinit Knob kBackupSetAsideBytesMin = 64 * kMiB;
 inline constexpr std::size_t kLoadNoteBytesMax = 128 * kKiB;
 // Large values that are being loaded at the same time. A source has one or two open.
 inline constexpr std::size_t kLoadOpenValuesMax = 1024;
+// The jobs that a shard has open or remembers: more than there are databases. One more displaces the oldest
+// that has ended.
+inline constexpr std::size_t kLoadJobsMax = 64;
+// A loader that has nothing to send to a shard sends an empty step this often. Its job counts as stalled
+// after the second time, which outlasts a connection that has to be made anew.
+inline constexpr auto kLoadHeartbeat = std::chrono::seconds(2);
+inline constexpr auto kLoadSilenceMax = std::chrono::seconds(15);
 // Archives for which a shard keeps its log, and snapshots that are being read. One more displaces the one
 // that has been silent longest.
 inline constinit Knob kArchiveClaimsMax = 16;

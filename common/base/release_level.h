@@ -25,6 +25,7 @@
 //  11  kept reads: reads with a stamp, whose replies are kept; kept replies that move ahead of a fence
 //  12  the bound on replies in the head of a batch; steps of a load that fail for lack of memory; patterns
 //      of SORT with the key's hash tag; topologies whose users have more than 256 KB
+//      several jobs of loads at a shard; the users that a restore has left out
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -74,6 +75,8 @@ inline constexpr ReleaseLevel kLevelOfReplyBounds = 12;
 inline constexpr ReleaseLevel kLevelOfFailedSteps = 12;
 inline constexpr ReleaseLevel kLevelOfSortTags = 12;
 inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
+inline constexpr ReleaseLevel kLevelOfSeveralJobs = 12;
+inline constexpr ReleaseLevel kLevelOfLeftOutUsers = 12;
 
 inline constexpr ReleaseLevel kOwnLevel = 12;
 

@@ -75,6 +75,7 @@ void ArchiveCommands::describe(const Done& done) {
     info.first_entry = replica()->core()->log().first_index();
     info.applied = replica()->core()->applied();
   }
+  for (const auto& [archive, claim] : shard_.state().claims().all()) info.claims[archive] = claim.time;
   reply_bytes(done, encode_shard_info(info));
 }
 

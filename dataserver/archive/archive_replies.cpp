@@ -15,6 +15,11 @@ std::string encode_shard_info(const ShardInfo& info) {
         info.value_bytes_max, info.memory_bytes_max, info.used_bytes})
     out.varint(number);
   out.u8(info.precision);
+  out.varint(info.claims.size());
+  for (const auto& [archive, time] : info.claims) {
+    out.id(archive);
+    out.varint(static_cast<std::uint64_t>(time));
+  }
   return std::string(bytes.view());
 }
 
@@ -30,6 +35,10 @@ std::optional<ShardInfo> decode_shard_info(std::string_view bytes) {
                                 &info.memory_bytes_max, &info.used_bytes})
     *number = in.varint();
   info.precision = in.u8();
+  for (std::uint64_t left = in.left() > 0 ? in.varint() : 0; left > 0 && in.ok(); --left) {
+    const Id128 archive = in.id();
+    info.claims[archive] = static_cast<UnixMs>(in.varint());
+  }
   return in.ok() ? std::optional(info) : std::nullopt;
 }
 

@@ -2,10 +2,12 @@
 //
 //   INFO   u8 1 if durable | u8 level | id shard | v life | v archive time | v first entry on disk
 //          | v last applied | v largest value | v --max-memory | v bytes in use | u8 precision
+//          | [v count × (id archive | v time of its last acknowledgement)]
 //   LOG    v last applied | v count × (v index | v term | u8 kind | bytes payload)
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -29,6 +31,8 @@ struct ShardInfo {
   std::uint64_t memory_bytes_max = 0;  // 0: no limit
   std::uint64_t used_bytes = 0;
   std::uint8_t precision = 0;  // the digits of its long double, on which INCRBYFLOAT depends
+  std::map<Id128, UnixMs> claims =
+      {};  // the archives for which it keeps its log, and when each was last heard of
 };
 std::string encode_shard_info(const ShardInfo& info);
 std::optional<ShardInfo> decode_shard_info(std::string_view bytes);

@@ -189,7 +189,7 @@ class BackupJob final : private BackupObserver {
   bool is_piled_by_grant_ = false;  // all of piled_ goes into one write
   UnixMs point_ = 0;                // the moment that the file shows
   BackupHeader header_;             // as of then
-  DatabaseSet held_databases_;      // likewise: see Store::set_loading
+  DatabaseSet held_databases_;      // likewise: see Store::set_held
   // Large values that are being written, because it is their turn or they were about to change.
   struct Large {
     Large(std::uint64_t number, const BackupKey& about, const Entry& entry, std::size_t& held, UnixMs now)

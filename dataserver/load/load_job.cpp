@@ -1,11 +1,19 @@
 #include "dataserver/load/load_job.h"
 
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
 #include "cluster/peer/messages.h"
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 
 namespace ringhold {
 
 namespace {
+
+constexpr std::uint8_t kListOfJobs = 2;
 
 // Those of tenants come last: earlier releases lack them.
 template <typename Status, typename Visit>
@@ -42,6 +50,36 @@ bool read_spec(WireReader& in, LoadSpec& spec) {
 }
 
 }  // namespace
+
+bool LoadSpec::conflicts_with(const LoadSpec& other) const {
+  return !broken(Bug::kOverlappingJobs) &&
+         (databases.meets(other.databases) || (has_functions && other.has_functions));
+}
+
+// A shard that gets its first unit takes over the functions of that moment, and would miss later ones.
+SlotSet LoadSpec::pinned() const {
+  return has_functions ? ~SlotSet() : units_of(databases);
+}
+
+std::string LoadSpec::id() const {
+  return fmt::format("{:08x}", name >> 32U);
+}
+
+SlotSet units_wanted_elsewhere(const Topology& topology) {
+  return units_where(topology.units(), [&topology](std::uint32_t unit) {
+    return topology.wanted_of_unit(unit) != topology.owner_of_unit(unit);
+  });
+}
+
+const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name) {
+  const auto found = std::ranges::find_if(jobs, [name](const LoadJob& job) { return job.spec.name == name; });
+  return found != jobs.end() ? &*found : nullptr;
+}
+
+const LoadJob* foremost_job(const LoadJobs& jobs) {
+  const auto open = std::ranges::find_if(jobs, &LoadJob::is_open);
+  return open != jobs.end() ? &*open : jobs.empty() ? nullptr : &jobs.back();
+}
 
 void write_job(WireWriter& out, const LoadJob& job) {
   write_spec(out, job.spec);
@@ -88,6 +126,29 @@ std::optional<LoadJob> read_job(WireReader& in) {
   return in.ok() && job.phase <= LoadPhase::kAborted ? std::optional(std::move(job)) : std::nullopt;
 }
 
+// Up to one job has the form of earlier releases.
+void write_jobs(WireWriter& out, const LoadJobs& jobs, LeftOutUsers left_out) {
+  if (jobs.size() > 1 || left_out != LeftOutUsers::kNone) {
+    out.u8(kListOfJobs);
+    out.u8(static_cast<std::uint8_t>(left_out));
+  }
+  out.u8(static_cast<std::uint8_t>(jobs.size()));
+  for (const LoadJob& job : jobs) write_job(out, job);
+}
+
+bool read_jobs(WireReader& in, LoadJobs& jobs, LeftOutUsers& left_out) {
+  const std::uint8_t first = in.u8();
+  left_out = first == kListOfJobs ? static_cast<LeftOutUsers>(in.u8()) : LeftOutUsers::kNone;
+  const std::size_t count = first == kListOfJobs ? in.u8() : first;
+  if (first > kListOfJobs || count > limits::kLoadJobsMax || left_out > LeftOutUsers::kUsers) return false;
+  for (jobs.clear(); jobs.size() < count;) {
+    std::optional<LoadJob> job = read_job(in);
+    if (!job) return false;
+    jobs.push_back(std::move(*job));
+  }
+  return in.ok();
+}
+
 std::string encode_load_begin(const LoadBegin& begin) {
   ByteBuffer bytes;
   WireWriter out(bytes);
@@ -109,22 +170,22 @@ std::optional<LoadBegin> decode_load_begin(std::string_view bytes) {
 std::string encode_load_status(const LoadStatus& status) {
   ByteBuffer bytes;
   WireWriter out(bytes);
-  out.u8(status.job ? 1 : 0);
-  if (status.job) write_job(out, *status.job);
+  const LoadJob* foremost = foremost_job(status.jobs);
+  write_jobs(out, foremost != nullptr ? LoadJobs{*foremost} : LoadJobs(), LeftOutUsers::kNone);
   for_each_figure(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
+  if (status.takes_several_jobs) write_jobs(out, status.jobs, status.left_out_users);
   return std::string(bytes.view());
 }
 
 std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
   WireReader in(bytes);
   LoadStatus status;
-  if (in.u8() != 0) {
-    status.job = read_job(in);
-    if (!status.job) return std::nullopt;
-  }
+  if (!read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
   for_each_figure(status, [&in](std::uint64_t& figure, bool is_optional) {
     figure = is_optional && in.left() == 0 ? 0 : in.varint();
   });
+  status.takes_several_jobs = in.left() > 0;
+  if (status.takes_several_jobs && !read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
   return in.ok() ? std::optional(std::move(status)) : std::nullopt;
 }
 

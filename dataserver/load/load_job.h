@@ -1,4 +1,4 @@
-// LoadJob: what a shard knows of the restore or import that is filling it, or that filled it last. It is part
+// LoadJob: what a shard knows of a restore or import that is filling it, or has filled it. It is part
 // of the shard's state, so it is in snapshots and in a cache's backups. README.md has the rules and the
 // encoding.
 #pragma once
@@ -9,9 +9,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "cluster/topology/slot_set.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
+#include "common/base/job_status.h"
 #include "common/wire/codec.h"
 #include "dataserver/store/store.h"
 
@@ -41,6 +44,13 @@ struct LoadSpec {
   bool has_functions = false;  // so clients must not change these, and no unit may move
   std::string title;           // for people: "import redis://old:6379"
   std::string note;            // for the loader that goes on
+
+  // Whether the two cannot be open at the same time.
+  bool conflicts_with(const LoadSpec& other) const;
+  // The units that must not move while it is open.
+  SlotSet pinned() const;
+  // A short form of the name, for --job.
+  std::string id() const;
 };
 
 struct LoadCounts {
@@ -62,7 +72,7 @@ struct LoadJob {
   LoadSpec spec;
   std::uint64_t token = 0;  // of the process that may send steps
   LoadPhase phase = LoadPhase::kBegun;
-  bool is_held = false;      // see Store::set_loading
+  bool is_held = false;      // see Store::set_held
   bool is_complete = false;  // this shard has had its last step
   std::uint64_t next_step = 0;
   std::string position;  // in the source, behind the last step
@@ -74,11 +84,26 @@ struct LoadJob {
 
   bool is_open() const { return phase != LoadPhase::kDone && phase != LoadPhase::kAborted; }
   bool closes() const { return is_open() && spec.mode == LoadMode::kClose; }
+  // Whether its databases have only a part of their keys.
+  bool is_half_loaded() const { return closes() && phase == LoadPhase::kLoading; }
 };
+// The jobs of a shard, in the order in which they began. No two have the same name.
+using LoadJobs = std::vector<LoadJob>;
+
+// The units that a resize has yet to move.
+SlotSet units_wanted_elsewhere(const Topology& topology);
+// Null if there is none of that name.
+const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name);
+// The only job that loaders before kLevelOfSeveralJobs see: the oldest open one, or else the last. Null if
+// there is none.
+const LoadJob* foremost_job(const LoadJobs& jobs);
 
 void write_job(WireWriter& out, const LoadJob& job);
 // Nullopt if it is malformed.
 std::optional<LoadJob> read_job(WireReader& in);
+// All jobs of a shard, and the users that one has left out. False if they are malformed.
+void write_jobs(WireWriter& out, const LoadJobs& jobs, LeftOutUsers left_out);
+bool read_jobs(WireReader& in, LoadJobs& jobs, LeftOutUsers& left_out);
 
 // The last argument of LOAD BEGIN.
 struct LoadBegin {
@@ -91,7 +116,9 @@ std::optional<LoadBegin> decode_load_begin(std::string_view bytes);
 
 // The reply to LOAD STATUS.
 struct LoadStatus {
-  std::optional<LoadJob> job;
+  LoadJobs jobs;
+  bool takes_several_jobs = false;  // the shard's log has kLevelOfSeveralJobs
+  LeftOutUsers left_out_users = LeftOutUsers::kNone;
   std::array<std::uint64_t, kWholeDatabases + 1> keys{};  // by database
   std::array<std::uint64_t, kWholeDatabases + 1> bytes{};
 };

@@ -16,8 +16,10 @@ namespace {
 // About 0.1 ms of work.
 constexpr std::size_t kScannedKeys = 1000;
 
-void answer_status(CommandContext& context, const std::optional<LoadJob>& job) {
-  LoadStatus status{.job = job};
+void answer_status(CommandContext& context, const LoadJobs& jobs, LeftOutUsers left_out) {
+  LoadStatus status{.jobs = jobs,
+                    .takes_several_jobs = context.store.level() >= kLevelOfSeveralJobs,
+                    .left_out_users = left_out};
   DatabaseSet::all().for_each([&](Database database) {
     const DatabaseFigures figures = context.store.figures(database);
     status.keys[database.number] = figures.keys;
@@ -55,9 +57,9 @@ void answer_digest(CommandContext& context, const HashedKey& key, const SlotSet&
 
 }  // namespace
 
-void answer_load_query(const CommandRow& row, CommandContext& context, const std::optional<LoadJob>& job,
-                       const SlotSet& served) {
-  if (row.id == CommandId::kLoadStatus) return answer_status(context, job);
+void answer_load_query(const CommandRow& row, CommandContext& context, const LoadJobs& jobs,
+                       LeftOutUsers left_out, const SlotSet& served) {
+  if (row.id == CommandId::kLoadStatus) return answer_status(context, jobs, left_out);
   const std::optional<std::uint64_t> number = parse_uint64(context.args[3]);
   if (!number || *number > kWholeDatabases) return context.reply.error("ERR DB index is out of range");
   const Database database{static_cast<std::uint8_t>(*number)};

@@ -2,8 +2,6 @@
 // in a database that is closed, or that no client of this address can select.
 #pragma once
 
-#include <optional>
-
 #include "cluster/topology/slot_set.h"
 #include "common/command/command_table.h"
 #include "dataserver/commands/handler.h"
@@ -13,7 +11,7 @@ namespace ringhold {
 
 // LOAD SCAN answers [cursor, key ...]. LOAD DIGEST answers for each key [ValueDigest, deadline or -1], nil if
 // it is absent, or an error if this shard does not serve it.
-void answer_load_query(const CommandRow& row, CommandContext& context, const std::optional<LoadJob>& job,
-                       const SlotSet& served);
+void answer_load_query(const CommandRow& row, CommandContext& context, const LoadJobs& jobs,
+                       LeftOutUsers left_out, const SlotSet& served);
 
 }  // namespace ringhold

@@ -62,6 +62,10 @@ void StepWriter::add_phase(LoadPhase phase) {
   begin_operation(operations_, StepOperation::Kind::kPhase).u8(static_cast<std::uint8_t>(phase));
 }
 
+void StepWriter::add_left_out_users(LeftOutUsers left_out) {
+  begin_operation(operations_, StepOperation::Kind::kUsers).u8(static_cast<std::uint8_t>(left_out));
+}
+
 void StepWriter::add_complete() {
   begin_operation(operations_, StepOperation::Kind::kComplete);
 }
@@ -152,6 +156,10 @@ bool StepReader::next(StepOperation& operation) {
       return ok();
     case Kind::kFail:
       operation.text = in_.bytes();
+      return ok();
+    case Kind::kUsers:
+      operation.left_out_users = static_cast<LeftOutUsers>(in_.u8());
+      is_valid_ = operation.left_out_users <= LeftOutUsers::kUsers;
       return ok();
   }
   return is_valid_ = false;

@@ -9,6 +9,7 @@
 //              u8 6 complete
 //              u8 7 answer   | v number of the request | bytes refusal
 //              u8 8 fail     | bytes why                         only in a log, from kLevelOfFailedSteps on
+//              u8 9 users    | u8 LeftOutUsers                   from kLevelOfLeftOutUsers on
 //   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
 //   items      v count | bytes ...                               as in backups (backup_records.h)
 #pragma once
@@ -61,6 +62,7 @@ class StepWriter {
   void add_phase(LoadPhase phase);
   void add_complete();
   void add_answer(std::uint64_t request, std::string_view refusal);
+  void add_left_out_users(LeftOutUsers left_out);
 
   std::size_t bytes() const { return operations_.size(); }
   // Whether it has operations that may add to the store.
@@ -77,7 +79,17 @@ class StepWriter {
 };
 
 struct StepOperation {
-  enum class Kind : std::uint8_t { kKey = 1, kPart, kCommand, kClear, kPhase, kComplete, kAnswer, kFail };
+  enum class Kind : std::uint8_t {
+    kKey = 1,
+    kPart,
+    kCommand,
+    kClear,
+    kPhase,
+    kComplete,
+    kAnswer,
+    kFail,
+    kUsers
+  };
   Kind kind = Kind::kKey;
   BackupKey about;        // its database is also that of a command or a clear
   std::string_view text;  // the key's name, the refusal, or why it fails
@@ -86,6 +98,7 @@ struct StepOperation {
   std::optional<SlotSet> slots;
   LoadPhase phase = LoadPhase::kBegun;
   std::uint64_t request = 0;
+  LeftOutUsers left_out_users = LeftOutUsers::kNone;
 };
 
 // Results are views into the step.

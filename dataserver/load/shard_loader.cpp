@@ -2,9 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/lookup_error.h"
 #include "common/command/scatter_traits.h"
@@ -23,25 +25,26 @@ std::string displaced() {
   return fmt::format("{} the job has ended, or another process has taken it over", kLoadDisplaced);
 }
 
-// A shard that gets its first unit takes over the functions of that moment, and would miss later ones.
-SlotSet units_to_pin(const LoadSpec& spec) {
-  return spec.has_functions ? ~SlotSet() : units_of(spec.databases);
+template <typename Matches>
+LoadJob* first_job_that(LoadJobs& jobs, Matches matches) {
+  const auto found = std::ranges::find_if(jobs, matches);
+  return found != jobs.end() ? &*found : nullptr;
+}
+
+std::uint64_t token_of_job(const LoadJob* job) {
+  return job != nullptr ? job->token : 0;
 }
 
 bool is_any_moving(const SlotSet& pinned, const ShardUnits& units) {
-  const Topology* topology = units.topology;
-  if (topology == nullptr) return false;
-  const SlotSet wanted_elsewhere = units_where(topology->units(), [topology](std::uint32_t unit) {
-    return topology->wanted_of_unit(unit) != topology->owner_of_unit(unit);
-  });
+  if (units.topology == nullptr) return false;
   // The units of other shards may be pinned there, and then never move.
-  return (((wanted_elsewhere & units.served) | units.unsettled) & pinned).any();
+  return (((units_wanted_elsewhere(*units.topology) & units.served) | units.unsettled) & pinned).any();
 }
 
 }  // namespace
 
 void ShardLoader::execute(const CommandRow& row, CommandContext& context, const ShardUnits& units) {
-  if (row.is_read_only()) return answer_load_query(row, context, job_, units.served);
+  if (row.is_read_only()) return answer_load_query(row, context, jobs_, left_out_users_, units.served);
   const std::string error = row.id == CommandId::kLoadBegin    ? begin(context, units)
                             : row.id == CommandId::kLoadEnd    ? end(context)
                             : row.id == CommandId::kLoadFinish ? ask_to_finish(context)
@@ -51,40 +54,75 @@ void ShardLoader::execute(const CommandRow& row, CommandContext& context, const 
   context.reply.ok();
 }
 
+LoadJob* ShardLoader::predecessor_of(const LoadSpec& spec) {
+  return first_job_that(
+      jobs_, [&](const LoadJob& job) { return !takes_several_jobs() || job.spec.name == spec.name; });
+}
+
+LoadJob* ShardLoader::job_of_run(std::string_view number) {
+  return first_job_that(jobs_,
+                        [run = parse_uint64(number)](const LoadJob& job) { return run == job.spec.run; });
+}
+
+LoadJob* ShardLoader::open_job_of(std::uint64_t token) {
+  return first_job_that(jobs_, [token](const LoadJob& job) {
+    return job.is_open() && (job.token == token || broken(Bug::kOldRunAccepted));
+  });
+}
+
 std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& units) {
   const std::optional<std::uint64_t> token = parse_uint64(context.args[3]);
   const std::optional<LoadBegin> begin = decode_load_begin(context.args[4]);
   if (!token || !begin) return kMalformedLoad;
-  const bool is_same_run = job_ && job_->spec.run == begin->spec.run;
-  if (is_same_run && job_->token == *token) return job_->is_open() ? std::string() : displaced();
-  if ((job_ ? job_->token : 0) != begin->expected_token || (is_same_run && !job_->is_open()))
-    return displaced();
-  if (job_ && job_->is_open() && job_->spec.name != begin->spec.name)
-    return fmt::format("ERR another job is open: {}", job_->spec.title);
-  if (!is_same_run) {
-    if (std::string why = begin_run(*begin, units); !why.empty()) return why;
+  LoadJob* job = predecessor_of(begin->spec);
+  const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
+  if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
+  // Loaders of earlier releases have seen only the foremost job.
+  const bool is_expected = begin->expected_token == token_of_job(job) ||
+                           begin->expected_token == token_of_job(foremost_job(jobs_));
+  if (!is_expected || (is_same_run && !job->is_open())) return displaced();
+  for (const LoadJob& other : jobs_) {
+    if (other.is_open() && other.spec.name != begin->spec.name &&
+        (!takes_several_jobs() || other.spec.conflicts_with(begin->spec)))
+      return fmt::format("ERR another job is open: {}", other.spec.title);
   }
-  job_->token = *token;
-  job_->finish = {};
-  job_->changed_at = context.now;
+  if (!is_same_run) {
+    if (std::string why = begin_run(*begin, job, units); !why.empty()) return why;
+    job = &jobs_.back();
+  }
+  job->token = *token;
+  job->finish = {};
+  job->changed_at = context.now;
   update_restrictions();
   return {};
 }
 
-std::string ShardLoader::begin_run(const LoadBegin& begin, const ShardUnits& units) {
+std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units) {
   LoadJob job{.spec = begin.spec};
+  // Units that an open job has pinned cannot have begun to move.
+  SlotSet settled;
   // What an earlier run has loaded stays closed, and an abort removes it.
-  if (job_ && job_->closes() && job_->phase != LoadPhase::kBegun) {
+  if (earlier != nullptr && earlier->closes() && earlier->phase != LoadPhase::kBegun) {
     job.phase = LoadPhase::kLoading;
-    job.spec.databases.add(job_->spec.databases);
+    job.spec.databases.add(earlier->spec.databases);
+    settled = earlier->spec.pinned();
   }
   const TopologyVersion version = units.topology == nullptr ? TopologyVersion() : units.topology->version;
-  // Units that an open job has pinned cannot have begun to move.
-  const SlotSet unpinned = units_to_pin(job.spec) & ~(job.phase == LoadPhase::kBegun ? SlotSet() : pinned_);
-  if (version != begin.version || is_any_moving(unpinned, units))
+  if (version != begin.version || is_any_moving(job.spec.pinned() & ~settled, units))
     return fmt::format("{} slots are moving, or the topology has changed", kLoadMoving);
-  if (job_) drop_open_values(*job_, store_);
-  job_ = std::move(job);
+  if (earlier == nullptr && jobs_.size() >= limits::kLoadJobsMax) {
+    earlier = first_job_that(jobs_, [](const LoadJob& other) { return !other.is_open(); });
+    if (earlier == nullptr) return fmt::format("ERR at most {} jobs can be open", limits::kLoadJobsMax);
+  }
+  if (earlier != nullptr) {
+    drop_open_values(*earlier, store_);
+    jobs_.erase(jobs_.begin() + (earlier - jobs_.data()));
+  }
+  // The command of an ended job must load again once its databases have had another one.
+  std::erase_if(jobs_, [&job](const LoadJob& other) {
+    return !other.is_open() && other.spec.databases.meets(job.spec.databases);
+  });
+  jobs_.push_back(std::move(job));
   return {};
 }
 
@@ -98,88 +136,117 @@ std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) 
   StepReader step(pieces.size() > 1 ? joined : pieces.front());
   const StepHead& head = step.head();
   if (!step.ok()) return kMalformedLoad;
-  if (!job_ || !job_->is_open() || (head.token != job_->token && !broken(Bug::kOldRunAccepted)))
-    return displaced();
-  if (job_->error.empty()) {
-    if (head.number < job_->next_step && !broken(Bug::kStepAppliedTwice)) return {};
-    if (head.number > job_->next_step && !broken(Bug::kStepAfterHole))
-      return fmt::format("{} step {} is missing", kLoadOutOfOrder, job_->next_step);
-    const Result<void> done = run_step(step, *job_, units.served, context);
-    if (!done) job_->error = done.error().message;
-    job_->next_step = head.number + 1;
-    job_->position = head.position;
-    job_->changed_at = context.now;
+  LoadJob* job = open_job_of(head.token);
+  if (job == nullptr) return displaced();
+  if (job->error.empty()) {
+    if (head.number < job->next_step && !broken(Bug::kStepAppliedTwice)) return {};
+    if (head.number > job->next_step && !broken(Bug::kStepAfterHole))
+      return fmt::format("{} step {} is missing", kLoadOutOfOrder, job->next_step);
+    const Result<void> done = run_step(step, *job, left_out_users_, units.served, context);
+    if (!done) job->error = done.error().message;
+    job->next_step = head.number + 1;
+    job->position = head.position;
+    job->changed_at = context.now;
   }
-  return job_->error.empty() ? std::string() : fmt::format("{} {}", kLoadFailed, job_->error);
-}
-
-bool ShardLoader::is_run(std::string_view number) const {
-  return job_ && parse_uint64(number) == job_->spec.run;
+  return job->error.empty() ? std::string() : fmt::format("{} {}", kLoadFailed, job->error);
 }
 
 std::string ShardLoader::end(const CommandContext& context) {
   const bool is_done = equals_ignore_case(context.args[4], "done");
   if (!is_done && !equals_ignore_case(context.args[4], "abort")) return kMalformedLoad;
   const LoadPhase last = is_done ? LoadPhase::kDone : LoadPhase::kAborted;
-  if (!is_run(context.args[3])) return displaced();
-  if (!job_->is_open()) return job_->phase == last ? std::string() : displaced();
-  if (is_done && (!job_->is_complete || !job_->error.empty()))
+  LoadJob* job = job_of_run(context.args[3]);
+  if (job == nullptr) return displaced();
+  if (!job->is_open()) return job->phase == last ? std::string() : displaced();
+  if (is_done && (!job->is_complete || !job->error.empty()))
     return fmt::format("{} the last step is missing", kLoadOutOfOrder);
-  drop_open_values(*job_, store_);
-  if (!is_done && job_->closes() && job_->phase != LoadPhase::kBegun)
-    job_->spec.databases.for_each([this](Database database) { store_.flush(database); });
-  job_->phase = last;
-  job_->is_held = false;
-  job_->position.clear();
-  job_->changed_at = context.now;
+  drop_open_values(*job, store_);
+  if (!is_done && job->closes() && job->phase != LoadPhase::kBegun)
+    job->spec.databases.for_each([this](Database database) { store_.flush(database); });
+  job->phase = last;
+  job->is_held = false;
+  job->position.clear();
+  job->changed_at = context.now;
   update_restrictions();
+  if (broken(Bug::kEndOpensAllJobs)) restricts_ = false;
   return {};
 }
 
 std::string ShardLoader::ask_to_finish(const CommandContext& context) {
   const std::optional<std::uint64_t> number = parse_uint64(context.args[4]);
   if (!number) return kMalformedLoad;
-  if (!is_run(context.args[3]) || !job_->is_open()) return displaced();
-  if (job_->finish.number != *number)
-    job_->finish = {.number = *number, .is_forced = equals_ignore_case(context.args[5], "force")};
+  LoadJob* job = job_of_run(context.args[3]);
+  if (job == nullptr || !job->is_open()) return displaced();
+  if (job->finish.number != *number)
+    job->finish = {.number = *number, .is_forced = equals_ignore_case(context.args[5], "force")};
   return {};
 }
 
 std::string_view ShardLoader::refusal(const CommandRow& row, Database database) const {
-  if (changes_functions(row)) return job_->spec.has_functions ? kLoadInProgress : std::string_view();
+  for (const LoadJob& job : jobs_) {
+    if (!job.is_open()) continue;
+    if (const std::string_view error = refusal_by(job, row, database); !error.empty()) return error;
+  }
+  return {};
+}
+
+std::string_view ShardLoader::refusal_by(const LoadJob& job, const CommandRow& row, Database database) const {
+  if (changes_functions(row)) return job.spec.has_functions ? kLoadInProgress : std::string_view();
   const bool is_about_keys =
       row.routing != Routing::kScatter || (row.group != CommandGroup::kScripting && !row.has(kAdminFlag));
-  if (!job_->closes() || !is_about_keys) return {};
+  if (!job.closes() || !is_about_keys) return {};
   if (row.id == CommandId::kFlushall) {
-    const DatabaseSet loaded = job_->spec.databases;
+    const DatabaseSet loaded = job.spec.databases;
     const bool is_apart = database.is_for_tenants() ? !loaded.meets(store_.tenants().flushed_with(database))
-                                                    : (loaded.any() || job_->error == kTenantDropped) &&
+                                                    : (loaded.any() || job.error == kTenantDropped) &&
                                                           !loaded.meets(DatabaseSet::shared());
     return is_apart ? std::string_view() : kLoadInProgress;
   }
-  if (!job_->spec.databases.has(database)) return {};
-  if (job_->phase != LoadPhase::kReadable) return kLoadInProgress;
+  if (!job.spec.databases.has(database)) return {};
+  if (job.phase != LoadPhase::kReadable) return kLoadInProgress;
   return row.is_read_only() || row.id == CommandId::kWatch ? std::string_view() : kImportFollows;
 }
 
 void ShardLoader::give_up(Database database) {
-  if (!restricts_ || !job_->spec.databases.has(database)) return;
-  drop_open_values(*job_, store_);
-  job_->spec.databases.remove(database);
-  job_->error = kTenantDropped;
-  update_restrictions();
+  for (LoadJob& job : jobs_) {
+    if (!job.is_open() || !job.spec.databases.has(database)) continue;
+    drop_open_values(job, store_);
+    job.spec.databases.remove(database);
+    job.error = kTenantDropped;
+    update_restrictions();
+  }
 }
 
-void ShardLoader::set_job(std::optional<LoadJob> job) {
-  job_ = std::move(job);
+void ShardLoader::write(WireWriter& out) const {
+  write_jobs(out, broken(Bug::kJobNotInSnapshot) ? LoadJobs() : jobs_, left_out_users_);
+}
+
+bool ShardLoader::read(WireReader& in) {
+  const bool is_valid = read_jobs(in, jobs_, left_out_users_);
+  update_restrictions();
+  return is_valid;
+}
+
+void ShardLoader::clear() {
+  jobs_.clear();
+  left_out_users_ = LeftOutUsers::kNone;
   update_restrictions();
 }
 
 void ShardLoader::update_restrictions() {
-  restricts_ = job_ && job_->is_open();
-  pinned_ = restricts_ ? units_to_pin(job_->spec) : SlotSet();
-  store_.set_loading(restricts_ && job_->closes() ? job_->spec.databases : DatabaseSet(),
-                     restricts_ && job_->is_held);
+  restricts_ = false;
+  pinned_.reset();
+  DatabaseSet closed;
+  DatabaseSet held;
+  for (const LoadJob& job : jobs_) {
+    if (!job.is_open()) continue;
+    restricts_ = true;
+    pinned_ |= job.spec.pinned();
+    if (job.closes()) closed.add(job.spec.databases);
+    if (job.closes() && job.is_held) held.add(job.spec.databases);
+  }
+  store_.set_loading(closed);
+  store_.set_held(held);
 }
 
 }  // namespace ringhold

@@ -1,8 +1,8 @@
-// ShardLoader: executes LOAD, and keeps clients out of the databases that it has closed. A part of
+// ShardLoader: executes LOAD, and keeps clients out of the databases that its jobs have closed. A part of
 // ShardState, so it depends only on the commands applied so far. README.md has the rules.
 #pragma once
 
-#include <optional>
+#include <string>
 #include <string_view>
 
 #include "cluster/topology/topology.h"
@@ -35,23 +35,34 @@ class ShardLoader {
   // The units that must not move.
   const SlotSet& pinned() const { return pinned_; }
 
-  // The open job, or else the last one.
-  const std::optional<LoadJob>& job() const { return job_; }
-  // For a state that is read from a file, before its keys.
-  void set_job(std::optional<LoadJob> job);
+  // The open jobs, and those that have ended and were the last in their databases.
+  const LoadJobs& jobs() const { return jobs_; }
+  LeftOutUsers left_out_users() const { return left_out_users_; }
+
+  // For snapshots and backups. A state is read before its keys; false if the bytes are malformed.
+  void write(WireWriter& out) const;
+  bool read(WireReader& in);
+  void clear();
 
  private:
   // These return an error, or nothing.
   std::string begin(const CommandContext& context, const ShardUnits& units);
-  std::string begin_run(const LoadBegin& begin, const ShardUnits& units);
+  std::string begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units);
   std::string step(CommandContext& context, const ShardUnits& units);
   std::string end(const CommandContext& context);
   std::string ask_to_finish(const CommandContext& context);
-  bool is_run(std::string_view number) const;
+
+  bool takes_several_jobs() const { return store_.level() >= kLevelOfSeveralJobs; }
+  // These return null if there is none. The first is the job that a BEGIN takes over or replaces.
+  LoadJob* predecessor_of(const LoadSpec& spec);
+  LoadJob* job_of_run(std::string_view number);
+  LoadJob* open_job_of(std::uint64_t token);
+  std::string_view refusal_by(const LoadJob& job, const CommandRow& row, Database database) const;
   void update_restrictions();
 
   Store& store_;
-  std::optional<LoadJob> job_;
+  LoadJobs jobs_;
+  LeftOutUsers left_out_users_ = LeftOutUsers::kNone;
   bool restricts_ = false;
   SlotSet pinned_;
 };

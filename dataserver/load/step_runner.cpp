@@ -30,8 +30,8 @@ void erase_if_present(Store& store, const HashedKey& key, KeyEvent event) {
 
 class StepRunner {
  public:
-  StepRunner(LoadJob& job, const SlotSet& served, CommandContext& context)
-      : job_(job), served_(served), context_(context), store_(context.store) {}
+  StepRunner(LoadJob& job, LeftOutUsers& left_out, const SlotSet& served, CommandContext& context)
+      : job_(job), left_out_(left_out), served_(served), context_(context), store_(context.store) {}
 
   Result<void> run(const StepOperation& operation) {
     using Kind = StepOperation::Kind;
@@ -56,6 +56,10 @@ class StepRunner {
         break;
       case Kind::kFail:
         return Error{store_.level() >= kLevelOfFailedSteps ? std::string(operation.text) : kMalformed};
+      case Kind::kUsers:
+        if (store_.level() < kLevelOfLeftOutUsers) return Error{kMalformed};
+        left_out_ = operation.left_out_users;
+        break;
     }
     return {};
   }
@@ -236,7 +240,9 @@ class StepRunner {
     if (Result<void> selected = select(database); !selected) return selected;
     // Not before: replicas remove due keys at different moments, and a hold would bring back the rest.
     job_.is_held = job_.spec.has_commands;
-    store_.set_loading(job_.spec.databases, job_.is_held);
+    DatabaseSet held = store_.held();
+    if (job_.is_held) held.add(job_.spec.databases);
+    store_.set_held(held);
     std::erase_if(job_.open_values, [&](const auto& open) {
       return open.first.database == database &&
              (!operation.slots || (*operation.slots)[slot_of(open.first.name).value]);
@@ -260,6 +266,7 @@ class StepRunner {
   }
 
   LoadJob& job_;
+  LeftOutUsers& left_out_;
   const SlotSet& served_;
   CommandContext& context_;
   Store& store_;
@@ -278,8 +285,9 @@ bool is_loadable(const CommandRow& row) {
          !row.has(kBlocking) && !row.is_short_form();
 }
 
-Result<void> run_step(StepReader& step, LoadJob& job, const SlotSet& served, CommandContext& context) {
-  StepRunner runner(job, served, context);
+Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, const SlotSet& served,
+                      CommandContext& context) {
+  StepRunner runner(job, left_out, served, context);
   for (StepOperation operation; step.next(operation);) {
     // Replicas of earlier releases cannot read it.
     if (operation.about.has_field_deadlines && context.store.level() < kLevelOfFieldDeadlines)

@@ -75,10 +75,15 @@ MoveFacts SlotMigrator::facts() const {
 
 std::string SlotMigrator::why_waiting() const {
   const ShardLoader& loader = shard_.state().loader();
-  if (loader.restricts() && mover_.set() == nullptr && moves_.topology() != nullptr &&
-      !moves_.topology()->wanted.empty())
-    return fmt::format("`ringhold {}` has not ended; finish it, or give it up with --abort",
-                       loader.job()->spec.title);
+  const Topology* topology = moves_.topology().get();
+  if (loader.restricts() && mover_.set() == nullptr && topology != nullptr && !topology->wanted.empty()) {
+    const SlotSet moving = units_wanted_elsewhere(*topology);
+    for (const LoadJob& job : loader.jobs()) {
+      if (job.is_open() && (job.spec.pinned() & moving).any())
+        return fmt::format("`ringhold {}` has not ended; finish it, or give it up with --abort",
+                           job.spec.title);
+    }
+  }
   const auto leader = leaders_.find(asked_);
   const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
   return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();

@@ -24,6 +24,9 @@ class ArchiveClaims {
   // The newest moment that some archive can restore; 0 if there has been no backup.
   UnixMs backup_at() const { return backup_at_; }
 
+  // The last acknowledgement of each archive.
+  const std::map<Id128, ArchiveAck>& all() const { return claims_; }
+
   bool empty() const { return claims_.empty() && backup_at_ == 0; }
   void write(WireWriter& out) const;
   bool read(WireReader& in);  // in place of what is there

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/bug.h"
 #include "common/base/log.h"
 #include "common/base/slot.h"
 #include "dataserver/replica/shared_stamps.h"
@@ -61,20 +60,16 @@ bool ShardState::apply_move(std::string_view payload) {
 }
 
 void ShardState::write_transfers(WireWriter& out) const {
-  const bool has_job = loader_.job() && !broken(Bug::kJobNotInSnapshot);
-  out.u8(has_job ? 1 : 0);
-  if (has_job) write_job(out, *loader_.job());
+  loader_.write(out);
   claims_.write(out);
 }
 
 bool ShardState::read_transfers(WireReader& in) {
-  const bool has_job = in.u8() != 0;
-  loader_.set_job(has_job ? read_job(in) : std::nullopt);
-  return has_job == loader_.job().has_value() && claims_.read(in);
+  return loader_.read(in) && claims_.read(in);
 }
 
 void ShardState::clear_transfers() {
-  loader_.set_job(std::nullopt);
+  loader_.clear();
   claims_ = {};
 }
 

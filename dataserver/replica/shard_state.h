@@ -78,8 +78,8 @@ class ShardState {
   ArchiveClaims& claims() { return claims_; }
   const ArchiveClaims& claims() const { return claims_; }
 
-  // For snapshots and backups: the job of the loader, and the claims of archives.
-  bool has_transfers() const { return loader_.job() || !claims_.empty(); }
+  // For snapshots and backups: the jobs of the loader, and the claims of archives.
+  bool has_transfers() const { return !loader_.jobs().empty() || !claims_.empty(); }
   void write_transfers(WireWriter& out) const;
   // In place of what is there. False if the bytes are malformed.
   bool read_transfers(WireReader& in);

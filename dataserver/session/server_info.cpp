@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/admin/cluster_metrics.h"
+#include "cluster/admin/load_status.h"
 #include "common/base/limits.h"
 #include "dataserver/session/parameters.h"
 
@@ -30,13 +31,18 @@ TransferFigures ServerInfo::transfers() const {
   TransferFigures figures;
   figures.backup_at = shard_.state().claims().backup_at();
   figures.is_followed = shard_.state().claims().is_followed();
-  const std::optional<LoadJob>& job = shard_.state().loader().job();
-  if (!job || !job->is_open()) return figures;
-  figures.job_phase = job->phase == LoadPhase::kBegun     ? "begun"
-                      : job->phase == LoadPhase::kLoading ? "loading"
-                                                          : "readable";
-  figures.job_title = job->spec.title.substr(0, kJobTextBytesMax);
-  figures.job_error = job->error.substr(0, kJobTextBytesMax);
+  const ShardLoader& loader = shard_.state().loader();
+  figures.left_out_users = loader.left_out_users();
+  for (const LoadJob& job : loader.jobs()) {
+    if (!job.is_open()) continue;
+    figures.jobs.push_back({.title = job.spec.title.substr(0, kJobTextBytesMax),
+                            .phase = job.phase == LoadPhase::kBegun     ? "begun"
+                                     : job.phase == LoadPhase::kLoading ? "loading"
+                                                                        : "readable",
+                            .error = job.error.substr(0, kJobTextBytesMax),
+                            .id = job.spec.id(),
+                            .silent_ms = std::max<std::int64_t>(0, shard_.log_time() - job.changed_at)});
+  }
   return figures;
 }
 
@@ -109,7 +115,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
     info.extra.emplace_back("replica_differences", std::to_string(consistency.differences));
     info.extra.emplace_back("replica_refills", std::to_string(consistency.refills));
   }
-  add_archive_info(info.extra, archive(), /*has_open_job=*/!transfers().job_phase.empty());
+  add_archive_info(info.extra, archive(), /*has_open_job=*/!transfers().jobs.empty());
   process_.waits.add_info(info.extra);
   info.backup = backup_state();
   info.replication = replication_info();
@@ -192,14 +198,15 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.replicas = replica_statuses();
     shard.release_level = shard_.log_level();
     shard.archive = archive();
-    if (const TransferFigures own = transfers(); !own.job_phase.empty())
-      shard.job = JobStatus{own.job_title, own.job_phase, own.job_error};
+    shard.jobs = transfers().jobs;
+    shard.left_out_users = shard_.state().loader().left_out_users();
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
   add_long_waits(status, shard_.placement().self().text(), shard_.placement().ownership().shard(),
                  process_.waits.waits());
   status.tenants = tenant_statuses(process_.users, shard_.placement().topology().current().get(),
                                    status.shards, clock_.turn_time());
+  status.missing_users = still_left_out(status.shards, process_.users.users());
   return status;
 }
 
@@ -235,7 +242,10 @@ std::vector<FollowerLag> ServerInfo::follower_lags() const {
 }
 
 void ServerInfo::write_replica_metrics(MetricsWriter& out) const {
-  if (shard_.leads() && !shard_.follows()) write_archive_metrics(out, archive());
+  if (shard_.leads() && !shard_.follows()) {
+    write_archive_metrics(out, archive());
+    write_job_metrics(out, transfers().jobs);
+  }
   if (replica() == nullptr || replica()->core() == nullptr) return;
   using Kind = MetricsWriter::Kind;
   const raft::Core& core = *replica()->core();

@@ -165,9 +165,10 @@ class Store {
   // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
   void keep_due_in(const std::bitset<kUnitCount>& units);
 
-  // While these databases are being loaded, FLUSHALL fails and no key is evicted: see is_loading(). If they
-  // are `held`, their keys do not expire either: only the source of an import may remove them.
-  void set_loading(DatabaseSet databases, bool held);
+  // While these databases are being loaded, FLUSHALL fails and no key is evicted: see is_loading().
+  void set_loading(DatabaseSet databases) { loading_ = databases; }
+  // The keys of these databases do not expire: only the source of an import may remove them.
+  void set_held(DatabaseSet databases);
   // Whether `database` is being loaded; the shared ones count as one.
   bool is_loading(Database database = {}) const {
     return database.is_for_tenants() ? loading_.has(database) : loading_.meets(DatabaseSet::shared());

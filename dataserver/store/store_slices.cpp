@@ -84,9 +84,8 @@ void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 
-void Store::set_loading(DatabaseSet databases, bool held) {
-  loading_ = databases;
-  held_ = held && !broken(Bug::kExpiredWhileLoading) ? databases : DatabaseSet();
+void Store::set_held(DatabaseSet databases) {
+  held_ = broken(Bug::kExpiredWhileLoading) ? DatabaseSet() : databases;
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 

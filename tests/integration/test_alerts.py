@@ -81,6 +81,11 @@ CASES = {
         {f"ringhold_archive_age_seconds{PROXY}": f"{26 * 3600}+60x40", f"ringhold_archive_follows{PROXY}": "0x40"},
         {f"ringhold_archive_age_seconds{PROXY}": f"{DAY}+60x40", f"ringhold_archive_follows{PROXY}": "0x40"},
     ),
+    "RingholdLoadStuck": ({f"ringhold_load_jobs_stuck{PROXY}": "1x40"}, {f"ringhold_load_jobs_stuck{PROXY}": "0x39 1"}),
+    "RingholdTenantFull": (
+        {'ringhold_tenant_full{job="ringhold", instance="p:1", tenant="shop", database="0"}': "1x40"},
+        {'ringhold_tenant_full{job="ringhold", instance="p:1", tenant="shop", database="0"}': "0x40"},
+    ),
     "RingholdServersFileRefused": ({f"ringhold_servers_file_error{PROXY}": "1x40"}, {f"ringhold_servers_file_error{PROXY}": "0x40"}),
     "RingholdServersFileBehind": ({f"ringhold_servers_file_behind{PROXY}": "1x40"}, {f"ringhold_servers_file_behind{PROXY}": "0x35 1x5"}),
     "RingholdZoneMajority": ({f"ringhold_shard_zone_majority{SHARD}": "1x40"}, {f"ringhold_shard_zone_majority{SHARD}": "0x40"}),

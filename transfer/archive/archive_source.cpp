@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "transfer/archive/flushed_tenants.h"
 #include "transfer/archive/flushes.h"
+#include "transfer/archive/nearest_times.h"
 #include "transfer/archive/pick_reading.h"
 #include "transfer/archive/span_reading.h"
 #include "transfer/base/times.h"
@@ -59,16 +60,16 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
 // the newest backup is not always the one that is meant.
 Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   std::vector<Id128> fitting;
-  std::optional<Error> first_error;
+  std::vector<Id128> unfit;
   std::string names;
   const std::vector<Id128> clusters = catalog_.clusters();
   const bool takes_first = request_.prefers_last_cluster && request_.cluster.empty();
   for (const Id128& cluster : clusters) {
     // A lost cluster's backup must not pass for that of its successor.
-    if (takes_first && (!fitting.empty() || (first_error && request_.to.empty()))) break;
+    if (takes_first && (!fitting.empty() || (!unfit.empty() && request_.to.empty()))) break;
     if (!cluster.hex().starts_with(to_lower(request_.cluster))) continue;
-    if (const Result<void> chosen = choose_time(cluster); !chosen) {
-      first_error = first_error.value_or(chosen.error());
+    if (!choose_time(cluster)) {
+      unfit.push_back(cluster);
       continue;
     }
     fitting.push_back(cluster);
@@ -78,10 +79,7 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   if (fitting.size() > 1)
     return Error{fmt::format("{} has backups of several clusters: {}; choose one with --cluster ID",
                              store_.location(), names)};
-  if (fitting.empty()) {
-    return first_error.value_or(Error{fmt::format("{} has no backup{}", store_.location(),
-                                                  request_.cluster.empty() ? "" : " of that cluster")});
-  }
+  if (fitting.empty()) return why_none_fits(unfit);
   Result<void> chosen = choose_time(fitting.front());
   if (takes_first && clusters.size() > 1)
     progress.say(fmt::format("taking cluster {}; --cluster ID chooses another", cluster_.hex().substr(0, 8)));
@@ -91,7 +89,21 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   return chosen;
 }
 
-Result<void> ArchiveSource::choose_time(const Id128& cluster) {
+Error ArchiveSource::why_none_fits(const std::vector<Id128>& clusters) {
+  if (clusters.empty())
+    return Error{fmt::format("{} has no backup{}", store_.location(),
+                             request_.cluster.empty() ? "" : " of that cluster")};
+  std::string text;
+  for (const Id128& cluster : clusters) {
+    if (clusters.size() > 1)
+      text += fmt::format("{}with --cluster {}, ", text.empty() ? "" : "; ", cluster.hex().substr(0, 8));
+    const Result<void> chosen = choose_time(cluster, /*explains=*/true);
+    text += chosen ? "it has just come to fit: repeat the command" : chosen.error().message;
+  }
+  return Error{text};
+}
+
+Result<void> ArchiveSource::choose_time(const Id128& cluster, bool explains) {
   cluster_ = cluster;
   spans_ = catalog_.spans(cluster);
   if (request_.damaged != nullptr)
@@ -112,7 +124,8 @@ Result<void> ArchiveSource::choose_time(const Id128& cluster) {
   cut_ = choose_cut(spans_, *time, request_.is_partial);
   const SlotSet wanted = units_of(request_.databases);
   const SlotSet missing = cut_.missing & wanted;
-  return missing.none() || (request_.is_partial && missing != wanted) ? Result<void>() : not_covered(*time);
+  if (missing.none() || (request_.is_partial && missing != wanted)) return {};
+  return explains ? not_covered(*time) : Error{};
 }
 
 bool ArchiveSource::has_tenants() const {
@@ -132,9 +145,7 @@ SourceUsers ArchiveSource::read_users() {
     TopologyPtr topology;
     const Result<void> read = find_topology(tasks_, store_, *pick.span, cut_.time, topology);
     if (!read && !request_.is_partial) users_read_ = read;
-    SlotSet units = pick.at_end;
-    for (const auto& [index, dropped] : pick.before) units |= dropped;
-    if (topology != nullptr) users.add(topology, units);
+    if (topology != nullptr) users.add(topology, pick.units());
   }
   return users;
 }
@@ -200,14 +211,19 @@ DatabaseSet ArchiveSource::flushed() const {
   return databases & flushable();
 }
 
-Error ArchiveSource::not_covered(UnixMs time) const {
+std::string ArchiveSource::nearest_to(UnixMs time) const {
   std::string nearest;
-  for (const Period& period : covered_periods(spans_)) {
-    if (period.to < time) nearest = shown(period.to);
-    if (period.from <= time) continue;
-    nearest += (nearest.empty() ? "" : " and ") + shown(period.from);
-    break;
-  }
+  for (const UnixMs one : nearest_restorable(tasks_, store_, spans_, request_.databases, time))
+    nearest += (nearest.empty() ? "" : " and ") + shown(one);
+  return nearest;
+}
+
+Error ArchiveSource::not_covered(UnixMs time) const {
+  const std::string nearest = nearest_to(time);
+  if (nearest.empty() && !covered_periods(spans_, units_of(request_.databases)).empty())
+    return Error{
+        fmt::format("{} does not cover {}, and has no other time at which these databases were whole",
+                    store_.location(), shown(time))};
   if (nearest.empty())
     return Error{fmt::format("{} has no complete backup; to take what it has of each shard, say --partial",
                              store_.location())};
@@ -277,9 +293,17 @@ Result<void> ArchiveSource::read(RecordSink& sink) {
   const auto on_damage = [&](const Span& span, const Error& damage) {
     return on_damaged_snapshot(span, damage, sink);
   };
-  const Result<void> read =
-      read_picks(tasks_, store_, cut_, {request_.databases, request_.is_partial, on_damage}, sink);
-  return read ? users_read_ : read;
+  bool is_time_unfit = false;
+  const PickOptions options{
+      .databases = request_.databases,
+      .is_partial = request_.is_partial,
+      .on_damaged_snapshot = on_damage,
+      .on_unfit_time = [&is_time_unfit] { is_time_unfit = true; },
+      .on_topology = [this](const TopologyPtr& topology) { users_seen_.add(topology, {}); }};
+  Result<void> read = read_picks(tasks_, store_, cut_, options, sink);
+  if (read) return users_read_;
+  const std::string nearest = is_time_unfit ? nearest_to(cut_.time) : "";
+  return nearest.empty() ? read : Error{fmt::format("{}; nearest: {}", read.error().message, nearest)};
 }
 
 }  // namespace ringhold::transfer

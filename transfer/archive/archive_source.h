@@ -47,6 +47,8 @@ class ArchiveSource final : public Source {
   bool has_tenants() const;
   // At the cut; this reads the logs once. If some cannot be read, read() fails.
   SourceUsers read_users();
+  // The same for free, once read() has succeeded; without the owners of databases.
+  const SourceUsers& users_seen() const { return users_seen_; }
   // Those whose flushes count for kBeforeFlush: a tenant's only if nothing else is wanted.
   DatabaseSet flushable() const;
   // The wanted databases that a flush has cleared right after the cut.
@@ -61,13 +63,17 @@ class ArchiveSource final : public Source {
       : tasks_(tasks), store_(store), catalog_(std::move(catalog)), request_(std::move(request)) {}
 
   Result<void> choose_cluster(Progress& progress);
-  Result<void> choose_time(const Id128& cluster);
+  // Looking for the nearest times reads logs, so it is done only if the error is to be shown.
+  Result<void> choose_time(const Id128& cluster, bool explains = false);
+  Error why_none_fits(const std::vector<Id128>& clusters);
   std::vector<Flush> wanted_flushes() const;
   Error no_such_flush() const;
   Result<UnixMs> time_before_flush() const;
   // An archive time as people type it.
   std::string shown(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
+  // "A and B"; empty if no time can be restored.
+  std::string nearest_to(UnixMs time) const;
   Error not_covered(UnixMs time) const;
   void warn_of_shortcomings(Progress& progress) const;
 
@@ -79,6 +85,7 @@ class ArchiveSource final : public Source {
   std::vector<Span> spans_;
   Cut cut_;
   Result<void> users_read_;
+  SourceUsers users_seen_;
 };
 
 }  // namespace ringhold::transfer

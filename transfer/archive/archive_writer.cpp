@@ -16,6 +16,8 @@ ArchiveWriter::ArchiveWriter(Tasks& tasks, ObjectStore& store, Catalog catalog, 
   const bool takes_over = !catalog_.volumes.empty() && catalog_.damage.empty() &&
                           std::none_of(catalog_.volumes.begin(), catalog_.volumes.end(), is_own);
   took_over_at_ = takes_over ? tasks_.wall_ms() : catalog_.took_over_at(options_.cluster);
+  const std::optional<std::uint64_t> known = catalog_.archive_id();
+  archive_id_ = known ? *known : tasks_.world().rng.next() | 1U;
   begin_volume();
 }
 
@@ -25,6 +27,7 @@ void ArchiveWriter::begin_volume() {
   current_->cluster = options_.cluster;
   current_->is_finished = options_.follows;
   current_->took_over_at = took_over_at_;
+  current_->archive_id = archive_id_;
   order_.push_back(&(own_[current_] = {current_}));
   begun_at_ = tasks_.now();
 }

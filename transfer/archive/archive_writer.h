@@ -27,6 +27,7 @@ class ArchiveWriter {
   ObjectStore& store() { return store_; }
   const Catalog& catalog() const { return catalog_; }
   const Id128& cluster() const { return options_.cluster; }
+  std::uint64_t archive_id() const { return archive_id_; }
   std::uint64_t bytes_written() const { return bytes_written_; }
 
   // The one for new records.
@@ -73,6 +74,7 @@ class ArchiveWriter {
   Volume* current_ = nullptr;
   MonoTime begun_at_{};
   UnixMs took_over_at_ = 0;
+  std::uint64_t archive_id_ = 0;
   std::vector<std::pair<const Volume*, ObjectRun>> abandoned_;
   std::uint32_t runs_ = 0;
   std::uint64_t bytes_written_ = 0;

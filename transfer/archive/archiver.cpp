@@ -4,15 +4,14 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <cstring>
 #include <iterator>
 #include <map>
 #include <set>
 #include <utility>
 
-#include "common/base/checksum.h"
 #include "common/base/text.h"
 #include "transfer/archive/cache_archiver.h"
+#include "transfer/archive/claims.h"
 #include "transfer/archive/coverage.h"
 #include "transfer/archive/open_load.h"
 #include "transfer/archive/retention.h"
@@ -27,37 +26,6 @@ constexpr auto kSnapshotInterval = std::chrono::hours(24);
 constexpr auto kCacheInterval = std::chrono::hours(1);
 constexpr UnixMs kPruneIntervalMs = std::chrono::milliseconds(std::chrono::minutes(10)).count();
 constexpr UnixMs kFullPruneIntervalMs = 30'000;
-// For what may fail without harm.
-constexpr auto kShortPatience = std::chrono::seconds(2);
-
-Id128 id_of_text(const std::string& text) {
-  const std::uint64_t halves[] = {checksum(text, 1), checksum(text, 2)};
-  Id128 id;
-  std::memcpy(id.bytes.data(), halves, sizeof halves);
-  return id;
-}
-
-// A single backup does not displace the archiver that follows the logs into the same archive.
-Id128 archive_id(const std::string& name, bool follows) {
-  return id_of_text(name + (follows ? "\nfollows" : "\nonce"));
-}
-
-// Returns the last error.
-Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
-                         const std::vector<ArchiveAck>& acks) {
-  Result<void> outcome;
-  static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
-    ShardLink link(cluster, shards[at]);
-    for (const ArchiveAck& ack : acks) {
-      const std::string encoded = encode_payload(ack);
-      const std::string_view words[] = {"ARCHIVE", "ACK", shards[at].id, encoded};
-      const Result<ReplyValue> reply = link.call(words, kShortPatience);
-      if (!reply || reply->is_error()) outcome = reply ? explain(*reply, shards[at]) : reply.error();
-    }
-    return Result<void>();
-  }));
-  return outcome;
-}
 
 // Returns the number of volumes that --keep has deleted.
 Result<std::size_t> prune_archive(Cluster& cluster, ArchiveWriter& writer, const Layout& layout,
@@ -77,7 +45,9 @@ class Archiver {
         options_(options),
         layout_(std::move(layout)),
         run_{cluster, writer, progress} {
-    run_.claim = {.archive = archive_id(options.name.value_or(writer.store().location()), options.follows),
+    run_.claim = {.archive = options.name
+                                 ? claim_id(*options.name, 0, options.follows)
+                                 : claim_id(writer.store().location(), writer.archive_id(), options.follows),
                   .token = tasks_.world().rng.next() | 1U,
                   .follows = options.follows};
     run_.no_snapshot = options.no_snapshot;
@@ -476,14 +446,6 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     progress.say(fmt::format("{} is full; deleted {}, and trying again", store.location(),
                              counted(*freed, "old backup")));
   }
-}
-
-Result<void> release_claims(Cluster& cluster, ObjectStore& store) {
-  const Result<Layout> layout = cluster.layout();
-  if (!layout) return layout.error();
-  return tell_shards(cluster, layout->shards,
-                     {{.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store.location(), true)},
-                      {.kind = ArchiveAck::Kind::kRelease, .archive = archive_id(store.location(), false)}});
 }
 
 }  // namespace ringhold::transfer

@@ -38,7 +38,4 @@ struct Archived {
 Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progress,
                          const ArchiverOptions& options);
 
-// The shards no longer keep their logs for this archive, nor expect it to follow them.
-Result<void> release_claims(Cluster& cluster, ObjectStore& store);
-
 }  // namespace ringhold::transfer

@@ -146,6 +146,13 @@ UnixMs Catalog::took_over_at(const Id128& cluster) const {
   return time;
 }
 
+std::optional<std::uint64_t> Catalog::archive_id() const {
+  const auto last = std::ranges::max_element(volumes, {}, [](const std::unique_ptr<Volume>& volume) {
+    return std::pair(volume->archive_id != 0, volume->written_at);
+  });
+  return last != volumes.end() ? std::optional((*last)->archive_id) : std::nullopt;
+}
+
 UnixMs Catalog::time_at_clock(const Id128& cluster, UnixMs clock) const {
   return convert_time(*this, cluster, &ClockMark::clock, &ClockMark::time, clock);
 }

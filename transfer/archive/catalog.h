@@ -38,6 +38,9 @@ struct Catalog {
   std::vector<Flush> flushes(const Id128& cluster) const;
   // See Volume::took_over_at.
   UnixMs took_over_at(const Id128& cluster) const;
+  // See Volume::archive_id; nullopt if there is no volume. Archivers that began an archive at the same moment
+  // have drawn one each, and the last one to write counts.
+  std::optional<std::uint64_t> archive_id() const;
   // Between the archive's time and the archiver's clock, where these differ by more than a second.
   UnixMs time_at_clock(const Id128& cluster, UnixMs clock) const;
   UnixMs clock_at_time(const Id128& cluster, UnixMs time) const;

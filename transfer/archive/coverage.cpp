@@ -212,6 +212,12 @@ std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const 
   return std::nullopt;
 }
 
+SlotSet Pick::units() const {
+  SlotSet all = at_end;
+  for (const auto& [index, dropped] : before) all |= dropped;
+  return all;
+}
+
 Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {
   Sweep sweep(spans);
   sweep.advance(time, is_partial);

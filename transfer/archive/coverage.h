@@ -28,6 +28,8 @@ struct Pick {
   std::map<std::uint64_t, SlotSet>
       before;      // by entry: the units that it drops, which are taken just before it
   SlotSet at_end;  // those that are taken at the cut, or at the end of the span
+
+  SlotSet units() const;  // all that are taken
 };
 
 struct Cut {

@@ -1,6 +1,6 @@
 #include "transfer/archive/open_load.h"
 
-#include <utility>
+#include <algorithm>
 
 #include "transfer/base/limits.h"
 
@@ -14,10 +14,11 @@ std::optional<LoadJob> unfinished_load(Cluster& cluster, const Layout& layout) {
   static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     const std::string_view words[] = {"LOAD", "STATUS", shards[at].id};
     const Result<ReplyValue> reply = ShardLink(cluster, shards[at]).call(words, kStatusPatience);
-    std::optional<LoadStatus> status =
+    const std::optional<LoadStatus> status =
         reply && !reply->is_error() ? decode_load_status(reply->text) : std::nullopt;
-    if (status && status->job && status->job->closes() && status->job->phase == LoadPhase::kLoading)
-      found = std::move(status->job);
+    if (!status) return Result<void>();
+    const auto job = std::ranges::find_if(status->jobs, &LoadJob::is_half_loaded);
+    if (job != status->jobs.end()) found = *job;
     return Result<void>();
   }));
   return found;

@@ -47,6 +47,12 @@ class PickReading {
  private:
   Result<void> tolerate(const Error& damage) { return options_.on_damaged_snapshot(*pick_.span, damage); }
 
+  Result<void> check_whole() {
+    Result<void> whole = check_not_half_loaded(replay_->jobs(), options_.databases);
+    if (!whole) options_.on_unfit_time();
+    return whole;
+  }
+
   // Reading for a replay is the first half of its work, yielding the second.
   void on_bytes(std::uint64_t bytes) {
     bytes_ = std::min(bytes_ + bytes, scale_.share);
@@ -66,8 +72,8 @@ class PickReading {
   }
 
   Result<void> stream() {
-    if (Result<void> whole = check_not_half_loaded(replay_->job(), options_.databases); !whole) return whole;
-    ShardKeys keys(sink_, pick_.at_end & wanted_, replay_->job(), scale_);
+    if (Result<void> whole = check_whole(); !whole) return whole;
+    ShardKeys keys(sink_, pick_.at_end & wanted_, replay_->jobs(), scale_);
     Result<void> read = yield_backup(reading_.open_snapshot(), reading_.snapshot_name(), keys);
     return read || keys.has_failed() ? read : tolerate(read.error());
   }
@@ -97,7 +103,7 @@ class PickReading {
                              read.error().message));
     SlotSet rest = pick_.at_end;
     for (; drop != pick_.before.end(); ++drop) rest |= drop->second;
-    if (Result<void> whole = check_not_half_loaded(replay_->job(), options_.databases); !whole) return whole;
+    if (Result<void> whole = check_whole(); !whole) return whole;
     return yield(read ? rest : rest & replay_->units(),
                  {scale_.done + scale_.share / 2, scale_.share / 2, scale_.total});
   }
@@ -107,7 +113,7 @@ class PickReading {
       return Error{fmt::format("after entry {}, shard '{}' lacks slots that the archive's index gives it",
                                replay_->position().index.value, pick_.span->snapshot->shard_name)};
     }
-    ShardKeys keys(sink_, units & wanted_, replay_->job(), scale);
+    ShardKeys keys(sink_, units & wanted_, replay_->jobs(), scale);
     return yield_keys(replay_->store(), units & wanted_, replay_->log_time(), keys);
   }
 
@@ -130,9 +136,7 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
   std::vector<const Pick*> picks;
   ShardKeys::Scale scale;
   for (const Pick& pick : cut.picks) {
-    SlotSet units = pick.at_end;
-    for (const auto& [index, dropped] : pick.before) units |= dropped;
-    if ((units & wanted).none()) continue;
+    if ((pick.units() & wanted).none()) continue;
     picks.push_back(&pick);
     scale.total += weight_of(pick, cut.time);
   }
@@ -148,6 +152,7 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
     PickReading reading(tasks, store, *pick, cut.time, options, sink, scale);
     if (Result<void> read = reading.run(); !read) return read;
     if (reading.state() == nullptr) continue;
+    if (const TopologyPtr topology = reading.state()->scanner_state().topology) options.on_topology(topology);
     has_begun =
         has_begun || pick->span->snapshot->objects.count > 0 || reading.state()->scanner_state().time > 0;
     if (with_functions != nullptr && rank(pick) <= rank(with_functions)) continue;
@@ -157,8 +162,10 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
   if (!picks.empty() && with_functions == nullptr)
     return Error{"no snapshot of that time can be read: choose an earlier one (--to)"};
   // A log from its first entry on covers all earlier times, and --replace would empty the cluster for them.
-  if (!picks.empty() && !has_begun)
+  if (!picks.empty() && !has_begun) {
+    options.on_unfit_time();
     return Error{"nothing had been written to the cluster by that time: choose a later one (--to)"};
+  }
   for (const auto& [name, code] : libraries) {
     if (Result<void> taken = sink.take_library(code); !taken) return taken;
   }

@@ -14,6 +14,10 @@ struct PickOptions {
   bool is_partial = false;  // a log that is damaged ends where it can be read
   // Unless this returns an error, the snapshot ends where it can be read.
   std::function<Result<void>(const Span& span, const Error& damage)> on_damaged_snapshot;
+  // Comes before an error that another time would not have.
+  std::function<void()> on_unfit_time;
+  // Gets the topology of each shard at the cut.
+  std::function<void(const TopologyPtr&)> on_topology;
 };
 
 // Within a task.

@@ -100,7 +100,7 @@ class ServerFilesSource final : public Source {
 
   Result<void> adopt(ShardReplay& replay) {
     for (const auto& [name, code] : replay.libraries()) libraries_[name] = code;
-    return check_not_half_loaded(replay.job(), databases_);
+    return check_not_half_loaded(replay.jobs(), databases_);
   }
 
   Result<void> read_file(const Part& part, RecordSink& sink, ShardKeys::Scale scale) {
@@ -109,7 +109,7 @@ class ServerFilesSource final : public Source {
     if (Result<void> whole = adopt(replay); !whole) return whole;
     Result<std::unique_ptr<ReadableFile>> file = disk_.open_file(part.snapshot);
     if (!file) return file.error();
-    ShardKeys keys(sink, ~part.superseded, replay.job(), scale);
+    ShardKeys keys(sink, ~part.superseded, replay.jobs(), scale);
     Result<void> read = yield_backup(std::move(*file), part.snapshot, keys);
     return read || keys.has_failed() ? read : tolerate(read.error(), sink);
   }
@@ -144,7 +144,7 @@ class ServerFilesSource final : public Source {
     if (Result<void> tolerated = read ? read : tolerate(read.error(), sink); !tolerated) return tolerated;
     fingerprint_ = checksum(part.shard.hex(), fingerprint_ + replay->position().index.value);
     if (Result<void> whole = adopt(*replay); !whole) return whole;
-    ShardKeys keys(sink, ~part.superseded, replay->job(), scale);
+    ShardKeys keys(sink, ~part.superseded, replay->jobs(), scale);
     return yield_keys(replay->store(), ~SlotSet(), replay->log_time(), keys);
   }
 

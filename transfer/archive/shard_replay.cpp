@@ -79,8 +79,9 @@ bool changes_nothing(const raft::Entry& entry) {
 Result<void> ShardKeys::take(const Record& record) {
   const Database database = own_database(record.database);
   if (!units_[unit_of(slot_of(record.key, database))]) return {};
-  if (job_ && !job_->open_values.empty() && job_->open_values.contains({database, std::string(record.key)}))
-    return {};
+  for (const LoadJob& job : jobs_) {
+    if (!job.open_values.empty() && job.open_values.contains({database, std::string(record.key)})) return {};
+  }
   Result<void> taken = sink_.take(record);
   has_failed_ = !taken;
   return taken;
@@ -114,10 +115,11 @@ Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const st
   return header;
 }
 
-Result<void> check_not_half_loaded(const std::optional<LoadJob>& job, DatabaseSet databases) {
-  if (!job || !job->closes() || job->phase != LoadPhase::kLoading || !job->spec.databases.meets(databases) ||
-      broken(Bug::kHalfLoadRestored))
-    return {};
+Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases) {
+  const auto job = std::ranges::find_if(jobs, [databases](const LoadJob& one) {
+    return one.is_half_loaded() && one.spec.databases.meets(databases);
+  });
+  if (job == jobs.end() || broken(Bug::kHalfLoadRestored)) return {};
   return Error{fmt::format(
       "`ringhold {}` was under way at that moment, so a part of the keys is missing: choose another "
       "time (--to), or other databases (--database)",

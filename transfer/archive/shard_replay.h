@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 
 #include "dataserver/replica/replicated_store.h"
@@ -35,7 +34,7 @@ class ShardReplay final : private ReplyTaker {
   const Store& store() const { return store_; }
   // Keys that are due by then are gone.
   UnixMs log_time() const { return machine_.log_time(); }
-  const std::optional<LoadJob>& job() { return state_.loader().job(); }
+  const LoadJobs& jobs() { return state_.loader().jobs(); }
   const FunctionLibraries::Codes& libraries() { return state_.functions().all(); }
   // Those that it has the keys of: served or fenced.
   SlotSet units() const;
@@ -69,8 +68,8 @@ class ShardKeys final : public RecordSink {
     std::uint64_t share = 0;
     std::uint64_t total = 0;
   };
-  ShardKeys(RecordSink& sink, const SlotSet& units, const std::optional<LoadJob>& job, Scale scale)
-      : sink_(sink), units_(units), job_(job), scale_(scale) {}
+  ShardKeys(RecordSink& sink, const SlotSet& units, const LoadJobs& jobs, Scale scale)
+      : sink_(sink), units_(units), jobs_(jobs), scale_(scale) {}
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
@@ -85,7 +84,7 @@ class ShardKeys final : public RecordSink {
  private:
   RecordSink& sink_;
   SlotSet units_;
-  const std::optional<LoadJob>& job_;
+  const LoadJobs& jobs_;
   Scale scale_;
   bool has_failed_ = false;
 };
@@ -96,6 +95,6 @@ Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string&
 Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name);
 
 // The error if a load was filling one of these databases: they have a part of its keys.
-Result<void> check_not_half_loaded(const std::optional<LoadJob>& job, DatabaseSet databases);
+Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases);
 
 }  // namespace ringhold::transfer

@@ -76,6 +76,7 @@ class IndexReader {
     repeat([&] { read(volume.logs.emplace_back()); });
     repeat([&] { volume.marks.push_back({time(), time()}); });
     if (in_.left() > 0) volume.took_over_at = time();
+    if (in_.left() > 0) volume.archive_id = in_.u64();
     return in_.ok() && is_valid_ ? std::optional(std::move(volume)) : std::nullopt;
   }
 
@@ -225,7 +226,8 @@ std::string encode_index(const Volume& volume) {
     write_time(out, mark.clock);
     write_time(out, mark.time);
   }
-  if (volume.took_over_at != 0) write_time(out, volume.took_over_at);
+  if (volume.took_over_at != 0 || volume.archive_id != 0) write_time(out, volume.took_over_at);
+  if (volume.archive_id != 0) out.u64(volume.archive_id);
   return std::string(bytes.view());
 }
 

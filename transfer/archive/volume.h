@@ -86,6 +86,8 @@ struct Volume {
   bool is_finished = false;  // or its archiver follows the log: a single backup does not go on with it
   // When its cluster first wrote to this archive, if another cluster had written there before; else 0.
   UnixMs took_over_at = 0;
+  // Random, and the same in all volumes of an archive; 0 in one that an earlier release has begun.
+  std::uint64_t archive_id = 0;
   // Records stay where they are while others are added.
   std::deque<SnapshotRecord> snapshots;
   std::deque<LogRecord> logs;

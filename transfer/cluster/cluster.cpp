@@ -29,6 +29,7 @@ Result<std::unique_ptr<RespConnection>> Cluster::connect() {
 }
 
 Result<Layout> Cluster::layout() {
+  if (pretended_) return *pretended_;
   ShardLink link(*this, {address().text(), ""});
   const Result<ReplyValue> reply = link.call({"ARCHIVE", "TOPOLOGY"});
   if (!reply) return reply.error();

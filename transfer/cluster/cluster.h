@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,11 +47,14 @@ class Cluster {
   // Whether it has answered once. Until then an address that does not is a mistake, not an outage.
   bool is_known() const { return is_known_; }
   Result<Layout> layout();
+  // For a dry run: from now on layout() shows this topology, which has the changes that were not made.
+  void pretend(Layout layout) { pretended_ = std::move(layout); }
 
  private:
   Tasks& tasks_;
   Endpoint endpoint_;
   bool is_known_ = false;
+  std::optional<Layout> pretended_;
 };
 
 // Whether the same command may succeed in a moment.

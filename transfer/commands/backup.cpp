@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "transfer/archive/archive_check.h"
 #include "transfer/archive/archiver.h"
+#include "transfer/archive/claims.h"
 #include "transfer/archive/flushed_tenants.h"
 #include "transfer/archive/flushes.h"
 #include "transfer/base/times.h"
@@ -58,7 +59,9 @@ Result<Report> run_backup(const Context& context) {
   if (!store) return store.error();
   Report report;
   if (request.abort) {
-    if (const Result<void> released = release_claims(context.cluster, **store); !released)
+    if (const Result<void> released =
+            release_claims(context.cluster, **store, context.progress, request.force);
+        !released)
       return released.error();
     report.lines.push_back(fmt::format("the shards no longer keep their logs for {}", (*store)->location()));
     return report;

@@ -8,6 +8,7 @@
 #include "transfer/archive/archive_source.h"
 #include "transfer/cluster/cluster.h"
 #include "transfer/commands/program.h"
+#include "transfer/load/job_choice.h"
 
 namespace ringhold::transfer {
 
@@ -24,6 +25,7 @@ struct Context {
     if (!request.load.selection.source_tenant().empty()) cut.databases = DatabaseSet::for_tenants();
     return cut;
   }
+  JobChoice job() const { return {request.job, request.places, request.load.selection}; }
 
   Tasks& tasks;
   Cluster& cluster;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/base/database_name.h"
@@ -95,14 +96,14 @@ class FileWriter {
     if (Result<void> written = settle(); !written) return written;
     return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
   }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
+  // Waits for the last append.
   Result<void> settle() {
     tasks_.wait([this] { return outcome_.has_value(); });
     return *outcome_;
   }
+  std::uint64_t bytes() const { return bytes_; }
 
+ private:
   Tasks& tasks_;
   std::unique_ptr<WritableFile> file_;
   std::optional<Result<void>> outcome_{std::in_place};  // of the last append; none while it runs
@@ -119,7 +120,7 @@ Result<void> check_destination(const Context& context, const std::string& path) 
   return {};
 }
 
-Result<Report> write_export(const Context& context, FileWriter& file) {
+Result<Report> write_export(const Context& context, FileWriter& file, std::set<std::string>& damaged) {
   const Request& request = context.request;
   const Result<std::unique_ptr<ObjectStore>> store =
       context.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
@@ -132,7 +133,9 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
                  }});
     if (!archived) return archived.error();
   }
-  const auto source = open_archive(context, **store, context.cut());
+  CutRequest cut = context.cut();
+  if (!request.from.empty()) cut.damaged = &damaged;
+  const auto source = open_archive(context, **store, cut);
   if (!source) return source.error();
   Selection selection = request.load.selection;
   if (!selection.source_tenant().empty()) {
@@ -162,6 +165,22 @@ Result<Report> write_export(const Context& context, FileWriter& file) {
   return report;
 }
 
+// Each further attempt has one snapshot less to choose from, and begins the file anew.
+Result<Report> export_to(const Context& context, const std::string& path) {
+  for (std::set<std::string> damaged;;) {
+    auto created = context.tasks.await<Result<std::unique_ptr<WritableFile>>>(
+        [&](auto done) { context.tasks.world().disk.create_file(path, std::move(done)); });
+    if (!created) return created.error();
+    FileWriter file(context.tasks, std::move(*created));
+    const std::size_t known = damaged.size();
+    Result<Report> report = write_export(context, file, damaged);
+    // No append may be under way when the file is replaced or removed.
+    const Result<void> settled = file.settle();
+    if (damaged.size() == known) return report;
+    if (!settled) return settled.error();
+  }
+}
+
 }  // namespace
 
 Result<Report> run_export(const Context& context) {
@@ -170,11 +189,7 @@ Result<Report> run_export(const Context& context) {
   const std::string path = disk.follow_links(context.request.places.front());
   const std::string unfinished = path + ".unfinished";
   if (const Result<void> free = check_destination(context, path); !free) return free.error();
-  auto created = tasks.await<Result<std::unique_ptr<WritableFile>>>(
-      [&](auto done) { disk.create_file(unfinished, std::move(done)); });
-  if (!created) return created.error();
-  FileWriter file(tasks, std::move(*created));
-  Result<Report> report = write_export(context, file);
+  Result<Report> report = export_to(context, unfinished);
   // Somebody may have made the file meanwhile.
   Result<void> placed = report ? check_destination(context, path) : report.error();
   if (placed) {

@@ -56,8 +56,8 @@ Result<Report> import_files(const Context& context, LoadRequest load) {
 
 Result<Report> run_import(const Context& context) {
   const Request& request = context.request;
-  if (request.abort) return abort_load(context.cluster);
-  if (request.finish) return finish_import(context.cluster, context.progress, request.force);
+  if (request.abort) return abort_load(context.cluster, context.job());
+  if (request.finish) return finish_import(context.cluster, context.progress, context.job(), request.force);
   LoadRequest load = request.load;
   if (const Result<void> found = select_target_tenant(context, load.selection); !found) return found.error();
   if (!load.selection.target_tenant().empty())

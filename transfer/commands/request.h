@@ -16,6 +16,13 @@ namespace ringhold::transfer {
 enum class Verb : std::uint8_t { kBackup, kBackupList, kBackupCheck, kRestore, kImport, kVerify, kExport };
 
 struct Request {
+  // Users refer to databases and tenants by number and name, so they come only with all of these unchanged.
+  bool may_restore_users() const {
+    const Selection& selection = load.selection;
+    return selection.source_tenant() == selection.target_tenant() &&
+           (selection.takes_all() || !selection.source_tenant().empty());
+  }
+
   Verb verb = Verb::kBackup;
   Endpoint cluster;
   // An archive; files; a Redis's URL, without its password; the file of an export.
@@ -33,7 +40,11 @@ struct Request {
   // restore, import, verify, export. Its title and words are not set.
   LoadRequest load;
 
-  bool users = false;  // restore
+  std::string job;  // restore, import: the id of the one that --abort or --finish means
+
+  // restore
+  bool users = false;
+  bool no_users = false;
 
   // restore, export, backup check
   std::string to;  // a time, or before-flush; empty: the newest cut
@@ -48,7 +59,7 @@ struct Request {
   bool allows_cut_end = false;
   bool scan = false;
   bool finish = false;
-  bool force = false;
+  bool force = false;  // also backup --abort
   std::string source_user;
   std::optional<std::string> source_password;
   std::optional<std::string> sentinel_password;

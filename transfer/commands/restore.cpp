@@ -10,6 +10,7 @@
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
 #include "transfer/commands/tenants.h"
+#include "transfer/commands/users.h"
 #include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
@@ -75,14 +76,20 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   (*source)->want_only(selection.sources());
   opened.complete = selection.targets(/*with_one_redis=*/true);
   opened.selection = std::move(selection);
+  opened.after_check = [&context, &users, &archive = **source](
+                           const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
+    if (users.text().empty()) users = archive.users_seen();
+    run.left_out_users = users_to_miss(context, users, now.layout);
+    return Result<void>();
+  };
   opened.source = std::move(*source);
   return opened;
 }
 
 // Users come last: the one who restores may lose rights by them.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
-  if (!context.request.users || !report || !report->failure.empty()) return report;
-  if (const Result<void> done = restore_users(context, users, *report); !done)
+  if (!report || !report->failure.empty()) return report;
+  if (const Result<void> done = settle_users(context, users, *report); !done)
     report->failure = done.error().message;
   return report;
 }
@@ -132,10 +139,15 @@ Result<Report> restore_server_files(const Context& context) {
     Selection selection = load.selection;
     if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
       return found.error();
+    const auto after_check = [&](const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
+      run.left_out_users = users_to_miss(context, users, now.layout);
+      return Result<void>();
+    };
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
-                        .selection = std::move(selection)};
+                        .selection = std::move(selection),
+                        .after_check = after_check};
   };
   return with_users(context, users, load_source(context.cluster, context.progress, load, open));
 }
@@ -144,7 +156,8 @@ Result<Report> restore_server_files(const Context& context) {
 
 Result<Report> run_restore(const Context& context) {
   const Request& request = context.request;
-  if (request.abort) return abort_load(context.cluster);
+  if (request.abort) return abort_load(context.cluster, context.job());
+  if (request.places.empty()) return waive_users(context);
   for (const std::string& place : request.places) {
     if (is_redis_url(place)) return Error{"for a running Redis, use `ringhold import`"};
     const Result<bool> archive = is_archive(context.tasks.world().disk, place);

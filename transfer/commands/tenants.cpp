@@ -4,24 +4,12 @@
 
 #include <algorithm>
 
-#include "common/acl/user_set.h"
 #include "common/base/text.h"
+#include "transfer/commands/users.h"
 
 namespace ringhold::transfer {
 
 namespace {
-
-// `line` follows ACL, and is harmless to repeat.
-Result<void> change_users(const Context& context, const std::string& line) {
-  std::vector<std::string_view> words = acl::words_of(line);
-  words.insert(words.begin(), "ACL");
-  const Result<ReplyValue> reply =
-      ShardLink(context.cluster, {context.cluster.address().text(), ""}).call(words);
-  if (!reply) return reply.error();
-  if (!reply->is_error()) return {};
-  return Error{
-      fmt::format("the cluster refuses ACL {} {}: {}", to_upper(words[1]), printable(words[2]), reply->text)};
-}
 
 // Without the databases in which the backup has no keys of it.
 Tenant as_backed_up(const SourceUsers& users, Tenant tenant) {
@@ -46,28 +34,26 @@ Result<std::optional<Tenant>> tenant_of_cluster(const Context& context, const st
   return found != nullptr ? std::optional(*found) : std::nullopt;
 }
 
-// The cluster's tenant `name`, with at least these databases. Nullopt if a dry run would have to add them.
-Result<std::optional<Tenant>> provide_tenant(const Context& context, const Tenant& source,
-                                             const std::string& name,
-                                             std::bitset<kSelectableDatabases> numbers) {
+// The cluster's tenant `name`, with at least these databases.
+Result<Tenant> provide_tenant(const Context& context, const Tenant& source, const std::string& name,
+                              std::bitset<kSelectableDatabases> numbers) {
   const auto has_all = [numbers](const std::optional<Tenant>& one) {
     return one && (numbers & ~numbers_with_keys(*one)).none();
   };
   Result<std::optional<Tenant>> present = tenant_of_cluster(context, name);
-  if (!present || has_all(*present)) return present;
+  if (!present) return present.error();
+  if (has_all(*present)) return **present;
   Tenant wanted = present->value_or(source);
   wanted.name = name;
   wanted.settings.numbers |= numbers;
-  if (context.request.load.is_dry_run) {
-    context.progress.say(fmt::format("would define `{}`; its keys are not counted below", wanted.text()));
-    return std::optional<Tenant>();
-  }
-  context.progress.say(fmt::format("defining `{}`", wanted.text()));
+  context.progress.say(
+      fmt::format("{} `{}`", context.request.load.is_dry_run ? "would define" : "defining", wanted.text()));
   Result<void> made = change_users(context, wanted.text());
   if (made && wanted.is_removed) made = change_users(context, "deltenant " + name);
   if (!made) return made.error();
   present = tenant_of_cluster(context, name);
-  if (!present || has_all(*present)) return present;
+  if (!present) return present.error();
+  if (has_all(*present)) return **present;
   return Error{fmt::format("tenant '{}' has not reached all servers yet: repeat the command", name)};
 }
 
@@ -81,10 +67,7 @@ Result<void> select_one_tenant(const Context& context, const SourceUsers& users,
   const auto target = provide_tenant(context, *users.tenants().find(selection.source_tenant()),
                                      selection.target_tenant(), numbers);
   if (!target) return target.error();
-  if (!*target)
-    return Error{fmt::format("--dry-run needs that tenant: first `ringhold tenant add {}`",
-                             selection.target_tenant())};
-  selection.write_into(**target);
+  selection.write_into(*target);
   return {};
 }
 
@@ -137,49 +120,9 @@ Result<void> select_restored_tenants(const Context& context, const SourceUsers& 
     const Tenant source = as_backed_up(users, listed);
     const auto target = provide_tenant(context, source, source.name, numbers_with_keys(source));
     if (!target) return target.error();
-    if (!*target) continue;
     context.progress.say(fmt::format("tenant '{}' is part of this restore", source.name));
-    selection.add_tenant(source, **target);
+    selection.add_tenant(source, *target);
   }
-  return {};
-}
-
-Result<void> restore_users(const Context& context, const SourceUsers& users, Report& report) {
-  const acl::UserSet set = acl::UserSet::decode(users.text());
-  if (set.is_partial) return Error{"the users have rules of a later release: upgrade this program"};
-  const std::string& only = context.request.load.selection.source_tenant();
-  const Result<Layout> layout = context.cluster.layout();
-  if (!layout) return layout.error();
-  const acl::UserSet running =
-      acl::UserSet::decode(layout->topology != nullptr ? layout->topology->users : "");
-  std::vector<std::string> lines;
-  // Also for one tenant: a user may come back whose certificate was revoked.
-  for (const std::string& hash : set.revoked) lines.push_back("revoke " + hash);
-  for (const Tenant& tenant : set.tenants.all()) {
-    if (!tenant.is_removed && (only.empty() || tenant.name == only)) lines.push_back("tenant " + tenant.name);
-  }
-  const auto first_user = static_cast<std::ptrdiff_t>(lines.size());
-  std::uint64_t count = 0;
-  for (const auto& [name, entry] : set.users) {
-    if (!only.empty() && entry.user->tenant() != only) continue;
-    if (const auto* now = running.find(name);
-        !only.empty() && now != nullptr && now->user->tenant() != only) {
-      context.progress.warn(
-          fmt::format("user '{}' is left alone: it no longer belongs to this tenant", printable(name)));
-      continue;
-    }
-    // The rule `cert` is refused while the default user is open.
-    lines.insert(name == acl::kDefaultUser ? lines.begin() + first_user : lines.end(),
-                 fmt::format("setuser {} reset notenant {}", name, entry.user->rules_text()));
-    ++count;
-  }
-  const bool is_dry_run = context.request.load.is_dry_run;
-  for (const std::string& line : lines) {
-    if (Result<void> made = is_dry_run ? Result<void>() : change_users(context, line); !made) return made;
-  }
-  report.lines.push_back(
-      fmt::format("{} {}", is_dry_run ? "would define" : "defined", counted(count, "user")));
-  report.fields.number("users", count);
   return {};
 }
 

@@ -1,4 +1,4 @@
-// Tenants and users in restore, import, verify and export. Tenants are matched by name: their databases have
+// Tenants in restore, import, verify and export. Tenants are matched by name: their databases have
 // other numbers in each cluster.
 #pragma once
 
@@ -19,8 +19,5 @@ Result<void> select_source_tenant(const SourceUsers& users, Selection& selection
 Result<void> select_target_tenant(const Context& context, Selection& selection);
 // Adds to `selection` the tenants of a restore. Those that the cluster lacks are added to it, without users.
 Result<void> select_restored_tenants(const Context& context, const SourceUsers& users, Selection& selection);
-
-// --users: defines the backup's users and revocations, and says so in the report.
-Result<void> restore_users(const Context& context, const SourceUsers& users, Report& report);
 
 }  // namespace ringhold::transfer

@@ -76,7 +76,8 @@ Result<Store*> ScratchKeys::select(SourceDatabase database) {
   const std::size_t index = found->second / kSelectableDatabases;
   while (stores_.size() <= index) {
     stores_.push_back(std::make_unique<Store>(StoreOptions()));
-    stores_.back()->set_loading(DatabaseSet::all(), /*held=*/true);
+    stores_.back()->set_loading(DatabaseSet::all());
+    stores_.back()->set_held(DatabaseSet::all());
   }
   stores_[index]->select({static_cast<std::uint8_t>(found->second % kSelectableDatabases)});
   return stores_[index].get();

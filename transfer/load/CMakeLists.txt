@@ -1,3 +1,3 @@
 ringhold_library(rh_transfer_load
-  SOURCES fit_check.cpp function_plan.cpp key_sender.cpp load_run.cpp load_source.cpp selection.cpp shard_feed.cpp target.cpp
+  SOURCES fit_check.cpp function_plan.cpp job_choice.cpp key_sender.cpp load_run.cpp load_source.cpp selection.cpp shard_feed.cpp target.cpp
   LINKS rh_transfer_cluster rh_load rh_scripts rh_formats)

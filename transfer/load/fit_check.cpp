@@ -74,6 +74,19 @@ std::string name_misfit(const NamedMisfit& misfit) {
                      source_database_name(misfit.database), misfit.detail);
 }
 
+constexpr const char* kMemoryAdvice = ": raise it (CONFIG SET maxmemory), or add shards";
+
+// Empty if the shard has room for about `added` bytes.
+std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, DatabaseSet replaced) {
+  const std::uint64_t most = shard.info.memory_bytes_max;
+  std::uint64_t staying = shard.info.used_bytes;
+  replaced.for_each(
+      [&](Database database) { staying -= std::min(staying, shard.status.bytes[database.number]); });
+  if (most == 0 || staying + added <= most) return {};
+  return fmt::format("shard '{}' needs about {} and has --max-memory {}", shard.name.name,
+                     format_bytes(staying + added), format_bytes(most));
+}
+
 Result<void> judge_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
                           Progress& progress, Report& report) {
   Result<void> verdict;
@@ -84,15 +97,11 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
     const std::uint64_t most = shard.info.memory_bytes_max;
     shards.push_back(
         JsonObject().text("name", shard.name.name).number("bytes", added).number("max_bytes", most));
-    std::uint64_t staying = shard.info.used_bytes;
-    replaced.for_each(
-        [&](Database database) { staying -= std::min(staying, shard.status.bytes[database.number]); });
-    if (most == 0 || staying + added <= most) continue;
-    const std::string text = fmt::format("shard '{}' needs about {} and has --max-memory {}", shard.name.name,
-                                         format_bytes(staying + added), format_bytes(most));
+    const std::string text = lack_of_memory(shard, added, replaced);
+    if (text.empty()) continue;
     progress.warn(text);
     if (std::max(added / kSureFactor, contents.least_bytes[index]) > most)
-      verdict = Error{text + ": raise it (CONFIG SET maxmemory), or add shards"};
+      verdict = Error{text + kMemoryAdvice};
   }
   report.fields.list("shards", shards);
   return verdict;
@@ -241,6 +250,14 @@ Result<void> FitCheck::take_library(std::string_view code) {
   } else {
     add_misfit(0, name ? *name : code.substr(0, code.find('\n')), Misfit::kFunction,
                functions.error().message);
+  }
+  return {};
+}
+
+Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced) {
+  for (std::size_t index = 0; index < target.shards.size(); ++index) {
+    const std::string text = lack_of_memory(target.shards[index], contents.bytes[index], replaced);
+    if (contents.bytes[index] > 0 && !text.empty()) return Error{text + kMemoryAdvice};
   }
   return {};
 }

@@ -88,5 +88,7 @@ class FitCheck final : public RecordSink {
 // or a shard is much too small; its text names the first. `replaced`: the databases whose keys will be gone.
 Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report);
+// For a dry run: the error if a shard is probably too small. A real run tries that, and then stops halfway.
+Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced);
 
 }  // namespace ringhold::transfer

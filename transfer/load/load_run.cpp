@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/checksum.h"
 #include "transfer/load/selection.h"
 
 namespace ringhold::transfer {
@@ -13,12 +14,12 @@ namespace ringhold::transfer {
 namespace {
 
 bool has_run(const TargetShard& shard, std::uint64_t run) {
-  return shard.status.job && shard.status.job->spec.run == run;
+  return shard.job && shard.job->spec.run == run;
 }
 
 // Its keys in these databases are those of an earlier run.
 DatabaseSet cleared_by_job(const TargetShard& shard) {
-  const std::optional<LoadJob>& job = shard.status.job;
+  const std::optional<LoadJob>& job = shard.job;
   return job && job->closes() && job->phase != LoadPhase::kBegun ? job->spec.databases : DatabaseSet();
 }
 
@@ -39,12 +40,14 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
   const Result<void> begun =
       cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {
         const TargetShard& shard = target.shards[index];
-        const std::optional<LoadJob>& job = shard.status.job;
+        const std::optional<LoadJob>& job = shard.job;
         if (has_run(shard, spec.run) && !job->is_open()) return Result<void>();
+        const LoadJob* replaced = shard.status.takes_several_jobs ? find_job(shard.status.jobs, spec.name)
+                                                                  : foremost_job(shard.status.jobs);
         ShardLink link(cluster, shard.name);
-        const Result<ReplyValue> reply =
-            link.call({"LOAD", "BEGIN", shard.name.id, std::to_string(token),
-                       encode_load_begin({spec, job ? job->token : 0, target.layout.version()})});
+        const Result<ReplyValue> reply = link.call(
+            {"LOAD", "BEGIN", shard.name.id, std::to_string(token),
+             encode_load_begin({spec, replaced != nullptr ? replaced->token : 0, target.layout.version()})});
         if (!reply) return Result<void>(reply.error());
         if (broken(Bug::kClearedBeforeAllBegan) && spec.mode == LoadMode::kClose &&
             !has_run(shard, spec.run)) {
@@ -63,10 +66,10 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
 
 // Opens the shards at which a job of this name has changed nothing yet.
 Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
-  const Result<Target> target = survey(cluster);
+  const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
   for (const TargetShard& shard : target->shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
+    const std::optional<LoadJob>& job = shard.job;
     if (!job || job->spec.name != name || job->phase != LoadPhase::kBegun) continue;
     if (Result<void> ended = end_run(cluster, {target->layout, {shard}}, job->spec.run, /*is_done=*/false);
         !ended)
@@ -75,14 +78,17 @@ Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
   return {};
 }
 
-std::uint32_t units_to_move(const Target& target, const LoadSpec& spec) {
+SlotSet units_to_move(const Target& target, const LoadSpec& spec) {
   const TopologyPtr& topology = target.layout.topology;
-  if (topology == nullptr) return 0;
-  const SlotSet moving = units_where(topology->units(), [&topology](std::uint32_t unit) {
-    return topology->wanted_of_unit(unit) != topology->owner_of_unit(unit);
-  });
-  return static_cast<std::uint32_t>(
-      (spec.has_functions ? moving : moving & units_of(spec.databases)).count());
+  return topology == nullptr ? SlotSet() : units_wanted_elsewhere(*topology) & spec.pinned();
+}
+
+Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
+  return Error{
+      fmt::format("`ringhold {}` has not ended, and {}: wait for it. If it has stopped, repeat that command, "
+                  "or give it up "
+                  "with `ringhold {} --abort --job {}`",
+                  other.title, consequence, other.title.substr(0, other.title.find(' ')), other.id())};
 }
 
 // Returns the target as it is once all shards have begun.
@@ -93,20 +99,20 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
   std::uint32_t left = 0;
   for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardPatience;
        tasks.sleep(kLookAgain)) {
-    const Result<Target> target = survey(cluster);
+    const Result<Target> target = survey(cluster, spec.name);
     if (!target) return target.error();
-    if (Result<void> free = LoadRun::check_no_other_job(*target, spec.name); !free) return free.error();
+    if (Result<void> free = LoadRun::check_no_other_job(*target, spec); !free) return free.error();
     if (const Result<void> allowed = LoadRun::check_existing(*target, options); !allowed) {
       static_cast<void>(withdraw(cluster, spec.name));
       return allowed.error();
     }
-    const std::uint32_t moving = units_to_move(*target, spec);
+    const std::uint32_t moving = static_cast<std::uint32_t>(units_to_move(*target, spec).count());
     if (moving > 0 && left == 0) progress.say("waiting until the slots of a resize have moved");
     if (std::exchange(left, moving) != moving) changed_at = tasks.now();
     if (moving > 0 && target->open_job() == nullptr) continue;
     spec.run = draw_token(cluster);
     const Result<bool> begun = begin_everywhere(cluster, *target, spec, token);
-    Result<Target> now = begun && *begun ? survey(cluster) : Error{};
+    Result<Target> now = begun && *begun ? survey(cluster, spec.name) : Error{};
     // Shards that were added since have none of the job's units.
     if (now) {
       std::vector<TargetShard> shards;
@@ -121,16 +127,36 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
     if (!begun) return begun.error();
     if (!withdrawn) return withdrawn.error();
   }
+  const Result<Target> target = survey(cluster, spec.name);
+  if (const Result<void> free = target ? LoadRun::check_moves_can_end(*target, spec) : Result<void>(); !free)
+    return free.error();
   return Error{"a resize is not getting on, and a load cannot begin during one: see `ringhold status`"};
 }
 
 }  // namespace
 
+Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress) {
+  const Result<Target> target = survey(cluster);
+  if (!target) return target.error();
+  const std::string title = "restore --no-users";
+  const LoadSpec spec{.name = checksum(title), .title = title};
+  const auto has_work = [&spec](const TargetShard& shard) {
+    const LoadJob* earlier = find_job(shard.status.jobs, spec.name);
+    return shard.status.left_out_users != LeftOutUsers::kNone || (earlier != nullptr && earlier->is_open());
+  };
+  if (std::ranges::none_of(target->shards, has_work)) return false;
+  const Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(
+      cluster, progress, {.spec = spec, .existing = Existing::kKeep, .left_out_users = LeftOutUsers::kNone});
+  const Result<LoadCounts> ended = run ? (*run)->end({}) : run.error();
+  if (!ended) return ended.error();
+  return true;
+}
+
 bool is_partly_done(const Target& target) {
   const LoadJob* open = target.open_job();
   return open != nullptr &&
          std::any_of(target.shards.begin(), target.shards.end(), [open](const TargetShard& shard) {
-           return has_run(shard, open->spec.run) && shard.status.job->phase == LoadPhase::kDone;
+           return has_run(shard, open->spec.run) && shard.job->phase == LoadPhase::kDone;
          });
 }
 
@@ -138,21 +164,36 @@ LoadCounts counts_of(const Target& target, std::uint64_t run) {
   LoadCounts sum;
   for (const TargetShard& shard : target.shards) {
     if (!has_run(shard, run)) continue;
-    const LoadCounts& counts = shard.status.job->counts;
+    const LoadCounts& counts = shard.job->counts;
     sum = {sum.keys + counts.keys, sum.kept + counts.kept, sum.expired + counts.expired,
            sum.commands + counts.commands};
   }
   return sum;
 }
 
-Result<void> LoadRun::check_no_other_job(const Target& target, std::uint64_t name) {
-  for (const TargetShard& shard : target.shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
-    if (!job || !job->is_open() || job->spec.name == name) continue;
-    return Error{
-        fmt::format("`ringhold {}` has not ended: repeat that command, or give it up "
-                    "with `ringhold {} --abort`",
-                    job->spec.title, job->spec.title.substr(0, job->spec.title.find(' ')))};
+Result<void> LoadRun::check_no_other_job(const Target& target, const LoadSpec& spec) {
+  const bool takes_several = std::ranges::all_of(
+      target.shards, [](const TargetShard& shard) { return shard.status.takes_several_jobs; });
+  for (const LoadSpec& other : target.all_open_jobs()) {
+    if (other.name == spec.name) continue;
+    if (other.conflicts_with(spec)) {
+      const DatabaseSet both = other.databases & spec.databases;
+      return has_not_ended(other, "also loads " + (both.any() ? describe(both) : "functions"));
+    }
+    if (!takes_several)
+      return has_not_ended(other, "loads run side by side only once all servers are upgraded");
+  }
+  return {};
+}
+
+Result<void> LoadRun::check_moves_can_end(const Target& target, const LoadSpec& spec) {
+  const SlotSet moving = units_to_move(target, spec);
+  if (moving.none() || target.open_job() != nullptr) return {};
+  if (target.layout.topology->paused)
+    return Error{"a resize is paused, and a load cannot begin during one: say `ringhold cluster resume`"};
+  for (const LoadSpec& other : target.all_open_jobs()) {
+    if ((other.pinned() & moving).any())
+      return has_not_ended(other, "holds up a resize that this load has to wait for");
   }
   return {};
 }
@@ -188,11 +229,11 @@ const LoadJob* LoadRun::resumable(const Target& target, std::uint64_t name) {
   for (std::size_t index = 0; index < target.shards.size(); ++index) {
     const TargetShard& shard = target.shards[index];
     if (!has_run(shard, open->spec.run)) {
-      const bool is_in_other_run = shard.status.job && shard.status.job->is_open();
+      const bool is_in_other_run = shard.job && shard.job->is_open();
       if (is_in_other_run || (target.layout.units_of(index) & units).any()) return nullptr;
       continue;
     }
-    const LoadJob& job = *shard.status.job;
+    const LoadJob& job = *shard.job;
     if (job.phase == LoadPhase::kAborted || job.next_step == 0 || !job.error.empty()) return nullptr;
   }
   return open;
@@ -229,7 +270,8 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
     Result<LoadStatus> status = load_status(link);
     if (!status) return status.error();
     shard.status = std::move(*status);
-    if (!has_run(shard, spec.run) || shard.status.job->next_step == 0)
+    target.choose_job(spec.name);
+    if (!has_run(shard, spec.run) || shard.job->next_step == 0)
       return Error{fmt::format("shard '{}' has just restarted: repeat the command", shard.name.name)};
   }
   return std::unique_ptr<LoadRun>(new LoadRun(cluster, std::move(target), spec, options, token));
@@ -247,15 +289,18 @@ LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& 
     feed.piece_bytes_max = std::clamp<std::uint64_t>(shard.info.value_bytes_max, 1, feed.piece_bytes_max);
     feed.may_leave = (target_.layout.units_of(index) & units_of(spec_.databases)).none();
     if (has_run(shard, spec_.run)) {
-      feed.next_step = shard.status.job->next_step;
-      feed.position = shard.status.job->position;
+      feed.next_step = shard.job->next_step;
+      feed.position = shard.job->position;
     }
+    feed.has_ended = is_done(index);
     feeds_.push_back(std::make_unique<ShardFeed>(cluster, shard.name, std::move(feed)));
+    if (options.left_out_users && !is_done(index) && shard.info.level >= kLevelOfLeftOutUsers)
+      writer(index).add_left_out_users(*options.left_out_users);
   }
 }
 
 bool LoadRun::is_done(std::size_t shard) const {
-  return !has_run(target_.shards[shard], spec_.run) || !target_.shards[shard].status.job->is_open();
+  return !has_run(target_.shards[shard], spec_.run) || !target_.shards[shard].job->is_open();
 }
 
 void LoadRun::clear() {
@@ -263,7 +308,7 @@ void LoadRun::clear() {
     writer(shard).add_phase(LoadPhase::kLoading);
     // Also what an earlier run has filled.
     if (spec_.mode == LoadMode::kClose) {
-      target_.shards[shard].status.job->spec.databases.for_each(
+      target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
     }
     feeds_[shard]->seal({});
@@ -307,7 +352,7 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
   if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
     return ended.error();
   // The load is done, whatever becomes of its figures.
-  const Result<Target> after = survey(cluster_);
+  const Result<Target> after = survey(cluster_, spec_.name);
   return after ? counts_of(*after, spec_.run) : LoadCounts();
 }
 

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,12 +27,17 @@ class LoadRun {
     Existing existing = Existing::kRefuse;
     std::chrono::microseconds patience = limits::kShardPatience;  // with a shard that takes no steps
     std::vector<Tenant> tenants = {};                             // Selection::written_tenants
+    std::optional<LeftOutUsers> left_out_users = {};              // for the shards to remember
   };
 
-  // The error if the target has an open job of another command.
-  static Result<void> check_no_other_job(const Target& target, std::uint64_t name);
+  // In each Target, the job of this command must have been chosen.
+  //
+  // The error if the target has an open job of another command that this one cannot run beside.
+  static Result<void> check_no_other_job(const Target& target, const LoadSpec& spec);
   // The error if begin() would refuse the target's keys.
   static Result<void> check_existing(const Target& target, const Options& options);
+  // The error if begin() would wait in vain for slots to move.
+  static Result<void> check_moves_can_end(const Target& target, const LoadSpec& spec);
   // The job of that name, if it is open and resume() can go on with it at each shard; else null.
   static const LoadJob* resumable(const Target& target, std::uint64_t name);
 
@@ -79,6 +85,9 @@ class LoadRun {
   std::size_t window_bytes_;
   std::vector<std::unique_ptr<ShardFeed>> feeds_;
 };
+
+// Tells the shards that the users which a restore has left out are not wanted. False if none had any.
+Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress);
 
 // Whether some shard has ended a run as done that others have open. Then it can only be ended, or gone on
 // with.

@@ -16,6 +16,11 @@ namespace ringhold::transfer {
 
 namespace {
 
+constexpr const char* kPartlyDone =
+    "some shards have ended this load and serve clients, and it cannot be completed at the others: give it "
+    "up "
+    "with --abort, then repeat it with --again and --replace or --merge";
+
 // LoadSpec::note
 struct LoadNote {
   static LoadNote of(const LoadJob& job) {
@@ -71,10 +76,16 @@ class SourceLoad {
     opened_ = std::move(*opened);
     // Tenants may have been added for it.
     if (!selection().written_tenants().empty()) {
-      Result<Target> target = survey(cluster_);
+      Result<Target> target = survey(cluster_, request_.name());
       if (!target) return target.error();
       target_ = std::move(*target);
     }
+    options_.spec.name = request_.name();
+    if (opened_.complete && request_.existing == Existing::kReplace)
+      options_.spec.databases = *opened_.complete;
+    // Reading the source may take long, so what is known to collide is refused first.
+    if (const Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free)
+      return free.error();
     if (const Result<void> read = check(); !read) return read.error();
     if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
     if (const Result<void> fits = judge(); !fits) {
@@ -92,7 +103,7 @@ class SourceLoad {
 
   bool all_are_complete() const {
     return std::all_of(target_.shards.begin(), target_.shards.end(), [](const TargetShard& shard) {
-      return !shard.status.job || !shard.status.job->is_open() || shard.status.job->is_complete;
+      return !shard.job || !shard.job->is_open() || shard.job->is_complete;
     });
   }
 
@@ -113,12 +124,11 @@ class SourceLoad {
     note_ = {opened_.source->fingerprint(), opened_.moment, later};
     options_.existing = request_.existing;
     options_.tenants = selection().written_tenants();
-    options_.spec = {.name = request_.name(), .databases = contents_.databases, .title = request_.command()};
-    if (opened_.complete && request_.existing == Existing::kReplace)
-      options_.spec.databases.add(*opened_.complete);
+    options_.spec.databases.add(contents_.databases);
+    options_.spec.title = request_.command();
     report_.fields.time("time", opened_.moment_by_clock).number("source_keys", contents_.keys);
     report_.fields.number("libraries", contents_.libraries.size());
-    return {};
+    return opened_.after_check ? opened_.after_check(target_, contents_, options_) : Result<void>();
   }
 
   bool is_same_load(const LoadNote& earlier) const {
@@ -131,7 +141,7 @@ class SourceLoad {
     if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
       return nullptr;
     for (const TargetShard& shard : target_.shards) {
-      const std::optional<LoadJob>& job = shard.status.job;
+      const std::optional<LoadJob>& job = shard.job;
       if (job && job->phase == LoadPhase::kDone && job->spec.name == options_.spec.name &&
           is_same_load(LoadNote::of(*job)))
         return &*job;
@@ -153,6 +163,7 @@ class SourceLoad {
   }
 
   Result<void> judge() {
+    if (Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free) return free;
     const bool merges = request_.existing == Existing::kKeep || request_.existing == Existing::kOverwrite;
     if (Result<void> fits = judge_fit(contents_, selection(), target_,
                                       merges ? DatabaseSet() : options_.spec.databases, progress_, report_);
@@ -167,7 +178,18 @@ class SourceLoad {
     if (!plan) return plan.error();
     functions_ = std::move(*plan);
     options_.spec.has_functions = !functions_.is_empty();
-    return {};
+    return request_.is_dry_run ? foresee(merges) : Result<void>();
+  }
+
+  // What only a real run would meet.
+  Result<void> foresee(bool merges) const {
+    if (job_to_resume() != nullptr || (is_partly_done(target_) && all_are_complete())) return {};
+    if (is_partly_done(target_)) return Error{kPartlyDone};
+    Result<void> good = LoadRun::check_no_other_job(target_, options_.spec);
+    if (good) good = LoadRun::check_existing(target_, options_);
+    if (good) good = LoadRun::check_moves_can_end(target_, options_.spec);
+    // A merge may evict, and many of its keys may be there already.
+    return good && !merges ? check_estimated_memory(contents_, target_, options_.spec.databases) : good;
   }
 
   Report report_dry_run() {
@@ -184,20 +206,22 @@ class SourceLoad {
     return std::move(report_);
   }
 
-  Result<std::unique_ptr<LoadRun>> begin_or_resume() {
+  // Null if the load has to begin anew.
+  const LoadJob* job_to_resume() const {
     const LoadJob* job = LoadRun::resumable(target_, options_.spec.name);
-    if (job != nullptr && may_resume_ && !opened_.is_live &&
-        LoadNote::of(*job).fingerprint == note_.fingerprint &&
-        job->spec.has_functions == options_.spec.has_functions) {
+    const bool fits = job != nullptr && may_resume_ && !opened_.is_live &&
+                      LoadNote::of(*job).fingerprint == note_.fingerprint &&
+                      job->spec.has_functions == options_.spec.has_functions;
+    return fits ? job : nullptr;
+  }
+
+  Result<std::unique_ptr<LoadRun>> begin_or_resume() {
+    if (const LoadJob* job = job_to_resume(); job != nullptr) {
       progress_.say("going on where this command was interrupted");
       note_ = LoadNote::of(*job);
       return LoadRun::resume(cluster_, target_, options_);
     }
-    if (is_partly_done(target_))
-      return Error{
-          "some shards have ended this load and serve clients, and it cannot be completed at the others: "
-          "give "
-          "it up with --abort, then repeat it with --again and --replace or --merge"};
+    if (is_partly_done(target_)) return Error{kPartlyDone};
     options_.spec.note = note_.encode();
     return LoadRun::begin(cluster_, progress_, options_);
   }
@@ -258,10 +282,8 @@ Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadReque
                            const OpenSource& open) {
   bool may_resume = true;
   for (int attempt = 1;; ++attempt) {
-    Result<Target> target = survey(cluster);
+    Result<Target> target = survey(cluster, request.name());
     if (!target) return target.error();
-    if (const Result<void> free = LoadRun::check_no_other_job(*target, request.name()); !free)
-      return free.error();
     SourceLoad load(cluster, progress, request, std::move(*target), may_resume);
     Result<Report> report = load.run(open);
     if (report || !load.may_try_again() || attempt == limits::kLoadAttempts) return report;
@@ -269,35 +291,6 @@ Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadReque
     progress.warn(may_resume ? "a shard has lost a part of what it was sent: beginning again"
                              : "the source gives its keys in another order than before: beginning again");
   }
-}
-
-Result<Report> abort_load(Cluster& cluster) {
-  const Result<Target> target = survey(cluster);
-  if (!target) return target.error();
-  const LoadJob* open = target->open_job();
-  Report report;
-  report.fields.flag("aborted", open != nullptr);
-  if (open == nullptr) {
-    report.lines.emplace_back("no restore or import is open");
-    return report;
-  }
-  // Shards that serve clients again keep their keys, so the others keep theirs if they have all.
-  const bool is_ending = is_partly_done(*target);
-  DatabaseSet emptied;
-  for (const TargetShard& shard : target->shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
-    if (!job || !job->is_open()) continue;
-    const bool is_done = is_ending && job->is_complete && job->error.empty();
-    if (!is_done && job->closes() && job->phase != LoadPhase::kBegun) emptied.add(job->spec.databases);
-    if (const Result<void> ended = end_run(cluster, {target->layout, {shard}}, job->spec.run, is_done);
-        !ended)
-      return ended.error();
-  }
-  report.lines.push_back(fmt::format("gave up `ringhold {}`", open->spec.title));
-  if (emptied.any())
-    report.lines.back() +=
-        fmt::format("; {}emptied {}", is_ending ? "some shards have " : "", describe(emptied));
-  return report;
 }
 
 }  // namespace ringhold::transfer

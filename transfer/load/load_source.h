@@ -11,6 +11,7 @@
 #include <string>
 
 #include "transfer/base/report.h"
+#include "transfer/load/fit_check.h"
 #include "transfer/load/load_run.h"
 #include "transfer/load/selection.h"
 
@@ -53,6 +54,8 @@ struct OpenedSource {
   std::optional<DatabaseSet> complete;
   // In place of the request's.
   std::optional<Selection> selection;
+  // If set, it is called when the source has been read once. It may refuse the load, or add to its options.
+  std::function<Result<void>(const Target&, const Contents&, LoadRun::Options&)> after_check = {};
 };
 
 // `moment`: of the job that is gone on with; 0 for a new one.
@@ -61,8 +64,5 @@ using OpenSource = std::function<Result<OpenedSource>(const Target& target, Unix
 // What cannot be loaded is a Report::failure, with the lines that name it.
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const OpenSource& open);
-
-// --abort: gives up the open job, whichever command has begun it.
-Result<Report> abort_load(Cluster& cluster);
 
 }  // namespace ringhold::transfer

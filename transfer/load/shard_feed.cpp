@@ -11,11 +11,26 @@ ShardFeed::ShardFeed(Cluster& cluster, ShardName shard, Options options)
     : cluster_(cluster),
       shard_(std::move(shard)),
       options_(std::move(options)),
-      task_(cluster.tasks().spawn([this] { run(); })) {}
+      task_(cluster.tasks().spawn([this] { run(); })),
+      heartbeat_(cluster.tasks().spawn([this] { keep_alive(); })) {}
 
 void ShardFeed::seal(std::string position) {
-  const bool needs_memory = writer_.needs_memory();
-  std::string bytes = writer_.take({options_.token, options_.next_step++, position});
+  add_step(writer_, std::move(position));
+}
+
+// A source may take minutes for its next key, as when it replays a log.
+void ShardFeed::keep_alive() {
+  while (!options_.has_ended && !error_ && !has_left_) {
+    const std::uint64_t step = options_.next_step;
+    cluster_.tasks().sleep(limits::kLoadHeartbeat);
+    StepWriter nothing;
+    if (step == options_.next_step && steps_.empty()) add_step(nothing, options_.position);
+  }
+}
+
+void ShardFeed::add_step(StepWriter& writer, std::string position) {
+  const bool needs_memory = writer.needs_memory();
+  std::string bytes = writer.take({options_.token, options_.next_step++, position});
   if (has_left_) return;
   bytes_ += bytes.size();
   steps_.push_back({std::move(bytes), needs_memory, std::move(position)});

@@ -1,5 +1,6 @@
 // ShardFeed: sends the steps of a load to one shard, several at a time, and again until each is acknowledged.
-// The shard applies each number once, so that is safe whatever has become of the last attempt.
+// The shard applies each number once, so that is safe whatever has become of the last attempt. While it
+// has nothing to send, empty steps show that the loader lives.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +23,7 @@ class ShardFeed {
     std::uint64_t life = 0;  // ShardInfo::life
     std::size_t piece_bytes_max = limits::kStepPieceBytes;
     bool may_leave = false;  // the shard has none of the job's units
+    bool has_ended = false;  // the shard had ended the job before, and gets no steps
     std::chrono::microseconds patience = limits::kShardPatience;
   };
   ShardFeed(Cluster& cluster, ShardName shard, Options options);
@@ -45,6 +47,8 @@ class ShardFeed {
     std::string position;
   };
 
+  void add_step(StepWriter& writer, std::string position);
+  void keep_alive();
   void run();
   // Returns when the connection is of no more use, with the reason.
   Error send_on(RespConnection& connection);
@@ -62,6 +66,7 @@ class ShardFeed {
   bool has_lost_steps_ = false;
   bool has_left_ = false;
   std::unique_ptr<Task> task_;
+  std::unique_ptr<Task> heartbeat_;
 };
 
 }  // namespace ringhold::transfer

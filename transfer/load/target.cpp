@@ -2,13 +2,32 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace ringhold::transfer {
 
+void Target::choose_job(std::uint64_t name) {
+  for (TargetShard& shard : shards) {
+    const LoadJob* job = find_job(shard.status.jobs, name);
+    shard.job = job != nullptr ? std::optional(*job) : std::nullopt;
+  }
+}
+
+std::vector<LoadSpec> Target::all_open_jobs() const {
+  std::vector<LoadSpec> specs;
+  for (const TargetShard& shard : shards) {
+    for (const LoadJob& job : shard.status.jobs) {
+      if (job.is_open() && std::ranges::find(specs, job.spec.name, &LoadSpec::name) == specs.end())
+        specs.push_back(job.spec);
+    }
+  }
+  return specs;
+}
+
 const LoadJob* Target::open_job() const {
   for (const TargetShard& shard : shards) {
-    if (shard.status.job && shard.status.job->is_open()) return &*shard.status.job;
+    if (shard.job && shard.job->is_open()) return &*shard.job;
   }
   return nullptr;
 }
@@ -64,14 +83,19 @@ Result<Target> survey(Cluster& cluster) {
   return layout.error();
 }
 
+Result<Target> survey(Cluster& cluster, std::uint64_t name) {
+  Result<Target> target = survey(cluster);
+  if (target) target->choose_job(name);
+  return target;
+}
+
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done) {
   // One shard's failure must not keep the others closed.
   Result<void> outcome;
   const Result<void> all =
       cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {
         const TargetShard& shard = target.shards[index];
-        if (!shard.status.job || !shard.status.job->is_open() || shard.status.job->spec.run != run)
-          return Result<void>();
+        if (!shard.job || !shard.job->is_open() || shard.job->spec.run != run) return Result<void>();
         const Result<ReplyValue> reply =
             ShardLink(cluster, shard.name)
                 .call({"LOAD", "END", shard.name.id, std::to_string(run), is_done ? "DONE" : "ABORT"});

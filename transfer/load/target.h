@@ -13,11 +13,16 @@ struct TargetShard {
   ShardName name;
   ShardInfo info;
   LoadStatus status;
+  std::optional<LoadJob> job = {};  // among those of the status: see Target::choose_job()
 };
 
 struct Target {
-  // The job of some shard that has an open one; null if none has.
+  // Makes the job of that name, open or ended, the `job` of each shard that has it.
+  void choose_job(std::uint64_t name);
+  // That job at some shard that has it open; null if none has.
   const LoadJob* open_job() const;
+  // The jobs of any name that some shard has open, each once.
+  std::vector<LoadSpec> all_open_jobs() const;
   // Those of `databases` that have keys on some shard.
   DatabaseSet filled(DatabaseSet databases) const;
   // Whether the key's shard does.
@@ -30,10 +35,12 @@ struct Target {
 };
 
 Result<Target> survey(Cluster& cluster);
+// With the job of that name chosen.
+Result<Target> survey(Cluster& cluster, std::uint64_t name);
 Result<LoadStatus> load_status(ShardLink& link);
 
-// LOAD END at all shards that have the run open. Errors if one cannot be reached, or does not end it that
-// way.
+// LOAD END at all shards whose chosen job has the run open. Errors if one cannot be reached, or does not end
+// it that way.
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done);
 
 }  // namespace ringhold::transfer

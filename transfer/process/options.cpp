@@ -163,6 +163,12 @@ class Parser {
     line_.flag("dry-run", load.is_dry_run, "Read the source, say what would happen, and change nothing");
     line_.flag("again", load.again, "Load even if the same command was completed before");
     line_.flag("abort", request_.abort, "Give up the restore or import that is open");
+    // An unset variable of a script must not choose whichever job is open.
+    line_.each("job", "The job to end, if several are open; `ringhold status` shows their ids",
+               [this](const std::string& id) {
+                 request_.job = id;
+                 return id.empty() ? Error{"it names no job"} : Result<void>();
+               });
   }
 
   void declare_source() {
@@ -186,12 +192,16 @@ class Parser {
     line_.flag("no-snapshot", request_.no_snapshot,
                "Copy the snapshots and logs that the shards have, which reach into the past");
     line_.flag("abort", request_.abort, "Tell the shards that this archive needs no more of their logs");
+    line_.flag("force", request_.force,
+               "With --abort: also for other archives of that name that no backup writes to");
     declare_archive();
   }
 
   void declare_restore() {
     declare_load();
     line_.flag("users", request_.users, "Also bring back the users and revocations; none is removed");
+    line_.flag("no-users", request_.no_users,
+               "Leave them out without a warning; without SOURCE, end that of an earlier restore");
     line_.choice("ttl", request_.load.ttl_remaining, {{"absolute", false}, {"remaining", true}},
                  "Whether keys keep their deadlines, or the time to live that they had left");
     declare_archive();
@@ -248,6 +258,7 @@ class Parser {
   Result<void> check_places() const {
     const std::vector<std::string>& places = request_.places;
     if (ends_a_load() && (request_.verb == Verb::kRestore || request_.verb == Verb::kImport)) return {};
+    if (places.empty() && request_.no_users && !request_.load.is_dry_run) return {};
     if (places.empty() || places.front().empty()) return Error{fmt::format("{} is missing", help_.places)};
     if (places.size() > 1 && request_.verb != Verb::kRestore)
       return Error{fmt::format("there can be only one {}", help_.places)};
@@ -276,9 +287,11 @@ class Parser {
         {r.load.selection.source_tenant() != r.load.selection.target_tenant() &&
              (r.verb != Verb::kRestore || r.users),
          "only restore without --users can give a tenant another name"},
-        {r.users && !r.load.selection.takes_all() && r.load.selection.source_tenant().empty(),
-         "--users goes with the whole cluster, or with --tenant"},
-        {r.force && !r.finish, "--force belongs to --finish"},
+        {r.users && r.no_users, "say --users or --no-users, not both"},
+        {!r.job.empty() && !ends_a_load(), "--job belongs to --abort and --finish"},
+        {r.users && !r.may_restore_users(), "--users goes with the whole cluster, or with --tenant"},
+        {r.force && is_import && !r.finish, "--force belongs to --finish"},
+        {r.force && !is_import && !r.abort, "--force belongs to --abort"},
         {r.follow && r.scan, "--scan cannot follow: say one of them"},
         {is_import && !ends_a_load() && !has_url() && (r.follow || r.scan),
          "--follow and --scan need a running Redis: name it as redis://HOST:PORT"},

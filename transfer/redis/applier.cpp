@@ -20,9 +20,9 @@ std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t mast
   return positions;
 }
 
-Target survey_patiently(Cluster& cluster, Progress& progress) {
+Target survey_patiently(Cluster& cluster, Progress& progress, std::uint64_t job_name) {
   for (;; cluster.tasks().sleep(limits::kFollowBeat)) {
-    Result<Target> target = survey(cluster);
+    Result<Target> target = survey(cluster, job_name);
     if (target) return std::move(*target);
     progress.warn(target.error().message + "; waiting for the cluster");
   }
@@ -30,7 +30,7 @@ Target survey_patiently(Cluster& cluster, Progress& progress) {
 
 bool is_readable_everywhere(const Target& target) {
   return std::all_of(target.shards.begin(), target.shards.end(), [](const TargetShard& shard) {
-    const std::optional<LoadJob>& job = shard.status.job;
+    const std::optional<LoadJob>& job = shard.job;
     return !job || !job->is_open() || job->phase == LoadPhase::kReadable;
   });
 }
@@ -133,7 +133,7 @@ Result<void> Applier::replace_copy(std::size_t master) {
   Result<void> good = send(1);
   if (good) good = run_.drain();
   if (!good) return good;
-  const Target target = survey_patiently(following_.cluster, progress);
+  const Target target = survey_patiently(following_.cluster, progress, run_.spec().name);
   progress.begin("checking");
   FitCheck fit(tasks_, progress, following_.selection, target, {});
   MastersSink sink(following_.source, fit, replication->copy->size());

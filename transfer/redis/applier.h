@@ -30,7 +30,7 @@ struct Following {
 // Of the shards that take part in the run.
 std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t masters);
 // Waits for shards that are away without end, with a warning.
-Target survey_patiently(Cluster& cluster, Progress& progress);
+Target survey_patiently(Cluster& cluster, Progress& progress, std::uint64_t job_name);
 // Whether each shard that has the job open lets clients read.
 bool is_readable_everywhere(const Target& target);
 

@@ -13,7 +13,7 @@ namespace ringhold::transfer {
 namespace {
 
 DatabaseSet databases_filled_by_job(const TargetShard& shard) {
-  const std::optional<LoadJob>& job = shard.status.job;
+  const std::optional<LoadJob>& job = shard.job;
   return job && job->is_open() && job->phase != LoadPhase::kBegun ? job->spec.databases : DatabaseSet();
 }
 

@@ -42,7 +42,8 @@ CutOver::CutOver(const Following& following, const LoadRun& run, Applier& applie
 Result<FinishRequest> CutOver::read_request(ShardLink& link) const {
   const Result<LoadStatus> status = load_status(link);
   if (!status) return status.error();
-  return status->job && status->job->spec.run == run_.spec().run ? status->job->finish : FinishRequest();
+  const LoadJob* job = find_job(status->jobs, run_.spec().name);
+  return job != nullptr && job->spec.run == run_.spec().run ? job->finish : FinishRequest();
 }
 
 Result<void> CutOver::run_beside(const std::function<void()>& work) {

@@ -21,16 +21,28 @@ Report finished_report(const LoadSpec& spec) {
   return report;
 }
 
-Result<Report> report_no_open_import(const Target& target) {
-  for (const TargetShard& shard : target.shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
-    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands) continue;
-    Report report = finished_report(job->spec);
-    report.lines.push_back("it had been finished already, at " + format_time(job->changed_at));
-    return report;
+Result<Report> report_no_open_import(const Target& target, const JobChoice& choice) {
+  const std::vector<LoadSpec> open = target.all_open_jobs();
+  for (const LoadSpec& spec : open) {
+    if (choice.fits(spec))
+      return Error{fmt::format(
+          "`ringhold {}` does not follow a source: it ends by itself, or when it is repeated", spec.title)};
   }
-  return Error{
-      "no import is following a source, or none has received its first copy yet: see `ringhold status`"};
+  const LoadJob* last = nullptr;
+  for (const TargetShard& shard : target.shards) {
+    for (const LoadJob& job : shard.status.jobs) {
+      if (job.phase == LoadPhase::kDone && job.spec.has_commands && choice.fits(job.spec) &&
+          (last == nullptr || job.changed_at > last->changed_at))
+        last = &job;
+    }
+  }
+  if (last == nullptr && !open.empty()) return no_such_job(open);
+  if (last == nullptr)
+    return Error{
+        "no import is following a source, or none has received its first copy yet: see `ringhold status`"};
+  Report report = finished_report(last->spec);
+  report.lines.push_back("it had been finished already, at " + format_time(last->changed_at));
+  return report;
 }
 
 class FinishCall {
@@ -38,6 +50,7 @@ class FinishCall {
   FinishCall(Cluster& cluster, const Target& target, const LoadSpec& spec, bool is_forced)
       : tasks_(cluster.tasks()),
         link_(cluster, target.shards[finish_shard(target, spec)].name),
+        name_(spec.name),
         run_(spec.run),
         is_forced_(is_forced),
         number_(tasks_.world().rng.next() | 1U) {}
@@ -76,12 +89,13 @@ class FinishCall {
   }
 
   Result<LoadJob> read_job() {
-    Result<LoadStatus> status = load_status(link_);
+    const Result<LoadStatus> status = load_status(link_);
     if (!status) return status.error();
-    if (!status->job || status->job->spec.run != run_ || status->job->phase == LoadPhase::kAborted)
+    const LoadJob* job = find_job(status->jobs, name_);
+    if (job == nullptr || job->spec.run != run_ || job->phase == LoadPhase::kAborted)
       return Error{"the import has been given up or begun anew meanwhile: see `ringhold status`"};
-    if (!status->job->error.empty()) return Error{"the import has failed: " + status->job->error};
-    return std::move(*status->job);
+    if (!job->error.empty()) return Error{"the import has failed: " + job->error};
+    return *job;
   }
 
   Result<FinishOutcome> withdraw() {
@@ -93,6 +107,7 @@ class FinishCall {
 
   Tasks& tasks_;
   ShardLink link_;
+  std::uint64_t name_;
   std::uint64_t run_;
   bool is_forced_;
   std::uint64_t number_;
@@ -103,7 +118,7 @@ class FinishCall {
 Result<void> end_without_importer(Cluster& cluster, Progress& progress, const LoadSpec& spec) {
   const Error incomplete{"no importer runs, and not all shards have a whole copy: repeat `ringhold " +
                          spec.title + "`, or give it up with `ringhold import --abort`"};
-  Result<Target> target = survey(cluster);
+  Result<Target> target = survey(cluster, spec.name);
   if (!target) return target.error();
   if (LoadRun::resumable(*target, spec.name) == nullptr || !is_readable_everywhere(*target))
     return incomplete;
@@ -136,15 +151,16 @@ Result<void> have_import_ended(Cluster& cluster, Progress& progress, const Targe
 
 }  // namespace
 
-Result<Report> finish_import(Cluster& cluster, Progress& progress, bool is_forced) {
-  const Result<Target> target = survey(cluster);
+Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoice& choice, bool is_forced) {
+  Result<Target> target = survey(cluster);
   if (!target) return target.error();
+  std::vector<LoadSpec> following = target->all_open_jobs();
+  std::erase_if(following, [](const LoadSpec& spec) { return !spec.has_commands; });
+  const Result<std::optional<LoadSpec>> chosen = choice.among(std::move(following));
+  if (!chosen) return chosen.error();
+  if (!*chosen) return report_no_open_import(*target, choice);
+  target->choose_job((*chosen)->name);
   const LoadJob* job = target->open_job();
-  if (job == nullptr) return report_no_open_import(*target);
-  if (!job->spec.has_commands)
-    return Error{
-        fmt::format("`ringhold {}` does not follow a source: it ends by itself, or when it is repeated",
-                    job->spec.title)};
   Result<void> ended;
   if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
   // Once one shard has ended the job, all have had their last step; the importer may not live to end them.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "transfer/base/times.h"
@@ -41,39 +42,81 @@ Report cut_over_report(const LoadCounts& counts) {
 // Clients have written to the cluster since, and a service manager that repeats the command must not undo
 // that.
 std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
+  const DatabaseSet filled = target.filled(request.selection.targets(false));
   for (const TargetShard& shard : target.shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
-    if (!job || job->phase != LoadPhase::kDone || !job->spec.has_commands ||
-        !job->spec.title.starts_with(request.title + " "))
-      continue;
-    Report report;
-    const std::string text = fmt::format(
-        "nothing was loaded now: this import was finished at {}. To overwrite what the cluster has since, "
-        "say "
-        "--again and --replace",
-        format_time(job->changed_at));
-    report.fields.flag("finished", true).flag("loaded", false).time("completed", job->changed_at);
-    if (job->spec.name == request.name()) report.lines.push_back(text);
-    // Other databases of the same source may well be imported later.
-    if (job->spec.name != request.name() &&
-        !target.filled(request.selection.targets(false)).meets(job->spec.databases))
-      continue;
-    if (job->spec.name != request.name()) report.failure = text;
-    return report;
+    for (const LoadJob& job : shard.status.jobs) {
+      const bool is_same = job.spec.name == request.name();
+      // Other databases of the same source may well be imported later.
+      if (job.phase != LoadPhase::kDone || !job.spec.has_commands ||
+          !job.spec.title.starts_with(request.title + " ") || (!is_same && !filled.meets(job.spec.databases)))
+        continue;
+      Report report;
+      (is_same ? report.lines.emplace_back() : report.failure) = fmt::format(
+          "nothing was loaded now: this import was finished at {}. To overwrite what the cluster has since, "
+          "say --again and --replace",
+          format_time(job.changed_at));
+      report.fields.flag("finished", true).flag("loaded", false).time("completed", job.changed_at);
+      return report;
+    }
   }
   return std::nullopt;
 }
 
+std::set<std::uint64_t> ended_imports(const Target& target, DatabaseSet databases) {
+  std::set<std::uint64_t> runs;
+  for (const TargetShard& shard : target.shards) {
+    for (const LoadJob& job : shard.status.jobs) {
+      if (job.spec.has_commands && !job.is_open() && job.spec.databases.meets(databases))
+        runs.insert(job.spec.run);
+    }
+  }
+  return runs;
+}
+
 // A copy takes minutes, and clients write as soon as an import is finished.
-bool has_import_ended_since(const Target& before, const Target& now) {
-  const auto ended_run = [](const TargetShard& shard) {
-    const std::optional<LoadJob>& job = shard.status.job;
-    return job && job->spec.has_commands && !job->is_open() ? job->spec.run : 0;
-  };
-  std::set<std::uint64_t> known = {0};
-  for (const TargetShard& shard : before.shards) known.insert(ended_run(shard));
-  return std::any_of(now.shards.begin(), now.shards.end(),
-                     [&](const TargetShard& shard) { return !known.contains(ended_run(shard)); });
+bool has_import_ended_since(const Target& before, const Target& now, DatabaseSet databases) {
+  return !std::ranges::includes(ended_imports(before, databases), ended_imports(now, databases));
+}
+
+LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource& source) {
+  return {.spec = {.name = request.name(),
+                   .databases = source.targets(request.selection),
+                   .has_commands = true,
+                   .has_functions = !request.selection.is_partial(),
+                   .title = request.command(),
+                   .note = encode_source_note(source.shape())},
+          .existing = request.existing,
+          .patience = kFollowPatience,
+          .tenants = request.selection.written_tenants()};
+}
+
+Result<void> check_target(const Target& target, LoadRun::Options options) {
+  if (!options.spec.databases.any()) return Error{"--database selects no database that the source can have"};
+  if (Result<void> free = LoadRun::check_no_other_job(target, options.spec); !free) return free;
+  if (LoadRun::check_existing(target, options)) return {};
+  options.existing = Existing::kReplace;
+  if (Result<void> possible = LoadRun::check_existing(target, options); !possible) return possible;
+  // The usual error offers --merge, which cannot follow.
+  return Error{
+      fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
+                  "follow only other databases with --database",
+                  describe(target.filled(options.spec.databases)))};
+}
+
+// The cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
+Result<void> check_libraries(Cluster& cluster, const LoadRequest& request,
+                             const FunctionLibraries::Codes& source) {
+  if (request.selection.is_partial() || request.existing == Existing::kReplace) return {};
+  const Result<FunctionLibraries::Codes> present = read_libraries(cluster);
+  if (!present) return present.error();
+  for (const auto& [name, code] : *present) {
+    if (const auto found = source.find(name); found == source.end() || found->second != code)
+      return Error{
+          fmt::format("the cluster has a library '{}' that the source does not have; nothing was changed. "
+                      "Say --replace to delete it",
+                      name)};
+  }
+  return {};
 }
 
 // Until the job ends, or a shard loses steps.
@@ -142,20 +185,9 @@ class FollowAttempt {
                  "or give it up with `ringhold import --abort` and import anew"};
   }
 
-  LoadRun::Options run_options() const {
-    return {.spec = {.name = request_.name(),
-                     .databases = source_.targets(request_.selection),
-                     .has_commands = true,
-                     .has_functions = !request_.selection.is_partial(),
-                     .title = request_.command(),
-                     .note = encode_source_note(source_.shape())},
-            .existing = request_.existing,
-            .patience = kFollowPatience,
-            .tenants = request_.selection.written_tenants()};
-  }
-
   Result<void> resume(const Target& target) {
-    Result<std::unique_ptr<LoadRun>> run = LoadRun::resume(cluster_, target, run_options());
+    Result<std::unique_ptr<LoadRun>> run =
+        LoadRun::resume(cluster_, target, options_to_follow(request_, source_));
     is_passing_ = !run;
     if (!run) return run.error();
     run_ = std::move(*run);
@@ -173,10 +205,8 @@ class FollowAttempt {
   }
 
   Result<void> begin(const Target& target, bool is_first) {
-    const LoadRun::Options options = run_options();
-    if (!options.spec.databases.any())
-      return Error{"--database selects no database that the source can have"};
-    if (Result<void> allowed = check_empty(target, options); !allowed) return allowed;
+    const LoadRun::Options options = options_to_follow(request_, source_);
+    if (Result<void> allowed = check_target(target, options); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
     is_passing_ = !good && !is_first && !source_.resharding();
     if (good) good = receive_copies();
@@ -186,7 +216,8 @@ class FollowAttempt {
     const Result<Contents> contents = check_copies(copies, options.spec.databases);
     if (!contents) return contents.error();
     for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
-    if (has_import_ended_since(target, survey_patiently(cluster_, progress_)))
+    if (has_import_ended_since(target, survey_patiently(cluster_, progress_, request_.name()),
+                               options.spec.databases))
       return Error{
           "an import has been finished or given up while this one was receiving its copy; nothing was "
           "changed"};
@@ -199,17 +230,6 @@ class FollowAttempt {
     for (std::size_t master = 0; master < copies.size() && good; ++master)
       good = applier_->load_copy(master, copies[master], *contents);
     return good;
-  }
-
-  // The usual error offers --merge, which cannot follow.
-  static Result<void> check_empty(const Target& target, LoadRun::Options options) {
-    if (LoadRun::check_existing(target, options)) return {};
-    options.existing = Existing::kReplace;
-    if (Result<void> possible = LoadRun::check_existing(target, options); !possible) return possible;
-    return Error{
-        fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
-                    "follow only other databases with --database",
-                    describe(target.filled(options.spec.databases)))};
   }
 
   Result<void> receive_copies() {
@@ -235,7 +255,7 @@ class FollowAttempt {
 
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
                                 DatabaseSet databases) {
-    const Target target = survey_patiently(cluster_, progress_);
+    const Target target = survey_patiently(cluster_, progress_, request_.name());
     progress_.begin("checking");
     std::uint64_t bytes = 0;
     for (const std::shared_ptr<Replication>& copy : copies) bytes += copy->copy->size();
@@ -247,24 +267,10 @@ class FollowAttempt {
     }
     Result<void> good = check_not_emptied(cluster_, target, nullptr, fit.contents().keys);
     if (good) good = judge_fit(fit.contents(), request_.selection, target, databases, progress_, report_);
-    if (good && target.open_job() == nullptr) good = check_libraries(fit.contents().libraries);
+    if (good && target.open_job() == nullptr)
+      good = check_libraries(cluster_, request_, fit.contents().libraries);
     if (!good) return good.error();
     return std::move(fit.contents());
-  }
-
-  // The cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
-  Result<void> check_libraries(const FunctionLibraries::Codes& source) {
-    if (request_.selection.is_partial() || request_.existing == Existing::kReplace) return {};
-    const Result<FunctionLibraries::Codes> present = read_libraries(cluster_);
-    if (!present) return present.error();
-    for (const auto& [name, code] : *present) {
-      if (const auto found = source.find(name); found == source.end() || found->second != code)
-        return Error{
-            fmt::format("the cluster has a library '{}' that the source does not have; nothing was changed. "
-                        "Say --replace to delete it",
-                        name)};
-    }
-    return {};
   }
 
   Result<Report> follow() {
@@ -305,8 +311,6 @@ class FollowAttempt {
 // Nullopt if there is something to follow. `run`: this process's last one, or 0.
 std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const Target& target,
                                                         const LoadRequest& request, std::uint64_t run) {
-  if (const Result<void> free = LoadRun::check_no_other_job(target, request.name()); !free)
-    return free.error();
   if (is_partly_done(target)) {
     const std::uint64_t ending = target.open_job()->spec.run;
     if (const Result<void> ended = end_run(cluster, target, ending, /*is_done=*/true); !ended)
@@ -314,7 +318,7 @@ std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const 
     return cut_over_report(counts_of(target, ending));
   }
   for (const TargetShard& shard : target.shards) {
-    const std::optional<LoadJob>& job = shard.status.job;
+    const std::optional<LoadJob>& job = shard.job;
     if (!job || job->spec.run != run || job->is_open()) continue;
     if (job->phase == LoadPhase::kAborted) return Error{"the import has been given up with --abort"};
     return cut_over_report(counts_of(target, run));
@@ -328,7 +332,7 @@ std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const 
 Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const LoadRequest& request,
                                  const RedisSourceOptions& options) {
   SpoolSpace space{cluster.tasks(), options.work_dir};
-  Result<Target> target = survey(cluster);
+  Result<Target> target = survey(cluster, request.name());
   if (!target) return target.error();
   std::uint64_t run = 0;
   std::string warned;
@@ -346,11 +350,24 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
         progress.warn(warned + "; trying again");
     }
     cluster.tasks().sleep(limits::kReconnectPauseMax);
-    target = survey_patiently(cluster, progress);
+    target = survey_patiently(cluster, progress, request.name());
   }
 }
 
 }  // namespace
+
+Result<void> check_can_follow(Cluster& cluster, const Target& target, const LoadRequest& request,
+                              const RedisSource& source, const Contents& contents) {
+  const bool is_new = target.open_job() == nullptr;
+  if (const auto report = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
+    return report->failure.empty() ? Result<void>() : Error{report->failure};
+  if (LoadRun::resumable(target, request.name()) != nullptr) return {};
+  const LoadRun::Options options = options_to_follow(request, source);
+  Result<void> good = check_target(target, options);
+  if (good) good = LoadRun::check_moves_can_end(target, options.spec);
+  if (good) good = check_not_emptied(cluster, target, nullptr, contents.keys);
+  return good && is_new ? check_libraries(cluster, request, contents.libraries) : good;
+}
 
 // The work has a task of its own, since it may wait for a shard or a master that never comes back.
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,

@@ -7,10 +7,15 @@
 #pragma once
 
 #include "transfer/redis/redis_commands.h"
+#include "transfer/redis/redis_source.h"
 
 namespace ringhold::transfer {
 
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
+
+// For a dry run, which reads the source like an import that does not follow: what else would stop this one.
+Result<void> check_can_follow(Cluster& cluster, const Target& target, const LoadRequest& request,
+                              const RedisSource& source, const Contents& contents);
 
 }  // namespace ringhold::transfer

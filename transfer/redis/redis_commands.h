@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "transfer/load/job_choice.h"
 #include "transfer/load/load_source.h"
 
 namespace ringhold::transfer {
@@ -40,7 +41,7 @@ struct RedisSourceOptions {
 Result<Report> import_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
 // `ringhold import --finish [--force]`
-Result<Report> finish_import(Cluster& cluster, Progress& progress, bool is_forced);
+Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoice& choice, bool is_forced);
 // Differences are a Report::failure.
 Result<Report> verify_redis(Cluster& cluster, Progress& progress, const Selection& selection,
                             const RedisSourceOptions& options);

@@ -76,7 +76,9 @@ BACKUP = {
     "ringhold_changes_since_backup": ("gauge", set()),
 }
 # At proxies and leaders; the age only once there has been a backup.
-ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_archive_age_seconds": ("gauge", set())}
+ARCHIVE = {"ringhold_archive_follows": ("gauge", set()), "ringhold_load_jobs_stuck": ("gauge", set()), "ringhold_archive_age_seconds": ("gauge", set())}
+# At a proxy, once there are tenants.
+TENANTS = {"ringhold_tenant_full": ("gauge", {"tenant", "database"})}
 PROXY = {
     "ringhold_shard_up": ("gauge", {"shard"}),
     "ringhold_shard_slots": ("gauge", {"shard"}),
@@ -109,6 +111,6 @@ PROXY = {
 
 def series():
     """The names as queries use them."""
-    told = {**COMMON, **WAITS, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **ARCHIVE, **PROXY}
+    told = {**COMMON, **WAITS, **DATASERVER, **REPLICA, **LEADER, **DISK, **BACKUP, **ARCHIVE, **TENANTS, **PROXY}
     suffixes = {"histogram": ("_bucket", "_sum", "_count")}
     return {name + suffix for name, (kind, _) in told.items() for suffix in suffixes.get(kind, ("",))}

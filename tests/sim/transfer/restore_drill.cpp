@@ -44,11 +44,12 @@ class RestoreDrill {
     for (const Cut& cut : cuts) cut.only ? restore_one_database(cut) : restore(cut);
     if (!site_.going() || restored_.empty()) return;
     wanted_ = rng_.pick(restored_);
-    const std::uint64_t roll = rng_.below(8);
+    const std::uint64_t roll = rng_.below(10);
     if (roll == 0) return refuse();
     make_stale();
     if (roll == 1) return abort_at_begin();
     if (roll == 2) return displace();
+    if (roll >= 8) return load_side_by_side();
     load_in_trouble(roll == 3 ? Existing::kKeep : roll == 4 ? Existing::kOverwrite : Existing::kReplace);
   }
 
@@ -205,6 +206,43 @@ class RestoreDrill {
     rival_.process().resume();
     if (!rival_.wait()) site_.fail("a restore is disturbed by a loader that was given up: " + rival_.error());
     site_.expect(wanted_.keys, "after a restore beside a loader that was given up");
+  }
+
+  Request request_wanted(const std::string& databases) const {
+    Request request = request_wanted(Existing::kReplace);
+    INVARIANT(request.load.selection.add_databases(databases).ok());
+    return request;
+  }
+
+  bool is_closed(Database database) {
+    std::optional<bool> is_refused;
+    Visitors visitors(site_);
+    visitors.add([&](Visitors::Visitor& client) {
+      client.ask({{"SELECT", std::to_string(database.number)}, {"DBSIZE"}},
+                 [&](const Talker::Replies& replies) { is_refused = replies.back().is_error(); });
+    });
+    site_.world().run_until([&] { return is_refused.has_value(); }, std::chrono::seconds(10));
+    return is_refused.value_or(true);
+  }
+
+  // One restore stands still, or goes on under faults, while another one loads the other databases.
+  void load_side_by_side() {
+    rival_.start(request_wanted("1,2"));
+    if (!run_into_load(rival_, 1)) return site_.fail("a restore does not begin: " + rival_.error());
+    rival_.process().pause();
+    // Its first turn cannot have ended it.
+    if (loader_.run(request_wanted("0,2"))) site_.fail("two restores load one database");
+    if (rng_.one_in(2)) {
+      loader_.demand(request_wanted("0"));
+      if (!is_closed(Database{1})) site_.fail("the end of one restore opens the databases of another");
+      rival_.process().resume();
+    } else {
+      rival_.process().resume();
+      site_.trouble({&loader_.process(), &rival_.process()});
+      load_against_odds(request_wanted("0"));
+    }
+    if (!rival_.wait()) rival_.demand(request_wanted("1,2"));
+    site_.expect(wanted_.keys, "after two restores side by side");
   }
 
   void load_in_trouble(Existing existing) {

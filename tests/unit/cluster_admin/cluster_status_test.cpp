@@ -90,9 +90,9 @@ TEST_CASE("cluster status: the backup is as old as that of the shard that is fur
 TEST_CASE("cluster status: a job that has failed at one shard is shown as failed") {
   ClusterStatus status;
   status.shards = {{.name = "a"},
-                   {.name = "b", .job = JobStatus{"import x", "loading", ""}},
-                   {.name = "c", .job = JobStatus{"import x", "loading", "too large"}},
-                   {.name = "d", .job = JobStatus{"import x", "loading", ""}}};
+                   {.name = "b", .jobs = {{"import x", "loading", ""}}},
+                   {.name = "c", .jobs = {{"import x", "loading", "too large"}}},
+                   {.name = "d", .jobs = {{"import x", "loading", ""}}}};
   CHECK(cluster_status_json(status).find(
             R"("job":{"title":"import x","phase":"loading","error":"too large"})") != std::string::npos);
 }

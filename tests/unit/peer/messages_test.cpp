@@ -207,10 +207,11 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   const SiteFigures site{"m", "z", true, true, 1, 2, 3, {{"db-2:9443", "10.0.0.2"}}};
   pong.site = site;
   pong.long_waits = {{"script", std::chrono::seconds(2), "a script is running"}};
+  pong.transfers.left_out_users = LeftOutUsers::kUsers;
   REQUIRE(read_message(extended(PongMessage(pong), PeerMessage::kPong), pong));
   CHECK(pong.site == site);
   CHECK(pong.keys == 5);
-  CHECK(pong.transfers == TransferFigures{9, false, "", "", ""});
+  CHECK(pong.transfers == TransferFigures{9, false, {}, LeftOutUsers::kUsers});
   TransferMessage transfer;
   REQUIRE(read_message(extended(TransferMessage{7, "db-2:9443"}, PeerMessage::kTransfer), transfer));
   CHECK((transfer.term == 7 && transfer.address == "db-2:9443"));
@@ -341,9 +342,13 @@ TEST_CASE("messages: a pong names the ping that it answers, and tells of differe
   CHECK(read.resident_bytes == 5000);
 }
 
-TEST_CASE("messages: a pong tells of the newest backup and of the open job") {
+TEST_CASE("messages: a pong tells of the newest backup and of the open jobs") {
   PongMessage pong;
-  pong.transfers = {1'800'000'000'000, true, "loading", "import dump.rdb", "no memory"};
+  pong.transfers = {
+      1'800'000'000'000,
+      true,
+      {{"import dump.rdb", "loading", "no memory", "0000abcd", 7}, {"restore b", "begun", "", "12345678", 0}},
+      LeftOutUsers::kUsers};
   ByteBuffer out;
   write_message(out, pong);
   const std::string_view body = body_of(out, PeerMessage::kPong);

@@ -104,8 +104,8 @@ TEST_CASE_FIXTURE(SmallShard,
 
   CHECK(run_ahead({{"LOAD", "STEP", "-", step}}).front().find("OOM") != std::string::npos);
   CHECK(follower->store.live_bytes() <= leader->memory.ceiling());
-  const LoadJob& at_leader = *leader->shard.loader().job();
-  const LoadJob& at_follower = *follower->shard.loader().job();
+  const LoadJob& at_leader = leader->shard.loader().jobs().at(0);
+  const LoadJob& at_follower = follower->shard.loader().jobs().at(0);
   CHECK(at_follower.counts.commands > 2);
   CHECK(at_follower.counts.commands == at_leader.counts.commands);
   CHECK(at_follower.error == at_leader.error);

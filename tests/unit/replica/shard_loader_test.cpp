@@ -106,7 +106,7 @@ TEST_CASE_FIXTURE(LoadedShard, "load: a step is applied once, and in order") {
     add_increment();
     CHECK(step(static_cast<std::uint64_t>(number)) == reply);
   }
-  CHECK(state.loader().job()->position == "at 2");
+  CHECK(state.loader().jobs().at(0).position == "at 2");
   finish(3);
   CHECK(call({"GET", "count"}) == "2");
   add_increment();
@@ -154,8 +154,8 @@ TEST_CASE_FIXTURE(LoadedShard,
   CHECK(call({"LLEN", "list"}) == ":4");
   CHECK(call({"GET", "both"}) == "mine");
   CHECK(call({"DBSIZE"}) == ":2");
-  CHECK(state.loader().job()->counts.kept == 1);
-  CHECK(state.loader().job()->counts.expired == 1);
+  CHECK(state.loader().jobs().at(0).counts.kept == 1);
+  CHECK(state.loader().jobs().at(0).counts.expired == 1);
 }
 
 TEST_CASE_FIXTURE(LoadedShard, "load: fields may expire between the parts of their hash") {
@@ -181,7 +181,7 @@ TEST_CASE_FIXTURE(LoadedShard, "load: fields may expire between the parts of the
     CHECK(call({"HLEN", "h"}) == ":1");
     CHECK(call({"HPTTL", "h", "FIELDS", "1", "b"}) == "*1\r\n:400");
     CHECK(store.size() == 1);
-    CHECK(state.loader().job()->counts.expired == 2);
+    CHECK(state.loader().jobs().at(0).counts.expired == 2);
   }
 }
 
@@ -205,6 +205,95 @@ TEST_CASE_FIXTURE(LoadedShard, "load: a job that comes from a file goes on where
   CHECK(other.call({"GET", "key"}) == "-LOADING");
   CHECK(other.step(2) == "-ORDER");
   CHECK(other.step(1) == "+OK");
+}
+
+// Beside the job in kLoaded, another one that follows a source into database 4.
+struct TwoJobs : LoadedShard {
+  static constexpr Database kOther{4};
+  static constexpr std::uint64_t kOtherToken = 21;
+
+  std::string begin_other(std::uint64_t expected = 0) {
+    return call(
+        {"LOAD", "BEGIN", "-", std::to_string(kOtherToken), encode_load_begin({other, expected, {}})});
+  }
+  void start_other() {
+    REQUIRE(begin_other() == "+OK");
+    const std::string_view value = "theirs";
+    writer.add_phase(LoadPhase::kLoading);
+    writer.add_clear(kOther, nullptr);
+    writer.add_key({.deadline = now + 5, .database = kOther}, "key", Items(&value, 1));
+    writer.add_phase(LoadPhase::kReadable);
+    REQUIRE(step(0, kOtherToken) == "+OK");
+  }
+
+  LoadSpec other{.name = 5, .run = 6, .databases = DatabaseSet(1U << kOther.number), .has_commands = true};
+};
+
+TEST_CASE_FIXTURE(TwoJobs, "load: a job begins and ends without touching the one beside it") {
+  start_other();
+  start();
+  add_string("key", "mine");
+  CHECK(step(1) == "+OK");
+  now += 100;
+  CHECK(call({"GET", "key"}) == "-LOADING");
+  CHECK(call({"GET", "key"}, kOther) == "theirs");
+  SUBCASE("done") {
+    finish(2);
+  }
+  SUBCASE("given up") {
+    CHECK(end("ABORT") == "+OK");
+  }
+  CHECK(call({"SET", "key", "1"}) == "+OK");
+  CHECK(call({"GET", "key"}, kOther) == "theirs");
+  CHECK(call({"SET", "key", "1"}, kOther) == "-READONLY");
+  CHECK(state.loader().pinned() == units_of(other.databases));
+  add_string("stray", "1");
+  CHECK(step(1, kOtherToken) == "-FAILED");
+}
+
+TEST_CASE_FIXTURE(TwoJobs,
+                  "load: jobs do not share a database or the functions, nor a log of an earlier level") {
+  spec.has_functions = true;
+  start();
+  SUBCASE("a database") {
+    other.databases.add(kLoaded);
+  }
+  SUBCASE("functions") {
+    other.has_functions = true;
+  }
+  SUBCASE("the level") {
+    state.set_level(kLevelOfSeveralJobs - 1);
+  }
+  // A loader of an earlier release expects the token of whichever job it has seen.
+  CHECK(begin_other(kFirstToken) == "-ERR");
+  finish(1);
+  CHECK(begin_other(kFirstToken) == "+OK");
+  CHECK(state.loader().jobs().size() == (other.has_functions ? 2 : 1));
+}
+
+TEST_CASE_FIXTURE(TwoJobs, "load: a file has all jobs, and the users that were left out") {
+  start_other();
+  writer.add_left_out_users(LeftOutUsers::kUsers);
+  start();
+  LoadedShard copy;
+  REQUIRE(copy.state.decode_cache_state(state.encode_cache_state()));
+  CHECK(copy.state.loader().left_out_users() == LeftOutUsers::kUsers);
+  CHECK(copy.store.held() == other.databases);
+  CHECK(copy.step(1) == "+OK");
+  CHECK(copy.step(1, kOtherToken) == "+OK");
+}
+
+TEST_CASE_FIXTURE(LoadedShard, "load: a shard has a bounded number of jobs, and forgets ended ones first") {
+  spec.databases = {};
+  for (std::uint64_t number = 1; number <= limits::kLoadJobsMax; ++number) {
+    spec.name = spec.run = number;
+    REQUIRE(begin(number) == "+OK");
+  }
+  spec.name = spec.run = 1000;
+  CHECK(begin(1000) == "-ERR");
+  CHECK(call({"LOAD", "END", "-", "7", "ABORT"}) == "+OK");
+  CHECK(begin(1000) == "+OK");
+  CHECK(state.loader().jobs().size() == limits::kLoadJobsMax);
 }
 
 }  // namespace
