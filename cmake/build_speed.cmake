@@ -37,8 +37,16 @@ function(ringhold_fast_build)
   endforeach()
 endfunction()
 
+# For targets that optimise less than the precompiled headers do. From version 13 on, GCC would not use the headers for them.
+include(CheckCXXCompilerFlag)
+check_cxx_compiler_flag(-munroll-only-small-loops RINGHOLD_HAS_SMALL_LOOPS)
+set(RINGHOLD_LIKE_HEADERS "")
+if(RINGHOLD_HAS_SMALL_LOOPS)
+  set(RINGHOLD_LIKE_HEADERS $<$<CONFIG:RelWithDebInfo>:-munroll-only-small-loops>)
+endif()
+
 # For code whose speed does not matter, such as what no command on keys runs: it compiles in three quarters of the time.
-set(RINGHOLD_COLD_CODE $<$<CONFIG:RelWithDebInfo>:-O1>)
+set(RINGHOLD_COLD_CODE $<$<CONFIG:RelWithDebInfo>:-O1> ${RINGHOLD_LIKE_HEADERS})
 
 # --- batches ---
 

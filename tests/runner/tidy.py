@@ -120,7 +120,7 @@ def compile_commands(build):
     headers, which are another compiler's. Several sources may be compiled as one."""
     commands = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        command = re.sub(r" -Winvalid-pch| -include \S+", "", entry["command"])
+        command = re.sub(r" -Winvalid-pch| -munroll-only-small-loops| -include \S+", "", entry["command"])
         target = re.search(r"([^/ ]+)\.dir/", command).group(1)
         for path in compiled_sources(entry["file"]):
             commands.setdefault(path, (target, {**entry, "file": path, "command": command.replace(entry["file"], path)}))

@@ -2,7 +2,7 @@
 add_library(unit_main STATIC main.cpp)
 target_link_libraries(unit_main PUBLIC ringhold_flags doctest::doctest)
 target_include_directories(unit_main SYSTEM PUBLIC ${DOCTEST_INCLUDE_DIRS})
-target_compile_options(unit_main PRIVATE -Og)
+target_compile_options(unit_main PRIVATE -Og ${RINGHOLD_LIKE_HEADERS})
 
 add_custom_target(unit_tests)
 

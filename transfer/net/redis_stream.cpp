@@ -118,7 +118,7 @@ void RedisStream::receive(std::string_view wire) {
     if (handler_ != nullptr) handler_->on_connected();
     flush();
   }
-  if (state_ == State::kHandshaking) send();
+  if (state_ == State::kHandshaking) send_output();
   if (state_ == State::kOpen && has_grown && !is_paused_ && handler_ != nullptr) handler_->on_input();
   if (status == Status::kFailed) return on_input_ended(tls_failure());
   if (status == Status::kGoodbye) return on_input_ended(Error{kClosedThere});
@@ -150,7 +150,7 @@ void RedisStream::on_input_ended(Error why) {
   if (state_ == State::kClosed) return;
   input_end_ = std::move(why);
   update_reading();
-  state_ == State::kClosing ? send() : end_after_input();
+  state_ == State::kClosing ? send_output() : end_after_input();
 }
 
 // An owner that has paused must first get the chance to read what has arrived.
@@ -169,7 +169,7 @@ void RedisStream::flush() {
   loop_.at_turn_end(guard_.wrap([this] {
     is_flush_due_ = false;
     if (unsent() > limits::kOutputHighBytes) is_drain_due_ = true;
-    send();
+    send_output();
   }));
 }
 
@@ -193,7 +193,7 @@ std::string RedisStream::next_piece() {
   return piece;
 }
 
-void RedisStream::send() {
+void RedisStream::send_output() {
   if (socket_ == nullptr || is_writing_) return;
   auto write = std::make_unique<PendingWrite>();
   if (!write_error_) write->bytes = next_piece();
@@ -228,7 +228,7 @@ void RedisStream::on_written(int status) {
   is_writing_ = false;
   if (status != 0) write_error_ = connection_failure(status);
   if (state_ == State::kClosing) timer_->start(limits::kCloseTimeout);
-  send();
+  send_output();
   if (state_ != State::kOpen || write_error_ || unsent() > limits::kOutputLowBytes) return;
   if (std::exchange(is_drain_due_, false) && handler_ != nullptr) handler_->on_drained();
 }

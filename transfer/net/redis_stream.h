@@ -60,7 +60,7 @@ class RedisStream final : public Stream {
   void on_input_ended(Error why);
   void end_after_input();
 
-  void send();
+  void send_output();
   std::string next_piece();
   void on_written(int status);
 

@@ -41,13 +41,14 @@ NamedTable check_step(const Json& step, const NamedTable& before) {
   for (std::size_t i = 0; i < shards.size(); ++i) CHECK(quotas[i] == step["quotas"][shards[i].name]);
   NamedTable after = named(rebalance_slots(indexed(before, shards), shards), shards);
   const Json& first = step["first_owners"];
-  for (std::size_t slot = 0; slot < first.size(); ++slot) CHECK(after[slot] == first[slot]);
+  for (std::size_t slot = 0; slot < first.size(); ++slot)
+    CHECK(after[slot] == first[slot].get<std::string>());
   std::size_t moved = 0;
   for (std::size_t slot = 0; slot < kSlotCount; ++slot) {
     moved += !before[slot].empty() && before[slot] != after[slot];
   }
   CHECK(moved == step["moved"]);
-  CHECK(checksum(after) == step["checksum"]);
+  CHECK(checksum(after) == step["checksum"].get<std::string>());
   return after;
 }
 
@@ -67,8 +68,8 @@ TEST_CASE("the ring is the one of the published vectors") {
 
 TEST_CASE("positions are XXH3-64 of the decimal text") {
   const Json published = vectors()["xxh3"];
-  CHECK(fmt::format("{:016x}", slot_position(0)) == published["0"]);
-  CHECK(fmt::format("{:016x}", slot_position(16383)) == published["16383"]);
+  CHECK(fmt::format("{:016x}", slot_position(0)) == published["0"].get<std::string>());
+  CHECK(fmt::format("{:016x}", slot_position(16383)) == published["16383"].get<std::string>());
 }
 
 TEST_CASE("points: 160 per least weight, at least 1, at most 16,000, in clockwise order") {
