@@ -167,6 +167,9 @@ void MixedClient::begin_wait() {
   const bool is_fed = second_.is_ready() && !waiter.has_word("$") && load_.oracle.would_wait(waiter);
   if (!is_fed) return send_pipeline();
   wait_ = {std::move(waiter), std::move(feed)};
+  // Both replies are judged at the end, by the protocols that the connections have then.
+  first_.keep_protocol(true);
+  second_.keep_protocol(true);
   second_.rest_for(20'000);
   first_.send({wait_->waiter}, [this](std::optional<Replies> replies) {
     wait_->waiter_reply = std::move(replies);
@@ -187,6 +190,8 @@ void MixedClient::send_feed() {
 void MixedClient::end_wait_part() {
   if (--wait_->in_flight > 0) return;
   const Wait wait = *std::exchange(wait_, std::nullopt);
+  first_.keep_protocol(false);
+  second_.keep_protocol(false);
   const bool is_first = !wait.waiter_reply || wait.waiter_reply->front().is_null();
   bool is_settled = !is_first || report({&wait.waiter, 1}, wait.waiter_reply, first_);
   if (wait.is_fed) is_settled = report({&wait.feed, 1}, wait.feed_reply, second_) && is_settled;

@@ -16,9 +16,11 @@ namespace {
 
 // What a server of a run with large values may hold: the manual's rule, with the limits as they are shrunk.
 std::size_t memory_cap(const Plan& plan) {
-  constexpr std::size_t kBesideKeys = 36 * limits::kMiB;
+  constexpr std::size_t kFixed = 30 * limits::kMiB;
   constexpr std::size_t kWithoutLimit = 256 * limits::kMiB;
-  return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kBesideKeys;
+  // A snapshot that is being written has a copy of the kept replies.
+  const std::size_t replies = 2 * limits::kReplyRecordsBytesMax + 2 * limits::kReplyBytesMax;
+  return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kFixed + replies;
 }
 
 // Eviction takes any key. A log of the level before keeps that release's faults; its replicas must still
