@@ -42,7 +42,7 @@ include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops RINGHOLD_HAS_SMALL_LOOPS)
 set(RINGHOLD_LIKE_HEADERS "")
 if(RINGHOLD_HAS_SMALL_LOOPS)
-  set(RINGHOLD_LIKE_HEADERS $<$<CONFIG:RelWithDebInfo>:-munroll-only-small-loops>)
+  set(RINGHOLD_LIKE_HEADERS $<$<CONFIG:RelWithDebInfo>:-munroll-only-small-loops> $<$<CONFIG:RelWithDebInfo>:-mvzeroupper>)
 endif()
 
 # For code whose speed does not matter, such as what no command on keys runs: it compiles in three quarters of the time.

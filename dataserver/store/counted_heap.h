@@ -22,7 +22,7 @@ namespace ringhold {
 constexpr std::size_t malloc_class(std::size_t bytes) {
   constexpr std::size_t kQuantum = 16;
   if (bytes <= 8 * kQuantum) return bytes == 0 ? kQuantum : (bytes + kQuantum - 1) & ~(kQuantum - 1);
-  const std::size_t step = std::size_t{1} << (std::bit_width(bytes - 1) - 3U);
+  const std::size_t step = std::size_t{1} << (std::bit_width(bytes - 1) - 3);
   return (bytes + step - 1) & ~(step - 1);
 }
 

@@ -2,7 +2,7 @@
 add_library(unit_main STATIC main.cpp)
 target_link_libraries(unit_main PUBLIC ringhold_flags doctest::doctest)
 target_include_directories(unit_main SYSTEM PUBLIC ${DOCTEST_INCLUDE_DIRS})
-target_compile_options(unit_main PRIVATE -Og ${RINGHOLD_LIKE_HEADERS})
+target_compile_options(unit_main PRIVATE -Og)
 
 add_custom_target(unit_tests)
 
@@ -17,7 +17,7 @@ function(ringhold_unit_test name)
   target_compile_options(unit-${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-g0>)
   # Nor could -Og use those of a build without optimization.
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CXX_FLAGS_DEBUG MATCHES "-O[^0]")
-    target_compile_options(unit-${name} PRIVATE -Og)
+    target_compile_options(unit-${name} PRIVATE -Og ${RINGHOLD_LIKE_HEADERS})
   endif()
   ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
   add_dependencies(unit_tests unit-${name})
