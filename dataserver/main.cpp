@@ -53,6 +53,7 @@ struct Flags : ServerFlags {
   std::string machine;
   std::string zone;
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
+  std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;
   std::optional<EvictionPolicy> eviction;
   std::string data_dir;
   std::string join;
@@ -98,6 +99,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.machine = flags.machine;
   options.zone = flags.zone;
   options.archive_log_bytes_max = flags.archive_log_bytes_max;
+  options.keep_flushed = flags.keep_flushed;
   // A durable server must not lose keys, so it evicts none by default.
   options.eviction =
       flags.eviction.value_or(flags.data_dir.empty() ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kNone);
@@ -248,6 +250,15 @@ int run(int argc, char** argv) {
             "What fails together with its machine, such as a rack or a data centre (default: the machine)");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
+  line.each(
+      "keep-flushed",
+      "With --data-dir: for how long `ringhold undo-flush` can undo a flush; 0: not at all (default: 1d)",
+      [&flags](const std::string& text) -> Result<void> {
+        const auto time = text == "0" ? parse_duration(text) : parse_duration_with_unit(text);
+        if (!time) return time.error();
+        flags.keep_flushed = *time;
+        return {};
+      });
   const std::string policies = fmt::format("lru, volatile, none, {}", fmt::join(kEvictionPolicyNames, ", "));
   line.each("eviction",
             "What to evict at --max-memory, as Redis's maxmemory-policy; default: none with --data-dir, else "

@@ -75,7 +75,8 @@ void Control::forget(const ClusterChange& change, ChangeDone done) {
   if (!shard->leaves && !is_lost_authority)
     return done(Error{fmt::format("remove shard '{}' from servers.json first", change.shard)});
   const std::uint32_t slots = topology.slots_of(change.shard);
-  if (change.slots == slots) return ask({EditMessage::Pace::kAsBefore, change.shard}, std::move(done));
+  if (change.slots == slots || (shard->leaves && !topology.serves(*shard)))
+    return ask({EditMessage::Pace::kAsBefore, change.shard}, std::move(done));
   const std::optional<std::uint64_t> keys = last_keys(*shard);
   const std::string count =
       keys ? fmt::format("; it had {} keys when it was last heard of", *keys) : std::string();
@@ -123,8 +124,18 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
       given_up_.insert(given_up_.begin(), GivenUpShard{shard.name, std::move(replicas), last_keys(shard)});
       log::warn("shard '{}' was given up with its keys", shard.name);
     } else {
-      left_.insert(left_.begin(), LeftShard{shard.name, std::move(replicas)});
+      FlushFigures flushes;
+      for (const Address& address : shard.replicas) {
+        const auto server = servers_.find(address);
+        if (server != servers_.end() && server->second.pong) flushes.add(server->second.pong->flushes);
+      }
+      left_.insert(left_.begin(), LeftShard{shard.name, std::move(replicas), flushes.kept_until});
       log::info("shard '{}' has handed over all its slots: its servers can be stopped", shard.name);
+      if (flushes.kept_until != 0)
+        log::warn(
+            "shard '{}' has left with the keys of a flush: `ringhold undo-flush` needs one of its servers, "
+            "or a data directory",
+            shard.name);
     }
   }
   // A server that another shard lists meanwhile must not be stopped.

@@ -111,6 +111,13 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
 void Control::add_removed_without_leader(ClusterStatus& status) const {
   std::set<std::string> names;
   for (const MoveStatus& move : status.moves) names.insert(move.from);
+  for (const Shard& shard : topology_.current()->shards) {
+    if (!shard.leaves || names.contains(shard.name) || has_leader(shard)) continue;
+    status.waits.push_back(
+        fmt::format("shard '{0}' is empty, but has no leader to give the archive the end of its log; "
+                    "`ringhold cluster forget {0}` does without",
+                    shard.name));
+  }
   for (const std::string& name : names) {
     const Shard& shard = *topology_.current()->find_shard(name);
     if (has_leader(shard)) continue;
@@ -136,7 +143,11 @@ ClusterStatus Control::status() const {
   status.users_warning = users_.warning();
   status.left = left_;
   status.given_up = given_up_;
+  for (LeftShard& shard : status.left) {
+    if (shard.keeps_flush_until < world_.clock.wall_ms()) shard.keeps_flush_until = 0;
+  }
   for (const auto& [address, server] : servers_) {
+    if (server.pong) status.flushes.add(server.pong->flushes);
     if (!server.pong || server.pong->long_waits.empty()) continue;
     const Shard* shard = topology != nullptr ? topology->find_shard_at(address) : nullptr;
     add_long_waits(status, address.text(), shard != nullptr ? shard->name : "", server.pong->long_waits);

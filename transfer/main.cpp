@@ -1,7 +1,9 @@
-// ringhold-transfer: carries out `ringhold backup`, `restore`, `import`, `verify` and `export`.
+// ringhold-transfer: carries out `ringhold backup`, `restore`, `undo-flush`, `import`, `verify` and `export`.
 #include <fmt/core.h>
+#include <poll.h>
 #include <unistd.h>
 
+#include <cctype>
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -34,6 +36,22 @@ Result<std::unique_ptr<ObjectStore>> open_archive_store(Tasks& tasks, const std:
   return with_encryption(std::move(*store), std::move(secret));
 }
 
+// Unlike read(), poll() ends at a signal.
+std::optional<std::string> ask_user(std::string_view question) {
+  constexpr std::size_t kAnswerBytesMax = 100;
+  std::fputs(std::string(question).c_str(), stderr);
+  std::string line;
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  char byte = 0;
+  while (line.size() < kAnswerBytesMax && poll(&input, 1, -1) > 0 && read(STDIN_FILENO, &byte, 1) == 1 &&
+         byte != '\n') {
+    if (std::isspace(static_cast<unsigned char>(byte)) == 0) line += byte;
+  }
+  const bool has_line = byte == '\n';
+  if (!has_line || isatty(STDIN_FILENO) != 1) std::fputc('\n', stderr);
+  return has_line || (!line.empty() && isatty(STDIN_FILENO) != 1) ? std::optional(line) : std::nullopt;
+}
+
 Result<Report> run_on(Reactor& reactor, const Options& options) {
   ProgressLines progress(reactor.loop(), stderr, isatty(STDERR_FILENO) == 1);
   std::unique_ptr<Network> redis;
@@ -48,7 +66,12 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
         if (!made) return made.error();
         redis = std::move(*made);
         return redis.get();
-      }};
+      },
+      .ask =
+          [&progress](std::string_view question) {
+            progress.clear();
+            return ask_user(question);
+          }};
   Result<Report> outcome = Error{"interrupted; repeat the command to go on"};
   Program program(reactor.world(), options.request, surroundings, [&](Result<Report> report) {
     outcome = std::move(report);

@@ -80,7 +80,7 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
   for (const Json& shard : list_of(status, "shards")) {
     const std::optional<double> unlisted = number_of(shard, "unlisted_replicas");
     const std::string name = text_of(shard, "name");
-    if (field(shard, "leaves") == true) return fmt::format("shard {} still has keys", name);
+    if (field(shard, "leaves") == true) return fmt::format("shard {} has not left yet", name);
     if (unlisted > 0.0) return fmt::format("shard {} still has replicas that are no longer listed", name);
     if (is_strict && !unlisted && number_of(shard, "slots") > 0.0)
       return fmt::format("shard {} has no leader", name);
@@ -148,6 +148,7 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
     const bool is_over = needed.empty() && (left == 0 || wait == ClusterWait::kRemoved);
     calm_looks = is_over && (has_revision || pending.is_null()) ? calm_looks + 1 : 0;
     if (calm_looks > 1 && looks > 1) {
+      for (const Json& shard : list_of(status, "left")) std::fputs(kept_flush_text(shard).c_str(), stderr);
       const std::string kept = wait == ClusterWait::kRemoved ? kept_against(file, status) : "";
       return kept.empty() ? kExitOk
                           : report(Error{fmt::format("another edit has kept {}: do not stop it", kept)});

@@ -20,7 +20,7 @@ std::string intro(int columns) {
       fmt::format("\"help @GROUP\" lists the commands of a group: @{}", fmt::join(groups, " @")),
       "\"help COMMAND\" explains a command; TAB completes names",
       "\"status\" shows the cluster, \"clear\" clears the screen, \"quit\" ends",
-      "backup, restore, import, verify and export are for the shell: ringhold backup --help"};
+      "backup, restore, undo-flush, import, verify and export are for the shell: ringhold backup --help"};
   std::string out;
   for (const std::string& line : lines) out += wrapped(line, {.columns = columns, .indent = 2}) + "\n";
   return out;

@@ -53,11 +53,21 @@ std::string moves_text(const Json& migration) {
   return text;
 }
 
+std::string kept_flush_text(const Json& left_shard) {
+  const auto until = number_of(left_shard, "keeps_flush_until_ms");
+  if (!until) return "";
+  return fmt::format(
+      "shard {} still holds flushed keys, until {}: to undo that flush, name one of its servers or data "
+      "directories to `ringhold undo-flush`\n",
+      dash_if_empty(text_of(left_shard, "name")), time_text(*until));
+}
+
 std::string left_text(const Json& left, const Json& given_up) {
   std::string text;
   for (const Json& shard : items_of(left)) {
     text += fmt::format("shard {} has left, and is empty: {} may be stopped\n",
                         dash_if_empty(text_of(shard, "name")), replicas_text(shard));
+    text += kept_flush_text(shard);
   }
   for (const Json& shard : items_of(given_up)) {
     const auto keys = number_of(shard, "keys");

@@ -11,6 +11,8 @@ namespace ringhold::client {
 // fields of CLUSTER STATUS.
 std::string moves_text(const Json& migration);
 std::string left_text(const Json& left, const Json& given_up);
+// For an item of `left`; empty if that shard has no keys of a flush.
+std::string kept_flush_text(const Json& left_shard);
 // What CLUSTER PLAN has answered.
 std::string plan_text(const Json& plan);
 

@@ -1,8 +1,11 @@
 #include "client/text/status_fields.h"
 
+#include <fmt/chrono.h>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cmath>
+#include <ctime>
 #include <string_view>
 
 #include "common/base/text.h"
@@ -68,6 +71,12 @@ ReplicaState state_of(const Json& replica) {
   const std::size_t colon = state.find(": ");
   if (colon == std::string::npos) return {state, ""};
   return {state.substr(0, colon), state.substr(colon + 2)};
+}
+
+std::string time_text(double unix_ms) {
+  constexpr double kLastMs = 253'402'300'799'000;  // of the year 9999
+  return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC",
+                     fmt::gmtime(static_cast<std::time_t>(std::clamp(unix_ms, 0.0, kLastMs) / 1000)));
 }
 
 std::string dash_if_empty(const std::string& text) {

@@ -36,6 +36,7 @@ ReplicaState state_of(const Json& replica);
 std::string count_text(std::optional<double> number);  // 1,234,567
 std::string bytes_text(std::optional<double> bytes);   // 1.5 KB
 std::string duration_text(double seconds);             // 12 s, 3 min, 5 h, 2 days
+std::string time_text(double unix_ms);                 // 2026-03-01 14:05:00 UTC
 std::string dash_if_empty(const std::string& text);
 
 }  // namespace ringhold::client

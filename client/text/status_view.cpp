@@ -259,6 +259,25 @@ std::string backup_text(const Json& backup, const std::vector<Json>& shards, con
   return "\n" + (style.colours && is_stale ? coloured(text, Colour::kRed) : text) + "\n";
 }
 
+std::string flushes_text(const Json& flushes, const StatusStyle& style) {
+  std::string text;
+  const auto newest = number_of(flushes, "newest_ms");
+  if (const auto until = number_of(flushes, "kept_until_ms"); newest && until) {
+    text = fitted(fmt::format("flush: `ringhold undo-flush` can undo that of {} until {}", time_text(*newest),
+                              time_text(*until)),
+                  style.columns) +
+           "\n";
+  }
+  if (const auto given_up = number_of(flushes, "given_up_ms")) {
+    const std::string line =
+        fitted(fmt::format("flush: a replica could not keep the keys of the flush at {}: see its log",
+                           time_text(*given_up)),
+               style.columns);
+    text += (style.colours ? coloured(line, Colour::kYellow) : line) + "\n";
+  }
+  return text.empty() ? "" : "\n" + text;
+}
+
 // A restore or import that is open.
 std::string job_text(const Json& job, const StatusStyle& style) {
   if (!job.is_object()) return "";
@@ -326,6 +345,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += databases_text(shards);
   out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
+  out += flushes_text(field(status, "flushes"), style);
   // Earlier releases report one job.
   if (list_of(status, "jobs").empty()) out += job_text(field(status, "job"), style);
   for (const Json& job : list_of(status, "jobs")) out += job_text(job, style);

@@ -8,7 +8,8 @@
 
 namespace ringhold::client {
 
-inline constexpr std::string_view kTransferVerbs[] = {"backup", "export", "import", "restore", "verify"};
+inline constexpr std::string_view kTransferVerbs[] = {"backup",  "export",     "import",
+                                                      "restore", "undo-flush", "verify"};
 
 // Whether the first word is one of these verbs. `restore KEY TTL PAYLOAD` is not: it is Redis's command.
 // `lacks_last_word`: one more will be read from standard input (-x).

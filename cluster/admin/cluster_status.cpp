@@ -124,7 +124,10 @@ Json moves_json(const std::vector<MoveStatus>& moves) {
 }
 
 Json migration_json(const ClusterStatus& status) {
-  if (status.moves.empty() && !status.paused) return nullptr;
+  const auto leaves = [](const ShardStatus& shard) { return shard.leaves; };
+  if (status.moves.empty() && !status.paused &&
+      std::none_of(status.shards.begin(), status.shards.end(), leaves))
+    return nullptr;
   return {{"slots", slots_in(status.moves)},
           {"moves", moves_json(status.moves)},
           {"paused", status.paused},
@@ -133,7 +136,10 @@ Json migration_json(const ClusterStatus& status) {
 
 Json left_json(const std::vector<LeftShard>& left) {
   Json list = Json::array();
-  for (const LeftShard& shard : left) list.push_back({{"name", shard.name}, {"replicas", shard.replicas}});
+  for (const LeftShard& shard : left) {
+    list.push_back({{"name", shard.name}, {"replicas", shard.replicas}});
+    if (shard.keeps_flush_until != 0) list.back()["keeps_flush_until_ms"] = shard.keeps_flush_until;
+  }
   return list;
 }
 
@@ -174,6 +180,13 @@ Json long_waits_json(const std::vector<WaitStatus>& waits) {
                     {"reason", one.wait.reason}});
   }
   return list;
+}
+
+Json flushes_json(const FlushFigures& flushes) {
+  const auto time = [](UnixMs value) { return value == 0 ? Json(nullptr) : Json(value); };
+  return {{"newest_ms", time(flushes.newest)},
+          {"kept_until_ms", time(flushes.kept_until)},
+          {"given_up_ms", time(flushes.given_up)}};
 }
 
 Json archive_json(const ArchiveStatus& archive) {
@@ -302,6 +315,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"warnings", warnings_json(status)}};
   if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
+  if (status.flushes != FlushFigures{}) document["flushes"] = flushes_json(status.flushes);
   for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

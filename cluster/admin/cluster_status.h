@@ -10,6 +10,7 @@
 #include "cluster/admin/tenant_status.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
+#include "common/base/flush_figures.h"
 #include "common/base/ids.h"
 #include "common/base/job_status.h"
 #include "common/base/limits.h"
@@ -108,6 +109,7 @@ struct MoveStatus {
 struct LeftShard {
   std::string name;
   std::vector<std::string> replicas;  // that can be stopped
+  UnixMs keeps_flush_until = 0;       // 0: it has no keys of a flush
 };
 
 // A removed shard whose last slots went to others without their keys, because its servers were gone.
@@ -149,6 +151,7 @@ struct ClusterStatus {
   LeftOutUsers missing_users = LeftOutUsers::kNone;  // see still_left_out()
   std::vector<TenantStatus> tenants;
   std::vector<WaitStatus> long_waits;  // the longest first
+  FlushFigures flushes;                // of all replicas
 };
 
 // Fills in what the topology says; the caller adds figures and states. `topology` may be null.

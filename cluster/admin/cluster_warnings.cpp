@@ -128,6 +128,7 @@ void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
   constexpr std::chrono::minutes kUsualSnapshotTimeMax{15};
   for (const auto& [addr, shard, wait] : waits) {
     if (wait.name == "snapshot" && wait.waited < kUsualSnapshotTimeMax) continue;
+    if (wait.name == "archive" && wait.waited.count() < kArchiveStaleMs) continue;
     out.push_back(
         {"wait", fmt::format("{}{} has waited {} s ({}): {}", addr, shard.empty() ? "" : " of shard " + shard,
                              wait.waited.count() / 1000, wait.name, wait.reason)});

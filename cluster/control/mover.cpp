@@ -29,6 +29,8 @@ MoveStep Mover::next(const MoveFacts& facts) {
   if (!is_current(facts)) set_.reset();
   // The fence is from an earlier leader, or from an attempt that was given up.
   if (facts.fence && (!set_ || facts.fence->attempt != set_->attempt)) return MoveStep::kTakeBack;
+  if (own->leaves && !facts.topology->serves(*own))
+    return facts.archive_waits ? MoveStep::kNone : MoveStep::kLeave;
   if (!set_) choose(facts, *own);
   if (!set_) return MoveStep::kNone;
   if (!set_->is_open) return MoveStep::kOpen;

@@ -27,7 +27,8 @@ struct MoveFacts {
   // Whether the unsent rest of the current set is small enough to go behind a fence.
   bool is_little_left = false;
   bool authority_answers = false;
-  SlotSet pinned;  // by a load: these units stay until it has ended
+  bool archive_waits = false;  // an archive that follows lacks the entry by which the last slots have left
+  SlotSet pinned;              // by a load: these units stay until it has ended
   std::function<std::uint64_t(std::uint32_t unit)> bytes_of;  // see slot.h
 };
 
@@ -39,6 +40,7 @@ enum class MoveStep : std::uint8_t {
   kEnd,       // the kCopy behind the fence that takes the rest, and says so
   kCommit,    // ask the authority to make the target the owner
   kTakeBack,  // ask the authority to settle the fence's hand-over, whatever its state
+  kLeave,     // ask the authority to remove this shard, which has no slots any more
 };
 
 // Slots that are handed over together.

@@ -124,6 +124,18 @@ bool read_open_jobs(WireReader& in, TransferFigures& transfers) {
   return in.ok();
 }
 
+void write_flushes(WireWriter& out, const FlushFigures& flushes) {
+  for (const UnixMs time : {flushes.newest, flushes.kept_until, flushes.given_up})
+    out.varint(static_cast<std::uint64_t>(time));
+}
+
+FlushFigures read_flushes(WireReader& in) {
+  FlushFigures flushes;
+  for (UnixMs* time : {&flushes.newest, &flushes.kept_until, &flushes.given_up})
+    *time = std::max<UnixMs>(0, static_cast<UnixMs>(in.varint()));
+  return flushes;
+}
+
 void write_site(WireWriter& out, const SiteFigures& site) {
   out.bytes(site.machine);
   out.bytes(site.zone);
@@ -400,8 +412,9 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_jobs =
-      !message.transfers.jobs.empty() || message.transfers.left_out_users != LeftOutUsers::kNone;
+  const bool has_flushes = message.flushes != FlushFigures{};
+  const bool has_jobs = !message.transfers.jobs.empty() ||
+                        message.transfers.left_out_users != LeftOutUsers::kNone || has_flushes;
   const bool has_long_waits = !message.long_waits.empty() || has_jobs;
   const bool has_site = message.site != SiteFigures{} || has_long_waits;
   const bool has_transfers = message.transfers != TransferFigures{} || has_site;
@@ -434,6 +447,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   if (has_site) write_site(writer, message.site);
   if (has_long_waits) write_long_waits(writer, message.long_waits);
   if (has_jobs) write_open_jobs(writer, message.transfers);
+  if (has_flushes) write_flushes(writer, message.flushes);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -487,7 +501,9 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.long_waits.clear();
   if (in.left() > 0 && !read_site(in, message.site)) return false;
   if (in.left() > 0 && !read_long_waits(in, message.long_waits)) return false;
-  return in.left() > 0 ? read_open_jobs(in, message.transfers) : in.ok();
+  if (in.left() > 0 && !read_open_jobs(in, message.transfers)) return false;
+  message.flushes = in.left() > 0 ? read_flushes(in) : FlushFigures{};
+  return in.ok();
 }
 
 void write_message(ByteBuffer& out, const TopologyMessage& message) {
@@ -747,6 +763,7 @@ std::string encode_hand_over(const HandOver& hand_over) {
   write_version(writer, hand_over.number);
   writer.id(hand_over.to);
   write_slots(writer, hand_over.slots);
+  if (hand_over.stays) writer.u8(1);
   return std::string(out.view());
 }
 
@@ -757,6 +774,7 @@ std::optional<HandOver> decode_hand_over(std::string_view encoded) {
   hand_over.number = read_version(in);
   hand_over.to = in.id();
   hand_over.slots = read_slots(in);
+  hand_over.stays = in.left() > 0 && in.u8() != 0;
   return in.ok() ? std::optional(hand_over) : std::nullopt;
 }
 

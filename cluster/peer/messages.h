@@ -24,6 +24,7 @@
 #include "cluster/topology/topology.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
+#include "common/base/flush_figures.h"
 #include "common/base/ids.h"
 #include "common/base/job_status.h"
 #include "common/base/long_wait.h"
@@ -261,6 +262,7 @@ struct PongMessage {
   TransferFigures transfers = {};
   SiteFigures site = {};
   std::vector<LongWait> long_waits = {};  // at most limits::kLongWaitsMax
+  FlushFigures flushes = {};
 };
 
 struct TopologyMessage {

@@ -29,6 +29,7 @@
 #include "cluster/raft_io/clock_watch.h"
 #include "cluster/raft_io/consistency_check.h"
 #include "cluster/raft_io/identity.h"
+#include "cluster/raft_io/kept_history.h"
 #include "cluster/raft_io/lag_watch.h"
 #include "cluster/raft_io/log_store.h"
 #include "cluster/raft_io/refill.h"
@@ -68,6 +69,8 @@ struct DriverOptions {
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
   // At most so much log is kept for archives: see StateMachine::archived_up_to.
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
+  // For how long the owner keeps points of the KeptHistory, whose list says so to its readers.
+  std::chrono::milliseconds keep_time{0};
   // For a new replica that creates its shard: the first members, including itself. Empty if it joins a shard.
   raft::Membership founders;
   ReleaseLevel level = kOwnLevel;    // what this replica supports, and tells others
@@ -168,6 +171,14 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // The state machine has spent this time on an entry before it was proposed. Applying that entry will cost
   // this replica nothing, but a start has to do the work again.
   void count_work_ahead(std::chrono::microseconds time) { replay_.spend(time); }
+  // The next snapshot is due only after as many bytes as if one had been taken now. This works once between
+  // two snapshots, so the log grows to twice its size at most.
+  void postpone_snapshot();
+  void end_postponement();
+  // Whether the log cannot be written because the disk is full; or a snapshot could not, since the last call.
+  bool take_lack_of_room() { return std::exchange(snapshot_lacked_room_, false) || log_lacks_room_; }
+  KeptHistory& kept() { return kept_; }
+  const KeptHistory& kept() const { return kept_; }
   Consistency consistency() const;
   // Whether a majority has another state than this replica, which is being refilled.
   bool is_outvoted() const { return refill_ != nullptr; }
@@ -289,6 +300,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   DriverHandler& handler_;
   IdentitySaver identity_saver_{world_.disk, options_.directory};
   SnapshotFiles snapshots_;
+  KeptHistory kept_{world_, options_.directory, snapshots_, options_.keep_time};
   std::unique_ptr<LogStore> log_;
   std::unique_ptr<raft::Core> core_;
   std::unique_ptr<Transport> transport_;
@@ -317,6 +329,8 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::optional<MonoTime>
       asked_disk_at_;  // since when an answer of the disk has been awaited: listening_time
   bool log_stalled_ = false;
+  bool log_lacks_room_ = false;
+  bool snapshot_lacked_room_ = false;
   bool disk_hangs_ = false;
   bool disk_stalled_ = false;  // as the core was told
   std::string answer_;         // to what was asked by ask()
@@ -328,7 +342,8 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::size_t held_bytes_ = 0;
   // The last entry in the state while it is rebuilt; nullopt: all applied entries.
   std::optional<raft::LogIndex> rebuilt_to_;
-  std::uint64_t log_bytes_ = 0;  // written since the last snapshot was begun
+  std::uint64_t log_bytes_ = 0;                   // written since the last snapshot was begun
+  std::optional<std::uint64_t> postponed_bytes_;  // that postpone_snapshot() has taken from it
   ReplayBudget replay_;
   std::vector<raft::ReplicaId> want_snapshot_;
   std::vector<std::pair<raft::LogIndex, Saved>> savers_;  // wait for a snapshot with that entry

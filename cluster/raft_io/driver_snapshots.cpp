@@ -55,6 +55,16 @@ void Driver::take_snapshot_if_due() {
   limit_replay();
 }
 
+void Driver::postpone_snapshot() {
+  if (!postponed_bytes_) postponed_bytes_ = std::exchange(log_bytes_, 0);
+}
+
+void Driver::end_postponement() {
+  if (postponed_bytes_.value_or(0) == 0) return;
+  log_bytes_ += std::exchange(*postponed_bytes_, 0);
+  take_snapshot_if_due();
+}
+
 void Driver::limit_replay() {
   const auto restore_time = machine_.restore_time();
   if (replay_.is_due(restore_time) && !is_outvoted()) take_snapshot();
@@ -97,6 +107,7 @@ void Driver::answer_savers(const Result<raft::SnapshotMeta>& saved) {
 void Driver::take_snapshot() {
   if (snapshots_.saving() || !may_take_snapshot()) return;
   log_bytes_ = 0;
+  postponed_bytes_.reset();
   replay_.restart();
   snapshots_.save([this] { return core_->describe_applied(draw_id(world_.rng), 0); },
                   [this](const Result<raft::SnapshotMeta>& saved) { on_saved(saved); });
@@ -105,6 +116,7 @@ void Driver::take_snapshot() {
 void Driver::on_saved(const Result<raft::SnapshotMeta>& saved) {
   if (faulty_) return;
   if (!saved.ok()) log::warn("the snapshot failed: {}", saved.error().message);
+  snapshot_lacked_room_ = !saved.ok() && says_disk_is_full(saved.error().message);
   // One from elsewhere may have come in meanwhile, and hold more.
   const bool counts =
       saved.ok() && !installing_ && saved->position.index > core_->log().snapshot().position.index;
@@ -134,6 +146,7 @@ raft::LogIndex Driver::keep_log_from(const raft::SnapshotMeta& snapshot) const {
   raft::LogIndex keep = std::min(snapshot.position.index.next(), core_->log().memory_first());
   if (const auto pinned = snapshots_.oldest_pinned()) keep = std::min(keep, pinned->next());
   keep = std::min(keep, kept_for_archives().value_or(keep));
+  keep = std::min(keep, kept_.needs_log_from().value_or(keep));
   const auto needed = lags_.needed_from();
   if (needed && lags_.behind(needed->previous()) <= 2 * options_.snapshot_log_bytes)
     keep = std::min(keep, *needed);

@@ -23,7 +23,9 @@ Driver::Driver(const World& world, DriverOptions options, StateMachine& machine,
       options_(std::move(options)),
       machine_(machine),
       handler_(handler),
-      snapshots_(world, options_.directory, machine, options_.bounds.chunk_bytes) {}
+      snapshots_(world, options_.directory, machine, options_.bounds.chunk_bytes) {
+  snapshots_.before_newest = [this](std::function<void()> go_on) { kept_.store(std::move(go_on)); };
+}
 
 // May be called from one of the log's callbacks.
 Driver::~Driver() {
@@ -78,17 +80,19 @@ void Driver::open_log(const Started& done) {
     newest.members = options_.founders;
   }
   digests_.restart(newest.position.index);
+  kept_.open(options_.identity);
   LogCallbacks callbacks;
   callbacks.on_persisted = guard_.wrap([this](std::uint64_t number) { on_persisted(number); });
   callbacks.on_stalled = guard_.wrap([this](const std::string& why) {
     log::warn("cannot write the log at the moment: {}", why);
     log_stalled_ = true;
+    log_lacks_room_ = says_disk_is_full(why);
     world_.scheduler.defer(guard_.wrap([this] { drop_archived_log(); }));
     note_disk();
   });
   callbacks.on_works = guard_.wrap([this] {
     log::info("the log can be written again");
-    log_stalled_ = false;
+    log_stalled_ = log_lacks_room_ = false;
     note_disk();
   });
   callbacks.on_damage = guard_.wrap([this](const std::string& text) { fault(text); });
@@ -125,6 +129,7 @@ void Driver::begin(raft::Recovered recovered) {
   core.timing = options_.timing;
   core.bounds = options_.bounds;
   core_ = std::make_unique<raft::Core>(core, std::move(recovered), world_.clock.now());
+  kept_.begin(*log_, *core_);
   fired_at_ = world_.clock.now();
   timer_ = world_.scheduler.make_timer([this] { on_timer(); });
   begin_checks();

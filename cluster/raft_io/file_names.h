@@ -26,8 +26,11 @@ inline std::string vote_path(const std::string& directory) {
 inline std::string spare_path(const std::string& directory) {
   return directory + "/spare.wal";
 }
+inline std::string segment_name(std::uint32_t number) {
+  return fmt::format("log-{:010}.wal", number);
+}
 inline std::string segment_path(const std::string& directory, std::uint32_t number) {
-  return fmt::format("{}/log-{:010}.wal", directory, number);
+  return directory + "/" + segment_name(number);
 }
 
 // Nullopt if this is not a segment's name.

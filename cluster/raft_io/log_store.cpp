@@ -59,6 +59,19 @@ std::uint64_t LogStore::bytes_from(raft::LogIndex from) const {
   return bytes;
 }
 
+std::optional<std::uint32_t> LogStore::segment_of(raft::LogIndex index) const {
+  const std::optional<LogIndexMap::Run> run = index_.find(index);
+  return run ? std::optional(run->from.segment) : std::nullopt;
+}
+
+// An earlier segment may have an entry of that index that was replaced, and that later entries follow.
+std::optional<std::uint32_t> LogStore::first_segment_from(raft::LogIndex index) const {
+  if (!segment_of(index)) return std::nullopt;
+  const auto reaches = [index](const Segment& segment) { return segment.max_index >= index; };
+  const auto first = std::find_if(segments_.begin(), segments_.end(), reaches);
+  return first != segments_.end() ? std::optional(first->number) : std::nullopt;
+}
+
 LogFigures LogStore::figures() const {
   LogFigures figures = figures_;
   figures.segments = segments_.size();

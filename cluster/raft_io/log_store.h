@@ -19,6 +19,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -95,6 +96,10 @@ class LogStore {
 
   // The size of the segments that have `from` or later entries.
   std::uint64_t bytes_from(raft::LogIndex from) const;
+  // The segment in which the entry stands; nullopt if it is not on disk.
+  std::optional<std::uint32_t> segment_of(raft::LogIndex index) const;
+  // The first segment that a reader needs who begins with that entry; nullopt likewise.
+  std::optional<std::uint32_t> first_segment_from(raft::LogIndex index) const;
   LogFigures figures() const;
 
  private:

@@ -48,9 +48,13 @@ Result<SegmentReader::Sector> SegmentReader::next() {
 Result<std::optional<SegmentHeader>> read_header(Disk& disk, const std::string& path, std::uint32_t segment) {
   auto reader = SegmentReader::open(disk, path, segment);
   if (!reader.ok()) return reader.error();
+  return read_header(std::move(*reader));
+}
+
+Result<std::optional<SegmentHeader>> read_header(SegmentReader reader) {
   RecordParser parser;
   while (true) {
-    const auto sector = reader->next();
+    const auto sector = reader.next();
     if (!sector.ok()) return sector.error();
     if (sector->kind != SegmentReader::Kind::kValid) break;
     if ((sector->number == 0) != sector->head.first_of_write) break;

@@ -31,15 +31,14 @@ class SegmentReader {
     std::string_view used_part;  // until the next call
   };
 
+  SegmentReader(std::unique_ptr<ReadableFile> file, std::uint32_t segment)
+      : file_(std::move(file)), segment_(segment) {}
   static Result<SegmentReader> open(Disk& disk, const std::string& path, std::uint32_t segment);
   // Fails only on disk errors. An incomplete sector at the end of the file counts as one.
   Result<Sector> next();
   std::uint64_t file_bytes() const { return file_->size(); }
 
  private:
-  SegmentReader(std::unique_ptr<ReadableFile> file, std::uint32_t segment)
-      : file_(std::move(file)), segment_(segment) {}
-
   std::unique_ptr<ReadableFile> file_;
   std::uint32_t segment_;
   std::string piece_;
@@ -48,6 +47,7 @@ class SegmentReader {
 };
 
 // The segment's header; nullopt if it is incomplete, because the segment was never started or is damaged.
+Result<std::optional<SegmentHeader>> read_header(SegmentReader reader);
 Result<std::optional<SegmentHeader>> read_header(Disk& disk, const std::string& path, std::uint32_t segment);
 
 }  // namespace ringhold::raft_io

@@ -54,9 +54,18 @@ SnapshotFiles::SnapshotFiles(const World& world, std::string directory, StateMac
                              std::size_t chunk_bytes)
     : world_(world), directory_(std::move(directory)), machine_(machine), chunk_bytes_(chunk_bytes) {}
 
+std::string snapshot_name(const SnapshotMeta& snapshot) {
+  return fmt::format("{}{:020}-{}.rh", kPrefix, snapshot.position.index.value, snapshot.id.hex());
+}
+
 std::string SnapshotFiles::path_of(const SnapshotMeta& snapshot) const {
-  return fmt::format("{}/{}{:020}-{}.rh", directory_, kPrefix, snapshot.position.index.value,
-                     snapshot.id.hex());
+  return directory_ + "/" + snapshot_name(snapshot);
+}
+
+void SnapshotFiles::give_name(const std::string& path, const SnapshotMeta& snapshot, DiskDone done) {
+  before_newest(guard_.wrap([this, path, snapshot, done = std::move(done)] {
+    world_.disk.rename_file(path, path_of(snapshot), guard_.wrap(done));
+  }));
 }
 
 std::string SnapshotFiles::incoming_path(const Id128& id, const char* suffix) const {
@@ -184,7 +193,7 @@ void SnapshotFiles::name_saved(const std::string& path,
   }
   SnapshotMeta meta = saving_as_;
   meta.bytes = (*file)->size();
-  world_.disk.rename_file(path, path_of(meta), guard_.wrap([this, meta, done](const Result<void>& outcome) {
+  give_name(path, meta, [this, meta, done](const Result<void>& outcome) {
     saving_ = false;
     if (!outcome.ok()) return done(outcome.error());
     add(meta);
@@ -192,7 +201,7 @@ void SnapshotFiles::name_saved(const std::string& path,
     if (incoming_ && !storing_ && incoming_->snapshot.position.index <= meta.position.index) drop_incoming();
     remove_unneeded();
     done(meta);
-  }));
+  });
 }
 
 void SnapshotFiles::add(const SnapshotMeta& snapshot) {
@@ -255,14 +264,13 @@ std::string SnapshotFiles::refill_path() const {
 
 void SnapshotFiles::adopt_refill(const SnapshotMeta& snapshot, DiskDone done) {
   if (const Result<void> good = verify(refill_path(), snapshot); !good) return done(good);
-  world_.disk.rename_file(refill_path(), path_of(snapshot),
-                          guard_.wrap([this, snapshot, done = std::move(done)](const Result<void>& renamed) {
-                            if (renamed.ok()) {
-                              add(snapshot);
-                              remove_unneeded();
-                            }
-                            done(renamed);
-                          }));
+  give_name(refill_path(), snapshot, [this, snapshot, done = std::move(done)](const Result<void>& renamed) {
+    if (renamed.ok()) {
+      add(snapshot);
+      remove_unneeded();
+    }
+    done(renamed);
+  });
 }
 
 // --- one that comes in ---
@@ -359,14 +367,13 @@ void SnapshotFiles::install(const SnapshotMeta& snapshot, std::function<void(con
     world_.scheduler.post(guard_.wrap([good, done] { done({false, good.error().message}); }));
     return;
   }
-  world_.disk.rename_file(path, path_of(snapshot),
-                          guard_.wrap([this, snapshot, done = std::move(done)](const Result<void>& renamed) {
-                            if (!renamed.ok()) {
-                              drop_incoming();
-                              return done({false, renamed.error().message});
-                            }
-                            load(snapshot, done);
-                          }));
+  give_name(path, snapshot, [this, snapshot, done = std::move(done)](const Result<void>& renamed) {
+    if (!renamed.ok()) {
+      drop_incoming();
+      return done({false, renamed.error().message});
+    }
+    load(snapshot, done);
+  });
 }
 
 void SnapshotFiles::load(const SnapshotMeta& snapshot, const std::function<void(const Installed&)>& done) {

@@ -32,9 +32,15 @@ namespace ringhold::raft_io {
 // Decodes what a snapshot says about the log (StateMachine::inspect); nullopt if it is malformed.
 std::optional<raft::SnapshotMeta> decode_meta(std::string_view bytes);
 
+// The name of its file.
+std::string snapshot_name(const raft::SnapshotMeta& snapshot);
+
 class SnapshotFiles {
  public:
   SnapshotFiles(const World& world, std::string directory, StateMachine& machine, std::size_t chunk_bytes);
+
+  // Is called before a file becomes the newest snapshot, which waits until it calls `go_on`.
+  std::function<void(std::function<void()> go_on)> before_newest = [](const auto& go_on) { go_on(); };
 
   struct Found {
     std::optional<raft::SnapshotMeta> newest;
@@ -98,6 +104,7 @@ class SnapshotFiles {
   void open_incoming(const raft::StoreChunk& chunk, std::function<void(Result<std::uint64_t>)> done);
   void write_incoming(const raft::StoreChunk& chunk, std::function<void(Result<std::uint64_t>)> done);
   void load(const raft::SnapshotMeta& snapshot, const std::function<void(const Installed&)>& done);
+  void give_name(const std::string& path, const raft::SnapshotMeta& snapshot, DiskDone done);
   void add(const raft::SnapshotMeta& snapshot);
   void remove_unneeded();
   void remove(const std::string& path);

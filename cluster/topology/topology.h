@@ -44,8 +44,8 @@ struct Shard {
   // The topology version that settled the shard's last hand-over (settle_hand_overs), or that added the
   // shard. It is the number of its next hand-over, and is never reused. None while Topology::is_at_rest.
   TopologyVersion settled = {};
-  // The shard is no longer in servers.json: it serves its slots until their keys have moved, and is then
-  // removed.
+  // The shard is no longer in servers.json: it serves its slots until their keys have moved, and is removed
+  // once archives have the end of its log.
   bool leaves = false;
   std::vector<std::uint8_t> databases = {};  // the databases that servers.json assigns to this shard
   std::vector<std::string> tenants = {};     // ... and the tenants
@@ -177,6 +177,9 @@ struct HandOver {
   TopologyVersion number;  // Shard::settled of `from` when it ceased to serve the slots
   Id128 to;                // none: the hand-over was abandoned, and `from` serves its slots again
   SlotSet slots;
+  // If `from` leaves, and these are its last slots, it stays in the topology until a hand-over without this.
+  // An authority of an earlier release ignores that.
+  bool stays = false;
   bool operator==(const HandOver&) const = default;
 };
 

@@ -177,7 +177,7 @@ std::vector<std::uint16_t> all_owners(const Topology& topology) {
 void keep_in_place(const Topology& current, const std::set<std::string_view>& keepers, Topology& next) {
   const std::vector<Shard> listed = next.shards;
   for (const Shard& shard : current.shards) {
-    if (!keepers.contains(shard.name) || !current.serves(shard) ||
+    if (!keepers.contains(shard.name) || (!current.serves(shard) && !shard.leaves) ||
         std::any_of(listed.begin(), listed.end(), [&shard](const Shard& one) { return one.id == shard.id; }))
       continue;
     next.shards.push_back(shard);
@@ -240,8 +240,12 @@ std::set<std::string_view> keepers_of(const Topology& topology, const ShardNews&
   return keepers;
 }
 
-// Whether slots should move from a shard that can no longer hand over their keys.
+// Whether a shard should hand over slots, or leave, and no longer can.
 bool waits_for_nobody(const Topology& topology, const std::set<std::string_view>& keepers) {
+  const auto is_lost = [&keepers](const Shard& shard) {
+    return shard.leaves && !keepers.contains(shard.name);
+  };
+  if (std::any_of(topology.shards.begin(), topology.shards.end(), is_lost)) return true;
   for (std::uint32_t unit = 0; unit < topology.wanted.size(); ++unit) {
     const std::uint16_t owner = topology.owner_of_unit(unit);
     if (topology.wanted[unit] != owner && !keepers.contains(topology.shards[owner].name)) return true;
@@ -249,14 +253,14 @@ bool waits_for_nobody(const Topology& topology, const std::set<std::string_view>
   return false;
 }
 
-// Shards that were to leave, and serve nothing any more, are gone.
-void drop_empty_leavers(Topology& topology) {
+// Those of the `ready` shards that were to leave, and serve nothing any more, are gone.
+void drop_empty_leavers(Topology& topology, const std::set<Id128>& ready) {
   const std::vector<Shard> before = topology.shards;
   std::vector<bool> serves(before.size());
   for (const std::uint16_t owner : all_owners(topology)) serves[owner] = true;
   topology.shards.clear();
   for (std::size_t i = 0; i < before.size(); ++i) {
-    if (serves[i] || !before[i].leaves) topology.shards.push_back(before[i]);
+    if (serves[i] || !before[i].leaves || !ready.contains(before[i].id)) topology.shards.push_back(before[i]);
   }
   topology.slots = carry_over(topology.slots, before, topology);
   topology.databases = carry_over(topology.databases, before, topology);
@@ -379,10 +383,12 @@ std::optional<Topology> settle_hand_overs(const Topology& current, const std::ve
   ++next.version.epoch.value;
   next.edited = current.edited_at();
   bool any = false;
+  std::set<Id128> ready;
   for (const HandOver& one : hand_overs) {
     const Shard* from = next.find_shard(one.from);
     if (from == nullptr || from->settled != one.number) continue;
     any = true;
+    if (!one.stays) ready.insert(one.from);
     next.shards[static_cast<std::size_t>(from - next.shards.data())].settled = next.version;
     const Shard* to = one.to.is_none() ? nullptr : next.find_shard(one.to);
     if (to == nullptr || !are_to_move(next, one.slots, one.from, one.to)) continue;
@@ -393,7 +399,7 @@ std::optional<Topology> settle_hand_overs(const Topology& current, const std::ve
     if (authority.leaves && (to->is_durable() || !authority.is_durable())) next.authority = to->name;
   }
   if (!any) return std::nullopt;
-  drop_empty_leavers(next);
+  drop_empty_leavers(next, ready);
   return next;
 }
 

@@ -268,6 +268,10 @@ constexpr std::array kBugs = {
     BugRow{Bug::kOverlappingJobs, "overlapping-jobs",
            "a job begins although another one has some of its databases"},
     BugRow{Bug::kEndOpensAllJobs, "end-opens-all-jobs", "the end of one job opens the databases of all"},
+    BugRow{Bug::kFlushNotLinked, "flush-not-linked",
+           "a snapshot replaces the one before a flush, although that is not kept yet"},
+    BugRow{Bug::kFlushCutByBatch, "flush-cut-by-batch",
+           "undoing a flush loses the writes before it in its batch"},
 };
 }  // namespace
 

@@ -181,6 +181,9 @@ enum class Bug {
   // loads side by side
   kOverlappingJobs,  // a job begins although another one has some of its databases
   kEndOpensAllJobs,  // the end of one job opens the databases of all
+  // flushes
+  kFlushNotLinked,   // a snapshot replaces the one before a flush, although that is not kept yet
+  kFlushCutByBatch,  // undoing a flush loses the writes before it in its batch
 };
 
 struct BugRow {

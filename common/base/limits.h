@@ -614,6 +614,8 @@ inline constexpr auto kArchiveStreamIdleMax = std::chrono::seconds(30);
 inline constinit Knob kArchiveReadBytes = 512 * kKiB;
 // Default of --archive-log-max.
 inline constexpr std::uint64_t kArchiveLogBytesMax = 2 * kGiB;
+// --keep-flushed: an accident in the evening is noticed by the next morning.
+inline constexpr std::chrono::milliseconds kKeepFlushedTime = std::chrono::hours(24);
 
 // --- A replica's state ---
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for

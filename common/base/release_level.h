@@ -24,8 +24,8 @@
 //      tenants: databases 17 to 48, and their channels and scripts
 //  11  kept reads: reads with a stamp, whose replies are kept; kept replies that move ahead of a fence
 //  12  the bound on replies in the head of a batch; steps of a load that fail for lack of memory; patterns
-//      of SORT with the key's hash tag; topologies whose users have more than 256 KB
-//      several jobs of loads at a shard; the users that a restore has left out
+//      of SORT with the key's hash tag; topologies whose users have more than 256 KB; several jobs of loads
+//      at a shard; the users that a restore has left out; a removed shard that stays for the archive
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -75,6 +75,7 @@ inline constexpr ReleaseLevel kLevelOfReplyBounds = 12;
 inline constexpr ReleaseLevel kLevelOfFailedSteps = 12;
 inline constexpr ReleaseLevel kLevelOfSortTags = 12;
 inline constexpr ReleaseLevel kLevelOfLargeUsers = 12;
+inline constexpr ReleaseLevel kLevelOfStaying = 12;
 inline constexpr ReleaseLevel kLevelOfSeveralJobs = 12;
 inline constexpr ReleaseLevel kLevelOfLeftOutUsers = 12;
 

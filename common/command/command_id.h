@@ -460,6 +460,8 @@ enum class CommandId : std::uint16_t {
   // backups and loads (rows_transfer.h)
   kArchive,
   kArchiveAck,
+  kArchiveFlushed,
+  kArchiveFlushes,
   kArchiveHelp,
   kArchiveInfo,
   kArchiveLog,

@@ -246,6 +246,11 @@ inline bool is_archive_request(const CommandRow& row) {
 // Where a command of Routing::kShard has the shard's id in hex, or kOnlyShard if there is no topology.
 inline constexpr std::size_t kShardArgument = 2;
 inline constexpr std::string_view kOnlyShard = "-";
+// For ARCHIVE FLUSHES and FLUSHED: the data server that gets the command, whether it leads or not.
+inline constexpr std::string_view kThisServer = "here";
+inline bool is_about_flushes(const CommandRow& row) {
+  return row.id == CommandId::kArchiveFlushes || row.id == CommandId::kArchiveFlushed;
+}
 
 // All rows; containers ("config") come before their subcommands ("config|get").
 std::span<const CommandRow> command_rows();

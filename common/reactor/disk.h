@@ -25,6 +25,12 @@ inline constexpr std::size_t kBlockBytes = 4096;
 // Gets the outcome of an operation; called once, in a later turn. Errors name the file and say why.
 using DiskDone = std::function<void(Result<void>)>;
 
+// Whether the text of an error has the system's words for ENOSPC or EDQUOT.
+inline bool says_disk_is_full(std::string_view error) {
+  return error.find("No space left") != std::string_view::npos ||
+         error.find("quota exceeded") != std::string_view::npos;
+}
+
 // Bytes that are written without a copy, with their owner. They must not be changed until the operation has
 // ended.
 class SharedBytes {

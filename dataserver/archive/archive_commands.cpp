@@ -38,6 +38,14 @@ void reply_bytes(const ArchiveCommands::Done& done, std::string_view bytes) {
   reply_with(done, [bytes](ReplyWriter& reply) { reply.bulk(bytes); });
 }
 
+void reply_range(const ArchiveCommands::Done& done, std::string_view bytes, std::uint64_t total) {
+  reply_with(done, [bytes, total](ReplyWriter& reply) {
+    reply.array(2);
+    reply.bulk(bytes);
+    reply.integer(static_cast<std::int64_t>(total));
+  });
+}
+
 void reply_ok(const ArchiveCommands::Done& done) {
   done("+OK\r\n");
 }
@@ -45,8 +53,13 @@ void reply_ok(const ArchiveCommands::Done& done) {
 }  // namespace
 
 void ArchiveCommands::answer(const Call& call, const Done& done) {
-  if (shard_.serving_term() == 0) return reply_error(done, kNotLeading);
+  const bool is_for_any = is_about_flushes(*call.row) && call.args[kShardArgument] == kThisServer;
+  if (shard_.serving_term() == 0 && !is_for_any) return reply_error(done, kNotLeading);
   switch (call.row->id) {
+    case CommandId::kArchiveFlushes:
+      return list_flushes(done);
+    case CommandId::kArchiveFlushed:
+      return read_flushed(call, done);
     case CommandId::kArchiveAck:
       return acknowledge(call.args[3], done);
     case CommandId::kArchiveLog:
@@ -140,17 +153,42 @@ void ArchiveCommands::read_snapshot(const Call& call, const Done& done) {
   if (!offset) return reply_error(done, kMalformedArchive);
   const auto answer = [done](const Result<ServedSnapshot::Range>& range) {
     if (!range) return reply_error(done, fmt::format("{} {}", kArchiveNoSnapshot, range.error().message));
-    reply_with(done, [&range](ReplyWriter& reply) {
-      reply.array(2);
-      reply.bulk(range->bytes);
-      reply.integer(static_cast<std::int64_t>(range->total));
-    });
+    reply_range(done, range->bytes, range->total);
   };
   const auto reader = readers_.find(call.args[3]);
   if (reader == readers_.end() || reader->second.snapshot != call.args[4])
     return answer(Error{"the shard has another leader, or could not wait for this backup"});
   reader->second.used_at = world_.clock.turn_time();
   reader->second.served->read(*offset, answer);
+}
+
+void ArchiveCommands::list_flushes(const Done& done) {
+  raft_io::KeptList list;
+  if (replica() != nullptr && replica()->core() != nullptr) {
+    list = replica()->kept().list();
+    for (const raft::Member& member : replica()->core()->membership().members())
+      list.members.push_back(member.address);
+  }
+  reply_bytes(done, raft_io::encode_kept_list(list));
+}
+
+// Each replica cuts its log into other segments, so a reader must not go on at the next leader.
+void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
+  const std::optional<std::uint64_t> offset = parse_uint64(call.args[5]);
+  if (!offset) return reply_error(done, kMalformedArchive);
+  const std::string name(call.args[4]);
+  const bool is_meant = replica() != nullptr && replica()->identity().replica.value.hex() == call.args[3];
+  const std::optional<std::uint64_t> total = is_meant ? replica()->kept().bytes_of(name) : std::nullopt;
+  if (!total)
+    return reply_error(done, fmt::format("{} the shard has another leader, or no longer keeps that file",
+                                         kArchiveNoSnapshot));
+  replica()->on_kept_file_read();
+  world_.disk.read_range(
+      replica()->kept().path_of(name), std::min(*offset, *total), limits::kArchiveReadBytes,
+      guard_.wrap([done, total = *total](const Result<std::string>& bytes) {
+        bytes ? reply_range(done, *bytes, total)
+              : reply_error(done, fmt::format("{} {}", kArchiveNoSnapshot, bytes.error().message));
+      }));
 }
 
 void ArchiveCommands::tick() {

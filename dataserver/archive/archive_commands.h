@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/guard.h"
 #include "dataserver/archive/served_snapshot.h"
 #include "dataserver/shard/durable_shard.h"
 
@@ -21,7 +22,7 @@ class ArchiveCommands {
   ArchiveCommands(const World& world, LocalShard& shard, DurableShard* durable)
       : world_(world), shard_(shard), durable_(durable) {}
 
-  // `done` is called once, at once or later. Preconditions: is_archive_request(*call.row); the server leads.
+  // `done` is called once, at once or later. Precondition: is_archive_request(*call.row).
   void answer(const Call& call, const Done& done);
   // Call it every limits::kHousekeepingInterval.
   void tick();
@@ -40,11 +41,14 @@ class ArchiveCommands {
   void read_log(const Call& call, const Done& done);
   void begin_snapshot(const Call& call, const Done& done);
   void read_snapshot(const Call& call, const Done& done);
+  void list_flushes(const Done& done);
+  void read_flushed(const Call& call, const Done& done);
 
   World world_;
   LocalShard& shard_;
   DurableShard* durable_;
   std::map<std::string, Reader, std::less<>> readers_;  // by the archiver's name for itself
+  Guard guard_;
 };
 
 }  // namespace ringhold

@@ -38,7 +38,9 @@ void flush(CommandContext& context) {
   // In a transaction or script, too.
   if (store.is_loading(store.database()) && equals_ignore_case(context.args[0], "flushall"))
     return context.reply.error(kLoadInProgress);
-  if (equals_ignore_case(context.args[0], "flushdb") && !broken(Bug::kFlushdbFlushesAll)) {
+  const bool is_all = !equals_ignore_case(context.args[0], "flushdb");
+  if (FlushWitness* witness = store.flush_witness()) witness->before_flush(flushed_databases(store, is_all));
+  if (!is_all && !broken(Bug::kFlushdbFlushesAll)) {
     store.flush(store.database());
   } else if (!store.database().is_for_tenants() && store.tenants().all().empty() &&
              store.figures(store.database() == kOneRedis ? Database() : kOneRedis).keys == 0) {

@@ -25,6 +25,10 @@ constexpr std::chrono::milliseconds kTopologyPushDelay{10};
 // All shards begin a move at the same moment. Under load, their TLS handshakes are spread over this time.
 constexpr std::chrono::milliseconds kHandshakeSpread{800};
 
+constexpr std::string_view kWaitsForArchive =
+    "leaves when `ringhold backup --follow` has the end of its log; `ringhold backup DEST --abort` ends that "
+    "wait";
+
 }  // namespace
 
 SlotMigrator::SlotMigrator(const World& world, LocalShard& shard, Authority& authority, const LoadGauge& load)
@@ -56,6 +60,7 @@ MoveFacts SlotMigrator::facts() const {
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
   if (broken(Bug::kFenceNotLogged) && placement_.closed().any() && mover_.set() != nullptr)
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
+  facts.archive_waits = archive_waits();
   facts.pinned = shard_.state().loader().pinned();
   facts.bytes_of = [this](std::uint32_t unit) {
     std::uint64_t bytes = 0;
@@ -73,7 +78,22 @@ MoveFacts SlotMigrator::facts() const {
   return facts;
 }
 
+bool SlotMigrator::is_emptied() const {
+  if (shard_.serving_term() == 0 || moves_.topology() == nullptr || moves_.fence() || moves_.served().any())
+    return false;
+  const Shard* own = moves_.topology()->find_shard(shard_.served_shard());
+  return own != nullptr && own->leaves;
+}
+
+// An archiver finds a shard only while the topology has it.
+bool SlotMigrator::archive_waits() const {
+  if (!is_emptied()) return false;
+  const auto stored = shard_.state().claims().stored_by_followers(shard_.clock().fresh());
+  return stored && (!emptied_at_ || *stored < *emptied_at_);
+}
+
 std::string SlotMigrator::why_waiting() const {
+  if (archive_waits()) return fmt::format("shard '{}' {}", placement_.ownership().shard(), kWaitsForArchive);
   const ShardLoader& loader = shard_.state().loader();
   const Topology* topology = moves_.topology().get();
   if (loader.restricts() && mover_.set() == nullptr && topology != nullptr && !topology->wanted.empty()) {
@@ -90,6 +110,7 @@ std::string SlotMigrator::why_waiting() const {
 }
 
 void SlotMigrator::report_waits(WaitReport& waits) const {
+  if (archive_waits()) waits.add_ongoing(WaitName("archive"), 0, "this shard {}", kWaitsForArchive);
   const auto leader = leaders_.find(asked_);
   const std::string why = leader != leaders_.end() ? leader->second->why_unanswered()
                           : fencing_since_         ? "the fence is not committed"
@@ -165,6 +186,7 @@ void SlotMigrator::end_overdue_step() {
 }
 
 void SlotMigrator::reconcile() {
+  emptied_at_ = is_emptied() ? std::optional(emptied_at_.value_or(shard_.applied())) : std::nullopt;
   MoveFacts now = facts();
   if (!mover_.is_current(now) || !now.authority_answers) brake_.stop();
   // The topology must be in the log first, because the log's topology decides what is handed over.
@@ -219,7 +241,8 @@ void SlotMigrator::sync_leader_clients() {
   const Topology* topology = moves_.topology().get();
   // Followers see the fence, too, but have nothing to ask.
   const bool is_needed = mover_.set() != nullptr ||
-                         (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_;
+                         (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_ ||
+                         is_emptied();
   const auto is_wanted = [&](const Id128& id, const LeaderClient& leader) {
     const Shard* shard = !is_needed || topology == nullptr ? nullptr : topology->find_shard(id);
     return shard != nullptr && leader.matches(*shard) &&
@@ -256,6 +279,7 @@ void SlotMigrator::carry_out(MoveStep step) {
       return fence();
     case MoveStep::kCommit:
     case MoveStep::kTakeBack:
+    case MoveStep::kLeave:
       return request_hand_over(step);
     case MoveStep::kNone:
       return;
@@ -385,6 +409,10 @@ void SlotMigrator::request_hand_over(MoveStep step) {
     hand_over.number = mover_.set()->number;
     hand_over.to = mover_.set()->to;
     hand_over.slots = mover_.set()->slots;
+    hand_over.stays = shard_.is_durable() && shard_.log_level() >= kLevelOfStaying &&
+                      shard_.state().claims().stored_by_followers(shard_.clock().fresh()).has_value();
+  } else if (step == MoveStep::kLeave) {
+    hand_over.number = topology.find_shard(hand_over.from)->settled;
   } else {
     hand_over.number = moves_.fence()->number;
   }

@@ -39,6 +39,9 @@ class SlotMigrator final : public ShardObserver {
 
  private:
   control::MoveFacts facts() const;
+  // Whether this server leads a shard that has left but for its place in the topology.
+  bool is_emptied() const;
+  bool archive_waits() const;
   void brake_if_behind(const control::MoveFacts& now);
   void reconcile();
   void carry_out(control::MoveStep step);
@@ -96,8 +99,9 @@ class SlotMigrator final : public ShardObserver {
   std::uint64_t commands_seen_ = 0;
   std::map<Id128, std::unique_ptr<LeaderClient>> leaders_;
   const bool needs_confirmation_ = !placement_.is_confirmed();
-  bool is_confirmed_ = false;          // unlike Placement::is_confirmed, never by a timeout
-  std::optional<MonoTime> led_since_;  // for the first time
+  bool is_confirmed_ = false;                // unlike Placement::is_confirmed, never by a timeout
+  std::optional<std::uint64_t> emptied_at_;  // the last entry when is_emptied() was first seen
+  std::optional<MonoTime> led_since_;        // for the first time
   Guard guard_;
 };
 

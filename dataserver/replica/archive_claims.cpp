@@ -46,6 +46,12 @@ std::optional<std::uint64_t> ArchiveClaims::stored_by_all(UnixMs now) const {
   return least;
 }
 
+std::optional<std::uint64_t> ArchiveClaims::stored_by_followers(UnixMs now) const {
+  ArchiveClaims followers = *this;
+  std::erase_if(followers.claims_, [](const auto& claim) { return !claim.second.follows; });
+  return followers.stored_by_all(now);
+}
+
 bool ArchiveClaims::is_followed() const {
   return std::any_of(claims_.begin(), claims_.end(), [](const auto& claim) { return claim.second.follows; });
 }

@@ -19,6 +19,8 @@ class ArchiveClaims {
   // The last entry that all archives have which are not silent for too long at `now`; nullopt if there is
   // none.
   std::optional<std::uint64_t> stored_by_all(UnixMs now) const;
+  // The same for those that follow the log.
+  std::optional<std::uint64_t> stored_by_followers(UnixMs now) const;
   // Whether an archive is meant to get every write.
   bool is_followed() const;
   // The newest moment that some archive can restore; 0 if there has been no backup.

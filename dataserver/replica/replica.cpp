@@ -172,8 +172,7 @@ void Replica::rebuild_state() {
   }
   log::info(
       "a script was ended, or this replica lost the leadership while it ran: rebuilding the keys from the "
-      "log "
-      "to undo its writes");
+      "log to undo its writes");
   queue_.give_up_batches();
   driver_.rebuild_state();
 }
@@ -217,6 +216,7 @@ void Replica::tick() {
   begin_saves();
   // Also of one that follows: so it knows when the last entries came.
   const UnixMs now = owner_.next_log_time();
+  if (core() != nullptr && !driver_.faulty()) flushes_.tick(now);
   if (leads()) {
     raise_log_level();
     // Log time advances only by entries.

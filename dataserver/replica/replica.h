@@ -26,6 +26,7 @@
 #include "common/reactor/world.h"
 #include "dataserver/replica/command_outcomes.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/replica/flush_keeper.h"
 #include "dataserver/replica/proposal_queue.h"
 #include "dataserver/replica/replicated_store.h"
 #include "dataserver/store/store.h"
@@ -56,6 +57,7 @@ struct ReplicaOptions {
   raft_io::DriverOptions driver;
   std::chrono::milliseconds deadline{2000};  // how long a client waits for a majority
   ScriptMeans scripts;
+  FlushKeeper::DiskGauge disk = {};
 };
 
 class Replica final : private raft_io::DriverHandler, private ReplyTaker {
@@ -110,6 +112,10 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void save(raft_io::Driver::Saved done);
   // For archivers: see raft_io::ArchiveAccess.
   raft_io::ArchiveAccess& archive_access() { return driver_; }
+  // For `ringhold undo-flush`.
+  const raft_io::KeptHistory& kept() const { return driver_.kept(); }
+  void on_kept_file_read() { flushes_.on_read(); }
+  FlushFigures flush_figures() const { return flushes_.figures(); }
   raft_io::Consistency consistency() const { return driver_.consistency(); }
   void force_new_group() { driver_.force_new_group(); }
   BackupState snapshot_figures() const { return state_.snapshot_figures(); }
@@ -191,6 +197,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void take_messages(const std::vector<SentMessage>& messages) override;
   std::size_t held_bytes() const override { return outcomes_.held_bytes(); }
   void on_slots() override { owner_.on_slots(); }
+  void on_flush(raft::Position entry, std::uint32_t number, FlushRecord&& flush) override {
+    flushes_.add(entry, number, std::move(flush));
+  }
   Id128 own_shard() const override { return driver_.identity().shard; }
   void on_topology(std::string_view encoded) override;
   void on_log_level(ReleaseLevel level) override { driver_.set_log_level(level); }
@@ -210,6 +219,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   ReplicaOwner& owner_;
   ReplicatedStore state_;
   raft_io::Driver driver_;
+  FlushKeeper flushes_{world_.clock, driver_, options_.disk};
   CommandOutcomes outcomes_;
   ProposalQueue queue_;
 

@@ -102,6 +102,16 @@ void ReplicatedStore::apply(const raft::Entry& entry) {
   if (is_lost_) return;
   std::string joined;
   apply_payload(joiner_.take(entry, joined));
+  if (!flushes_.empty() && ahead_ == nullptr && !is_lost_) report_flushes(entry.position);
+}
+
+void ReplicatedStore::report_flushes(raft::Position entry) {
+  std::uint32_t number = 0;
+  for (FlushRecord& flush : flushes_.take()) {
+    flush.time = archive_time();
+    flush.epoch = topology_version_.epoch.value;
+    taker_.on_flush(entry, number++, std::move(flush));
+  }
 }
 
 void ReplicatedStore::apply_payload(std::string_view payload) {
@@ -562,6 +572,7 @@ void ReplicatedStore::drop_keys() {
   }
   end_ahead();
   undo_.end();
+  flushes_.clear();
   is_lost_ = false;
   lagging_watches_ = {};
   store_.flush();

@@ -27,6 +27,7 @@
 #include "dataserver/commands/sent_message.h"
 #include "dataserver/replica/batch_undo.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/replica/flush_watch.h"
 #include "dataserver/replica/lagging_watches.h"
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/touched_slots.h"
@@ -63,6 +64,11 @@ class ReplyTaker : public OutcomeTaker {
   virtual void on_topology(std::string_view encoded) = 0;
   // The set of served slots has changed: see ShardState::moves().
   virtual void on_slots() {}
+  // The keys of these units are about to be flushed. `number` counts the flushes of one entry. This callback
+  // may take the keys out of the store.
+  virtual void before_flush(std::uint32_t /*number*/, const SlotSet& /*units*/) {}
+  // The entry that has just been applied had this flush.
+  virtual void on_flush(raft::Position /*entry*/, std::uint32_t /*number*/, FlushRecord&& /*flush*/) {}
   // The id of the shard whose log this is.
   virtual Id128 own_shard() const { return {}; }
   // The log's level has been raised.
@@ -168,6 +174,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
  private:
   void apply_payload(std::string_view payload);
+  void report_flushes(raft::Position entry);
   void apply_batch(std::string_view payload);
   void run_batch(BatchReader& batch, std::string_view payload, OutcomeTaker* taker);
   void record_digest(std::string_view batch);
@@ -232,6 +239,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   bool is_stopped_ = false;            // because of an unknown entry
   std::unique_ptr<BatchAhead> ahead_;  // null: the state is that of the log
   BatchUndo undo_{state_};
+  FlushWatch flushes_{
+      state_, [this](std::uint32_t number, const SlotSet& units) { taker_.before_flush(number, units); }};
   bool is_lost_ = false;
   bool is_evicting_ = false;
   UnixMs log_time_ = 0;

@@ -62,6 +62,7 @@ bool ReplicatedStore::redo_ahead(std::string_view in_log) {
   if (is_lost_ || !undo_.roll_back()) return false;
   log_time_ = undo_.log_time();
   undo_.begin(log_time_);
+  flushes_.clear();
   KeyEventQueue* const events = store_.event_queue();
   store_.set_event_queue(nullptr);
   BatchReader batch(in_log);
@@ -297,6 +298,7 @@ void ReplicatedStore::take_back_ahead() {
   log::info(
       "this replica lost the leadership before a script's writes were committed, and has taken them back");
   log_time_ = undo_.log_time();
+  flushes_.clear();
   end_ahead();
 }
 

@@ -144,36 +144,49 @@ void flush_except(CommandContext& context, const SlotSet& spared) {
   store.set_event_queue(queue);
 }
 
-void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed) {
-  const Database own = context.store.database();
+void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& flushed, bool has_new_units) {
+  Store& store = context.store;
+  const Database own = store.database();
+  FlushWitness* const witness = store.flush_witness();
+  if (witness != nullptr && has_new_units)
+    witness->before_flush(flushed_databases(store, row.id == CommandId::kFlushall));
+  store.set_flush_witness(nullptr);
   flush_except(context, flushed);
-  if (row.id != CommandId::kFlushall) return;
-  context.store.tenants().flushed_with(own).for_each([&](Database database) {
-    if (database == own) return;
-    context.store.select(database);
-    flush_except(context, flushed);
-  });
-  context.store.select(own);
+  if (row.id == CommandId::kFlushall) {
+    store.tenants().flushed_with(own).for_each([&](Database database) {
+      if (database == own) return;
+      store.select(database);
+      flush_except(context, flushed);
+    });
+    store.select(own);
+  }
+  store.set_flush_witness(witness);
 }
 
 void flush_new_slots(const CommandRow& row, CommandContext& context, const Stamp& stamp,
                      const SlotSet& served, ReplyRecords& records) {
   const SlotSet flushed = done_slots(records, stamp).flushed;
   const SlotSet added = served & ~flushed;
+  FlushWitness* const witness = context.store.flush_witness();
+  const Stamp first = first_record_of(stamp);
+  if (witness != nullptr) witness->part = {(first.session ^ first.sequence) | 1U, &flushed};
+  std::string reply;
   if ((served & flushed).any()) {
-    flush_again(row, context, flushed);
-  } else if (const std::string reply = run_instead(row, context, context.args); reply.starts_with('-')) {
-    return context.reply.raw(reply);
+    flush_again(row, context, flushed, added.any());
+  } else {
+    reply = run_instead(row, context, context.args);
   }
+  if (witness != nullptr) witness->part = {};
+  if (reply.starts_with('-')) return context.reply.raw(reply);
   context.reply.ok();
   if (added.none()) return;
   ByteBuffer record;
   WireWriter out(record);
   out.u8(kFlushRecord);
   write_slots(out, added);
-  std::uint32_t first = 0;
-  while (!added[first]) ++first;
-  keep_slots(records, stamp, first, record);
+  std::uint32_t first_unit = 0;
+  while (!added[first_unit]) ++first_unit;
+  keep_slots(records, stamp, first_unit, record);
 }
 
 }  // namespace

@@ -102,6 +102,11 @@ std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
 
 void DataSession::execute(const CommandRow& row, Args args) {
   if (row.has(kPubSub) || row.routing == Routing::kShard) {
+    if (is_about_flushes(row) && args[kShardArgument] == kThisServer) {
+      return dispatcher_.ask_archive(
+          {.row = &row, .args = args},
+          [done = reply_later()](std::string_view reply) { done(std::string(reply)); });
+    }
     if (row.gather == Gather::kMost && client().tenant == nullptr &&
         placement_.topology().current() != nullptr) {
       ReplyWriter writer = replies().write();

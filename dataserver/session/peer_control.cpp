@@ -286,6 +286,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   if (replica() != nullptr) {
     pong.differs = replica()->consistency().differs;
     pong.differences = replica()->consistency().differences;
+    pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
   if (peer.level >= kLevelOfTransfers) pong.site = site(/*with_disk=*/ping != 0);

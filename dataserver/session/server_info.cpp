@@ -202,6 +202,7 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.left_out_users = shard_.state().loader().left_out_users();
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
+  if (replica() != nullptr) status.flushes = replica()->flush_figures();
   add_long_waits(status, shard_.placement().self().text(), shard_.placement().ownership().shard(),
                  process_.waits.waits());
   status.tenants = tenant_statuses(process_.users, shard_.placement().topology().current().get(),

@@ -30,6 +30,7 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   driver.bounds.memory_bytes = limits::kLogMemoryBytes;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
   driver.archive_log_bytes_max = options.archive_log_bytes_max;
+  driver.keep_time = options.keep_flushed;
   driver.level = options.level;
   return driver;
 }
@@ -119,6 +120,7 @@ void DurableShard::open_replica(const std::string& directory, const raft_io::Ide
                                 const raft::Membership& founders, std::function<void(Result<void>)> done) {
   ReplicaOptions options{
       driver_options(options_), options_.deadline, {&scripts_, &work_, [this] { return memory_.bound(); }}};
+  options.disk = [&probe = *options_.probe] { return probe.disk(); };
   options.driver.directory = directory;
   options.driver.address = placement_.self().text();
   options.driver.founders = founders;
@@ -226,14 +228,8 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
   if (row.is_write() && ((formation_.holds_writes() && leads()) || replica_->must_wait())) return true;
   // A new tenant must not hear the last writes of its database's previous owner.
   if (!row.is_for_shards() && !(row.has(kPubSub) && database.is_for_tenants())) return false;
-  if (awaits_slots()) return true;
-  // The rest wait for a level that the log will have in a moment.
-  const ReleaseLevel level = log_level();
-  // Until then, sets of slots that have moved may have a member twice.
-  if (level < kLevelOfOneOrder && replica_->coming_level() >= kLevelOfOneOrder && store_.has_slot_seeds())
-    return true;
-  const ReleaseLevel needed = database.is_whole() ? std::max(row.level, kLevelOfDatabases) : row.level;
-  return needed > level && needed <= replica_->coming_level();
+  // What a command does may depend on the level that the log will have in a moment.
+  return awaits_slots() || replica_->coming_level() > log_level();
 }
 
 bool DurableShard::may_stall() {

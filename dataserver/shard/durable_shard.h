@@ -23,8 +23,7 @@ class DurableShard final : public LocalShard {
   void close_replica();
   // Reports that the replica has stopped.
   void fail(const std::string& why);
-  // The last log entry that is applied to the keys.
-  std::uint64_t applied() const { return core() != nullptr ? core()->applied().value : 0; }
+  std::uint64_t applied() const override { return core() != nullptr ? core()->applied().value : 0; }
 
   ShardBackups* backups() override;
   UnixMs archive_time() const override { return replica_ != nullptr ? replica_->state().archive_time() : 0; }

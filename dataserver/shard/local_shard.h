@@ -66,6 +66,8 @@ class LocalShard {
   bool has_lost_directory() const { return has_lost_directory_; }
   void lose_directory() { has_lost_directory_ = true; }
 
+  // The last log entry that is applied to the keys.
+  virtual std::uint64_t applied() const { return 0; }
   // That of the last applied entry: see ReplicatedStore.
   virtual UnixMs archive_time() const { return 0; }
 

@@ -38,6 +38,7 @@ struct DataServerOptions {
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;              // raft_io::DriverOptions
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;         // likewise
+  std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;         // see FlushKeeper
   std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;  // see TenantTimeLimit
   std::uint64_t max_memory = 0;  // of the store, in bytes; 0: no bound
   // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.

@@ -41,6 +41,7 @@
 #include "dataserver/store/entry.h"
 #include "dataserver/store/entry_table.h"
 #include "dataserver/store/eviction.h"
+#include "dataserver/store/flush_witness.h"
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
 #include "dataserver/store/key_observer.h"
@@ -327,6 +328,9 @@ class Store {
   // none.
   void set_event_queue(KeyEventQueue* queue);
   KeyEventQueue* event_queue() const { return event_queue_; }
+  // For the commands that flush. Null: there is none.
+  void set_flush_witness(FlushWitness* witness) { flush_witness_ = witness; }
+  FlushWitness* flush_witness() const { return flush_witness_; }
   // For what the store cannot see for itself: a stream's new entry, and the event of SET.
   void notify_ready(const HashedKey& key) { notify<&KeyObserver::on_ready>(KeyObserver::kReadyKeys, key); }
   void notify_event(KeyEvent event, const HashedKey& key) {
@@ -560,6 +564,7 @@ class Store {
   DatabaseSet loading_;
   DatabaseSet held_;
   ReleaseLevel level_ = kOwnLevel;
+  FlushWitness* flush_witness_ = nullptr;
 };
 
 // What every command does is inlined into it, but for hashing and probing.

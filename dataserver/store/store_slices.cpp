@@ -200,6 +200,12 @@ void Store::flush(Database database) {
   clear_slots(first_slot(database), end_slot(database));
 }
 
+DatabaseSet flushed_databases(const Store& store, bool is_all) {
+  DatabaseSet own;
+  own.add(store.database());
+  return is_all ? store.tenants().flushed_with(store.database()) : own;
+}
+
 void Store::clear_slots(std::uint32_t first, std::uint32_t end) {
   ++changes_;
   notify<&KeyObserver::before_flush>(KeyObserver::kChanges, first, end);

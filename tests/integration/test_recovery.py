@@ -36,7 +36,7 @@ def drop_log(cluster):
 @case()
 def a_gap_may_hide_a_later_flush():
     archive = workspace.new_folder("archive")
-    with ReplicatedCluster(1, 1) as cluster:
+    with ReplicatedCluster(1, 1, flags=("--keep-flushed", "0")) as cluster:
         node = cluster.proxy
         send(node, ("SET", "test data", 1))
         send(node, ("FLUSHALL",), ("SET", "real", 1))
@@ -53,7 +53,7 @@ def a_gap_may_hide_a_later_flush():
 @case(timeout=120, full_only=True)
 def a_dropped_log_may_hide_a_later_flush():
     archive = workspace.new_folder("archive")
-    with ReplicatedCluster(1, 1) as cluster:
+    with ReplicatedCluster(1, 1, flags=("--keep-flushed", "0")) as cluster:
         node = cluster.proxy
         send(node, ("SET", "test data", 1))
         send(node, ("FLUSHALL",), ("SET", "real", 1))

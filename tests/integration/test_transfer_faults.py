@@ -107,7 +107,7 @@ def a_backup_of_half_a_restore_says_so_and_deletes_nothing():
 
 @case(timeout=120)
 def before_flush_does_not_take_an_older_flush_for_the_last():
-    with ReplicatedCluster(1, 2) as cluster:
+    with ReplicatedCluster(1, 2, flags=("--keep-flushed", "0")) as cluster:
         node, archive = cluster.proxy, workspace.new_folder("archive")
         send(node, ("SET", "first", "1"), ("FLUSHALL",), ("SET", "second", "2"))
         done(node, "backup", archive, "--no-snapshot")

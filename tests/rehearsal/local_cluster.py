@@ -61,8 +61,8 @@ class LocalCluster:
         """That of `ringhold`, as an administrator."""
         return [str(word) for word in (workspace.CLIENT, "--addr", f"127.0.0.1:{self.port}", *self.certs.client_flags("admin"), *arguments)]
 
-    def ringhold(self, *arguments):
-        return output_of(self.command(*arguments))
+    def ringhold(self, *arguments, answer=""):
+        return output_of(self.command(*arguments), answer=answer)
 
     def connect(self, port=None, database=0):
         connection = Connection(port or self.port, self.certs.shared_context(), REPLY_SECONDS_MAX)
@@ -70,12 +70,15 @@ class LocalCluster:
             raise Failed(f"SELECT {database} answers {reply!r}")
         return connection
 
-    def ask(self, *words):
-        with self.connect() as connection:
+    def command_at(self, port, *words):
+        with self.connect(port) as connection:
             reply = connection.command(*words)
         if isinstance(reply, ReplyError):
             raise Failed(f"{' '.join(words)} answers {reply}")
-        return reply.decode()
+        return reply
+
+    def ask(self, *words):
+        return self.command_at(None, *words).decode()
 
     def status(self):
         return json.loads(self.ask("CLUSTER", "STATUS"))
@@ -136,6 +139,12 @@ class LocalCluster:
         for name in self.names(shard["replicas"]):
             self.stop(name, signal.SIGTERM)
 
+    def stop_all(self):
+        """Returns the data directory of each shard's leader."""
+        leaders = self.names(replica for shard in self.status()["shards"] for replica in shard["replicas"] if replica["role"] == "leader")
+        self.script("down")
+        return [self.folder / "data" / name for name in leaders]
+
     def stop(self, name, signal_number):
         if not (pid := self.pid(name)):
             raise Failed(f"{name} has ended by itself")
@@ -158,9 +167,9 @@ class LocalCluster:
         self.wait_healthy()
 
 
-def output_of(command, environment=None):
+def output_of(command, environment=None, answer=""):
     words = [str(word) for word in command]
-    ended = subprocess.run(words, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=OPERATION_SECONDS_MAX, check=False)
+    ended = subprocess.run(words, env=environment, input=answer, capture_output=True, text=True, timeout=OPERATION_SECONDS_MAX, check=False)
     if ended.returncode != 0:
         raise Failed(f"{Path(words[0]).name} {' '.join(words[-3:])} ended with {ended.returncode}: {(ended.stderr or ended.stdout).strip()[-1000:]}")
     return ended.stdout

@@ -12,6 +12,7 @@ import time
 
 import contents
 import phases
+from drills import Drills
 from harness import preload, workspace
 from harness.wait import eventually
 from local_cluster import OPERATION_SECONDS_MAX, LocalCluster
@@ -38,15 +39,23 @@ def rehearse(folder, scale, faults):
         with LocalCluster(folder / "cluster", logs, ("--shards", 3, "--replicas", 3), slow_syncs) as cluster:
             with timed(f"filled three shards of three replicas with {megabytes:,} MB"):
                 contents.fill(cluster, megabytes)
-            programs = operate(cluster, archive, max(PHASE_SECONDS * scale, 1), faults)
+            programs, ended_at = operate(cluster, archive, max(PHASE_SECONDS * scale, 1), faults)
+            print(f"waits of 2 s that the servers have logged: {logged_waits(logs, cluster.folder)}", flush=True)
             faults += losses("the cluster", cluster, megabytes, programs)
-        print(f"waits of 2 s that the servers have logged: {logged_waits(logs)}", flush=True)
-        with LocalCluster(folder / "restored", logs, ("--shards", 1, "--cache")) as restored:
-            with timed("restored the archive into another cluster"):
-                restored.ringhold("restore", archive)
-            faults += losses("the archive", restored, megabytes, programs)
+            drill(Drills(archive, ended_at, lambda where, one: faults.extend(losses(where, one, megabytes, programs))), cluster, archive)
     finally:
         shutil.rmtree(archive, ignore_errors=True)
+
+
+def drill(drills, cluster, archive):
+    drills.undo_a_flush(cluster)
+    drills.go_back(cluster)
+    cluster.ringhold("backup", archive)
+    directories = cluster.stop_all()
+    with LocalCluster(cluster.folder.with_name("restored"), cluster.logs, ("--shards", 1, "--cache")) as restored:
+        drills.lose_every_disk(restored)
+        drills.take_old_directories(restored, directories)
+    drills.check_all_were_done()
 
 
 @contextlib.contextmanager
@@ -57,7 +66,7 @@ def timed(what):
 
 
 def operate(cluster, archive, phase_seconds, faults):
-    """Returns the programs, which have ended by then; the archive has all their writes."""
+    """Returns the programs, and a time at which they had ended, and which the archive covers."""
     with contextlib.ExitStack() as stack:
         idle = [stack.enter_context(cluster.connect()) for _ in range(IDLE_CONNECTIONS)]
         programs = [stack.enter_context(program_at(cluster, name)) for name in KINDS]
@@ -74,10 +83,11 @@ def operate(cluster, archive, phase_seconds, faults):
         course.run("kill a leader", lambda: kill_leader(cluster), may_fail=True, may_wait=True)
         course.run("restart all", lambda: restart_all(cluster))
         course.pause("at the end")
-        wait_archived(cluster, follow, time.monotonic())
+        ended_at = time.time() + 1
+        wait_archived(cluster, follow, time.monotonic() + 1)
         if closed := sum(not answers(connection) for connection in idle):
             faults.append(f"{closed} idle connections no longer answer")
-    return programs
+    return programs, ended_at
 
 
 def program_at(cluster, name):
@@ -134,9 +144,10 @@ def wait_archived(cluster, follow, moment):
         raise Failed(f"backup --follow has ended with {follow.returncode}")
 
 
-def logged_waits(logs):
+def logged_waits(logs, running):
     """Not all of them hold up a client: a snapshot does not."""
-    names = collections.Counter(name for log in logs.glob("cluster-*.log") for name in LOGGED_WAIT.findall(log.read_text(errors="replace")))
+    files = [*logs.glob("cluster-*.log"), *running.glob("*.log")]
+    names = collections.Counter(name for log in files for name in LOGGED_WAIT.findall(log.read_text(errors="replace")))
     return ", ".join(f"{count} × {name}" for name, count in names.most_common()) or "none"
 
 

@@ -172,10 +172,8 @@ Error ArchiveSource::no_such_flush() const {
     return Error{fmt::format("{} has no such flush, but one of a tenant: to undo that, say --tenant {}",
                              store_.location(), tenant.empty() ? "NAME" : tenant)};
   }
-  return Error{
-      fmt::format("{} has no such flush. If the servers still have it in their logs, fetch these with "
-                  "`ringhold backup DIRECTORY --no-snapshot`, and restore from there",
-                  store_.location())};
+  return Error{fmt::format("{} has no such flush; `ringhold undo-flush` lists those that the shards keep",
+                           store_.location())};
 }
 
 Result<UnixMs> ArchiveSource::time_before_flush() const {

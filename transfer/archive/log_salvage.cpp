@@ -17,24 +17,22 @@ using raft_io::SegmentReader;
 
 class LogSalvage {
  public:
-  using Apply = std::function<Result<void>(const raft::Entry&)>;
-  LogSalvage(Tasks& tasks, raft::LogIndex after, const Apply& apply)
-      : tasks_(tasks), applied_(after), apply_(apply) {}
+  LogSalvage(Tasks& tasks, const SegmentFiles& segments, raft::LogIndex after, const ApplyEntry& apply)
+      : tasks_(tasks), segments_(segments), applied_(after), apply_(apply) {}
 
-  // `next`: the header of the following segment, if that can be read.
-  Result<void> read_segment(const std::string& path, std::uint32_t number,
-                            const std::optional<raft_io::SegmentHeader>& next) {
+  Result<void> read_segment(std::uint32_t number) {
+    const std::optional<raft_io::SegmentHeader> next = header_of(number + 1);
     // A segment that ends before the snapshot is not needed, so its damage does not matter.
     if (next && pending_.empty() && (next->last.index <= applied_ && next->commit >= next->last.index))
       return {};
-    Result<SegmentReader> reader = SegmentReader::open(tasks_.world().disk, path, number);
+    Result<SegmentReader> reader = open(number);
     if (!reader) return reader.error();
     raft_io::RecordParser parser;
     for (std::uint32_t count = 0; !next || count < next->sectors_before; ++count, tasks_.yield_if_due()) {
       const Result<SegmentReader::Sector> sector = reader->next();
       if (!sector) return sector.error();
       const auto damaged = [&](std::string_view why) {
-        return Error{fmt::format("{} is damaged at byte {}: {}", path,
+        return Error{fmt::format("{} is damaged at byte {}: {}", segments_.name(number),
                                  std::uint64_t{count} * raft_io::kSectorBytes, why)};
       };
       if (sector->kind == SegmentReader::Kind::kGarbage) return damaged("the checksum is wrong");
@@ -56,6 +54,20 @@ class LogSalvage {
   }
 
  private:
+  Result<SegmentReader> open(std::uint32_t number) const {
+    Result<std::unique_ptr<ReadableFile>> file = segments_.open(number);
+    if (!file) return file.error();
+    return SegmentReader(std::move(*file), number);
+  }
+
+  // Nullopt if it cannot be read.
+  std::optional<raft_io::SegmentHeader> header_of(std::uint32_t number) const {
+    if (number > segments_.numbers.back()) return std::nullopt;
+    Result<SegmentReader> reader = open(number);
+    const auto header = reader ? raft_io::read_header(std::move(*reader)) : reader.error();
+    return header ? *header : std::nullopt;
+  }
+
   // Whether a later sector shows that this one is not the torn end of the log.
   static bool was_synced(SegmentReader& reader, std::uint32_t number) {
     for (Result<SegmentReader::Sector> sector = reader.next();
@@ -92,29 +104,33 @@ class LogSalvage {
   }
 
   Tasks& tasks_;
+  const SegmentFiles& segments_;
   raft::LogIndex applied_;
-  const Apply& apply_;
+  const ApplyEntry& apply_;
   std::deque<raft::Entry> pending_;
 };
 
 }  // namespace
 
+Result<void> salvage_segments(Tasks& tasks, const SegmentFiles& segments, raft::LogIndex after,
+                              const ApplyEntry& apply) {
+  LogSalvage salvage(tasks, segments, after, apply);
+  Result<void> read;
+  for (std::size_t at = 0; at < segments.numbers.size() && read; ++at)
+    read = salvage.read_segment(segments.numbers[at]);
+  const Result<void> applied = salvage.apply_up_to({UINT64_MAX});
+  return read ? applied : read;
+}
+
 Result<void> salvage_log(Tasks& tasks, const std::string& directory, raft::LogIndex after,
-                         const std::function<Result<void>(const raft::Entry&)>& apply) {
+                         const ApplyEntry& apply) {
   Disk& disk = tasks.world().disk;
   const Result<std::vector<std::uint32_t>> numbers = raft_io::list_segments(disk, directory);
   if (!numbers) return numbers.error();
   if (numbers->empty()) return Error{directory + "/log-*.wal are missing"};
-  LogSalvage salvage(tasks, after, apply);
-  Result<void> read;
-  for (std::size_t at = 0; at < numbers->size() && read; ++at) {
-    const std::uint32_t number = (*numbers)[at];
-    const auto next = raft_io::read_header(disk, raft_io::segment_path(directory, number + 1), number + 1);
-    read =
-        salvage.read_segment(raft_io::segment_path(directory, number), number, next ? *next : std::nullopt);
-  }
-  const Result<void> applied = salvage.apply_up_to({UINT64_MAX});
-  if (!read || !applied) return read ? applied : read;
+  const auto path = [&directory](std::uint32_t number) { return raft_io::segment_path(directory, number); };
+  const auto open = [&](std::uint32_t number) { return disk.open_file(path(number)); };
+  if (Result<void> read = salvage_segments(tasks, {*numbers, open, path}, after, apply); !read) return read;
   // The vote names the last segment.
   const auto vote = raft_io::VoteFile(disk, directory).read();
   if (vote && vote->segment > numbers->back())

@@ -23,18 +23,6 @@ bool is_snapshot_name(std::string_view name) {
   return name.starts_with("snapshot-") && name.ends_with(".rh");
 }
 
-// Empty if `path` is no data directory.
-std::string raft_folder(Disk& disk, const std::string& path) {
-  for (const std::string& folder : {path + "/raft", path}) {
-    const Result<std::vector<std::string>> names = disk.list_directory(folder);
-    const auto shows_it = [](const std::string& name) {
-      return name == "identity" || raft_io::segment_number(name);
-    };
-    if (names && std::any_of(names->begin(), names->end(), shows_it)) return folder;
-  }
-  return {};
-}
-
 // From the identity, or else from a segment of the log.
 Result<Id128> shard_of_directory(Disk& disk, const std::string& folder) {
   const auto identity = raft_io::read_identity(disk, folder);
@@ -167,6 +155,17 @@ Result<ServerFilesSource::Part> describe_directory(Disk& disk, const std::string
 }
 
 }  // namespace
+
+std::string raft_folder(Disk& disk, const std::string& path) {
+  for (const std::string& folder : {path + "/raft", path}) {
+    const Result<std::vector<std::string>> names = disk.list_directory(folder);
+    const auto shows_it = [](const std::string& name) {
+      return name == "identity" || raft_io::segment_number(name);
+    };
+    if (names && std::any_of(names->begin(), names->end(), shows_it)) return folder;
+  }
+  return {};
+}
 
 bool is_data_directory(Disk& disk, const std::string& path) {
   return !raft_folder(disk, path).empty();

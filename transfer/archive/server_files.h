@@ -15,6 +15,9 @@ namespace ringhold::transfer {
 // Whether `path` is a data directory, or its folder `raft`.
 bool is_data_directory(Disk& disk, const std::string& path);
 
+// The folder in it that has the log; empty if it is no data directory.
+std::string raft_folder(Disk& disk, const std::string& path);
+
 struct ServerFiles {
   std::unique_ptr<Source> source;
   UnixMs time = 0;      // of the newest file; 0 if there is a directory among them

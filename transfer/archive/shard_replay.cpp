@@ -55,6 +55,25 @@ Result<void> ShardReplay::apply(const raft::Entry& entry) {
   return {};
 }
 
+Result<std::unique_ptr<Store>> ShardReplay::take_flushed(const raft::Entry& entry, std::uint32_t number) {
+  wanted_flush_ = number;
+  if (broken(Bug::kFlushCutByBatch)) before_flush(number, ~SlotSet());
+  if (const Result<void> applied = apply(entry); !applied) return applied.error();
+  if (flushed_ == nullptr)
+    return Error{fmt::format("entry {} has no such flush", entry.position.index.value)};
+  return std::move(flushed_);
+}
+
+void ShardReplay::before_flush(std::uint32_t number, const SlotSet& units) {
+  if (number != wanted_flush_ || flushed_ != nullptr) return;
+  flushed_ = std::make_unique<Store>(store_.options());
+  for_each_unit(units, [this](std::uint32_t unit) {
+    for_each_slot_of(unit, [this](Slot slot) {
+      if (store_.slot_size(slot) > 0) flushed_->take_slot(slot, store_);
+    });
+  });
+}
+
 LogScanner::State ShardReplay::scanner_state() const {
   const SlotMoves& moves = state_.moves();
   return {cache_topology_ != nullptr ? cache_topology_ : moves.topology(), moves.fence(), machine_.joiner(),

@@ -30,6 +30,10 @@ class ShardReplay final : private ReplyTaker {
   // An error if this release does not know what it says.
   Result<void> apply(const raft::Entry& entry);
 
+  // Applies the entry, and returns the keys that its flush with this number has deleted. Afterwards the state
+  // is of no more use.
+  Result<std::unique_ptr<Store>> take_flushed(const raft::Entry& entry, std::uint32_t number);
+
   LogScanner::State scanner_state() const;
   const Store& store() const { return store_; }
   // Keys that are due by then are gone.
@@ -44,6 +48,7 @@ class ShardReplay final : private ReplyTaker {
   void take(ReplyStatus /*status*/, std::string_view /*reply*/) override {}
   void on_topology(std::string_view /*encoded*/) override {}
   Id128 own_shard() const override { return shard_; }
+  void before_flush(std::uint32_t number, const SlotSet& units) override;
   void on_log_level(ReleaseLevel /*level*/) override {}
   void on_unknown(const std::string& /*why*/) override { is_stopped_ = true; }
 
@@ -54,6 +59,8 @@ class ShardReplay final : private ReplyTaker {
   raft::Position position_;
   TopologyPtr cache_topology_;
   bool is_stopped_ = false;
+  std::optional<std::uint32_t> wanted_flush_;
+  std::unique_ptr<Store> flushed_;
 };
 
 // Whether a replay has the same keys, functions and users after the entry as before it.

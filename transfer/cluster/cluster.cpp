@@ -11,7 +11,9 @@ namespace ringhold::transfer {
 namespace {
 
 std::string subject(const ShardName& shard) {
-  return shard.id == kOnlyShard || shard.id.empty() ? shard.name : fmt::format("shard '{}'", shard.name);
+  return shard.id == kOnlyShard || shard.id == kThisServer || shard.id.empty()
+             ? shard.name
+             : fmt::format("shard '{}'", shard.name);
 }
 
 }  // namespace

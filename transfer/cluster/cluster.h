@@ -43,6 +43,8 @@ class Cluster {
 
   Tasks& tasks() const { return tasks_; }
   const Address& address() const { return endpoint_.address; }
+  // The same credentials, for one of its servers.
+  Endpoint endpoint_at(const Address& server) const { return {server, endpoint_.user, endpoint_.password}; }
   Result<std::unique_ptr<RespConnection>> connect();
   // Whether it has answered once. Until then an address that does not is a mistake, not an outage.
   bool is_known() const { return is_known_; }

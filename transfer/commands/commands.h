@@ -9,6 +9,7 @@ Result<Report> run_backup(const Context& context);
 Result<Report> run_backup_list(const Context& context);
 Result<Report> run_backup_check(const Context& context);
 Result<Report> run_restore(const Context& context);
+Result<Report> run_undo_flush(const Context& context);
 Result<Report> run_import(const Context& context);
 Result<Report> run_verify(const Context& context);
 Result<Report> run_export(const Context& context);

@@ -25,6 +25,8 @@ struct Program::Impl {
         return run_backup_check(context);
       case Verb::kRestore:
         return run_restore(context);
+      case Verb::kUndoFlush:
+        return run_undo_flush(context);
       case Verb::kImport:
         return run_import(context);
       case Verb::kVerify:

@@ -4,7 +4,9 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "transfer/base/progress.h"
 #include "transfer/base/report.h"
@@ -21,6 +23,8 @@ struct Surroundings {
   std::function<bool(const std::string& path)> is_locked;
   // For connections to a Redis.
   std::function<Result<Network*>(bool with_tls)> redis_network;
+  // Returns the user's line; nullopt if there is none. It may block. Null: there is no user.
+  std::function<std::optional<std::string>(std::string_view question)> ask = {};
 };
 
 class Program {

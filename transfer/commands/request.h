@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/formats/rdb_forms.h"
@@ -13,7 +14,18 @@
 
 namespace ringhold::transfer {
 
-enum class Verb : std::uint8_t { kBackup, kBackupList, kBackupCheck, kRestore, kImport, kVerify, kExport };
+enum class Verb : std::uint8_t {
+  kBackup,
+  kBackupList,
+  kBackupCheck,
+  kRestore,
+  kImport,
+  kVerify,
+  kExport,
+  kUndoFlush
+};
+
+inline constexpr std::string_view kNewestFlush = "newest";
 
 struct Request {
   // Users refer to databases and tenants by number and name, so they come only with all of these unchanged.
@@ -54,6 +66,11 @@ struct Request {
   std::optional<std::uint32_t> one_redis_as;
   rdb::Dialect format = rdb::Dialect::kRedis;  // export
   bool no_field_deadlines = false;             // export
+
+  // undo-flush
+  std::string flush;  // a time, or kNewestFlush; empty: the user is asked
+  bool list = false;
+  bool yes = false;
 
   // import, verify
   bool allows_cut_end = false;

@@ -5,11 +5,13 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "transfer/archive/flushes.h"
 #include "transfer/archive/newer_flush.h"
 #include "transfer/archive/server_files.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
 #include "transfer/commands/tenants.h"
+#include "transfer/commands/undo_flush.h"
 #include "transfer/commands/users.h"
 #include "transfer/redis/redis_commands.h"
 
@@ -47,6 +49,10 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   cut.damaged = &damaged;
   auto source = open_archive(context, store, cut);
   if (!source) return source.error();
+  // The job has begun with the keys that the shards keep. A cut of that time may be of a much older backup.
+  if (moment != 0 && equals_ignore_case(cut.to, kBeforeFlush) && !(*source)->flushed().any())
+    return Error{fmt::format(
+        "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
                       .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment};
@@ -86,6 +92,30 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   return opened;
 }
 
+// The shards keep a flush for longer than their logs have it. They stand in only for their own archive, and
+// not for a later flush that it has.
+std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectStore& store,
+                                                 const Target& target, UnixMs moment) {
+  const Request& request = context.request;
+  const Selection& selection = request.load.selection;
+  if (!equals_ignore_case(request.to, kBeforeFlush) || request.users ||
+      selection.source_tenant() != selection.target_tenant())
+    return std::nullopt;
+  const Result<Catalog> catalog = read_catalog(context.tasks, store);
+  std::vector<Id128> clusters = catalog ? catalog->clusters() : std::vector<Id128>();
+  std::erase_if(clusters,
+                [&](const Id128& one) { return !one.hex().starts_with(to_lower(request.cluster_id)); });
+  if (clusters.size() != 1 || !is_same_cluster(target, clusters.front())) return std::nullopt;
+  const TenantTable tenants = target.layout.tenants();
+  const Tenant* tenant = tenants.find(selection.source_tenant());
+  const DatabaseSet wanted = tenant != nullptr ? tenant->all_databases() : selection.sources();
+  UnixMs newest = 0;
+  for (const Flush& flush : join_flushes(catalog->flushes(clusters.front()))) {
+    if (flush.databases.meets(wanted)) newest = flush.time;
+  }
+  return open_newest_flush(context, target.layout, newest, moment);
+}
+
 // Users come last: the one who restores may lose rights by them.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
   if (!report || !report->failure.empty()) return report;
@@ -109,7 +139,10 @@ Result<Report> restore_archive(const Context& context) {
     SourceUsers users;
     Result<Report> report =
         load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-          return open_cut(context, **store, target, moment, damaged, users);
+          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, users);
+          std::optional<OpenedSource> kept =
+              cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
+          return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
         });
     if (damaged.size() == known) return with_users(context, users, std::move(report));
   }

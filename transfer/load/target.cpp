@@ -56,16 +56,20 @@ namespace {
 
 Result<void> survey_shards(Cluster& cluster, Target& target) {
   target.shards.assign(target.layout.shards.size(), {});
-  return cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce,
-                                 [&](std::size_t index) -> Result<void> {
-                                   ShardLink link(cluster, target.layout.shards[index]);
-                                   const Result<ShardInfo> info = link.info();
-                                   if (!info) return info.error();
-                                   Result<LoadStatus> status = load_status(link);
-                                   if (!status) return status.error();
-                                   target.shards[index] = {link.shard(), *info, std::move(*status)};
-                                   return {};
-                                 });
+  const Layout& layout = target.layout;
+  const auto survey_one = [&](std::size_t index) -> Result<void> {
+    ShardLink link(cluster, layout.shards[index]);
+    const Result<ShardInfo> info = link.info();
+    if (!info && layout.units_of(index).none() && layout.topology->shards[index].leaves)
+      return Error{fmt::format("{}. It is empty: `ringhold cluster forget {}` removes it",
+                               info.error().message, link.shard().name)};
+    if (!info) return info.error();
+    Result<LoadStatus> status = load_status(link);
+    if (!status) return status.error();
+    target.shards[index] = {link.shard(), *info, std::move(*status)};
+    return {};
+  };
+  return cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, survey_one);
 }
 
 }  // namespace

@@ -36,6 +36,10 @@ constexpr VerbHelp kVerbs[] = {
      "DEST", "A directory, or s3://BUCKET/PREFIX"},
     {"restore", Verb::kRestore, "Loads a backup into a cluster of any shape.", "SOURCE",
      "An archive; or one file (.rh) or data directory for each shard"},
+    {"undo-flush", Verb::kUndoFlush,
+     "Lists the flushes that durable shards keep, asks, and brings back the keys of one. Keys that were "
+     "written since stay.",
+     "SERVER", "Of a shard that has left since: the HOST:PORT of a server, or its data directory"},
     {"import", Verb::kImport, "Loads the keys of a Redis or Valkey.", "SOURCE",
      "An RDB or append-only file, a data directory, redis://HOST:PORT, rediss://HOST:PORT or "
      "redis+sentinel://HOST:PORT,.../NAME"},
@@ -68,6 +72,7 @@ class Parser {
     line_.arguments(help.places, request_.places, help.places_help);
     if (help.verb == Verb::kBackup) declare_backup();
     if (help.verb == Verb::kRestore) declare_restore();
+    if (help.verb == Verb::kUndoFlush) declare_undo_flush();
     if (help.verb == Verb::kImport) declare_import();
     if (help.verb == Verb::kVerify) declare_verify();
     if (help.verb == Verb::kExport) declare_export();
@@ -202,9 +207,28 @@ class Parser {
     line_.flag("users", request_.users, "Also bring back the users and revocations; none is removed");
     line_.flag("no-users", request_.no_users,
                "Leave them out without a warning; without SOURCE, end that of an earlier restore");
+    declare_ttl();
+    declare_archive();
+  }
+
+  void declare_ttl() {
     line_.choice("ttl", request_.load.ttl_remaining, {{"absolute", false}, {"remaining", true}},
                  "Whether keys keep their deadlines, or the time to live that they had left");
-    declare_archive();
+  }
+
+  void declare_undo_flush() {
+    line_.flag("list", request_.list, "Only list the flushes");
+    line_.each("flush", "Undo this one without a question: its time as listed, or newest",
+               [this](const std::string& text) {
+                 request_.flush = text;
+                 if (equals_ignore_case(text, kNewestFlush)) return Result<void>();
+                 const Result<UnixMs> time = parse_time(text, std::numeric_limits<UnixMs>::max() / 2);
+                 return time ? Result<void>() : time.error();
+               });
+    line_.flag("yes", request_.yes, "Do not ask if there is only one flush");
+    line_.flag("partial", request_.partial, "Take the keys that are kept, even if some shards' are not");
+    declare_load();
+    declare_ttl();
   }
 
   void declare_import() {
@@ -258,6 +282,7 @@ class Parser {
   Result<void> check_places() const {
     const std::vector<std::string>& places = request_.places;
     if (ends_a_load() && (request_.verb == Verb::kRestore || request_.verb == Verb::kImport)) return {};
+    if (request_.verb == Verb::kUndoFlush) return {};
     if (places.empty() && request_.no_users && !request_.load.is_dry_run) return {};
     if (places.empty() || places.front().empty()) return Error{fmt::format("{} is missing", help_.places)};
     if (places.size() > 1 && request_.verb != Verb::kRestore)
@@ -292,6 +317,10 @@ class Parser {
         {r.users && !r.may_restore_users(), "--users goes with the whole cluster, or with --tenant"},
         {r.force && is_import && !r.finish, "--force belongs to --finish"},
         {r.force && !is_import && !r.abort, "--force belongs to --abort"},
+        {r.verb == Verb::kUndoFlush && r.partial && replace_,
+         "--replace would delete keys that --partial does not bring back"},
+        {r.list && (!r.flush.empty() || r.yes || r.abort),
+         "--list goes with none of --flush, --yes and --abort"},
         {r.follow && r.scan, "--scan cannot follow: say one of them"},
         {is_import && !ends_a_load() && !has_url() && (r.follow || r.scan),
          "--follow and --scan need a running Redis: name it as redis://HOST:PORT"},
@@ -367,11 +396,11 @@ std::variant<Options, int> parse_options(int argc, char** argv) {
   for (const VerbHelp& help : kVerbs) {
     if (!words.empty() && words.front() == help.word) return Parser(help).parse(words);
   }
-  CommandLine line(
-      "ringhold-transfer",
-      "Carries out `ringhold backup`, `restore`, `import`, `verify` and `export`. Each has a --help.");
+  CommandLine line("ringhold-transfer",
+                   "Carries out `ringhold backup`, `restore`, `undo-flush`, `import`, `verify` and `export`. "
+                   "Each has a --help.");
   if (const auto code = line.parse(argc, argv)) return *code;
-  return line.usage_error("name one of backup, restore, import, verify and export");
+  return line.usage_error("name one of backup, restore, undo-flush, import, verify and export");
 }
 
 }  // namespace ringhold::transfer

@@ -152,6 +152,8 @@ class BackupDrill {
       if (!archiver_.is_running()) site_.run_for_ms(0, 2000);
     }
     calm();
+    // A shard that leaves waits for the archive.
+    if (plan_.edit_interval_ms > 0) wait_until_covered(site_.now());
     site_.settle();
     if (following_.keep) let_days_pass();
     ledger_.close(site_);
@@ -159,6 +161,9 @@ class BackupDrill {
     const UnixMs covered = wait_until_covered(closed_at + slack_ms_);
     end_following(covered);
     archiver_.stop();
+    transfer::Request release = archive_request(Verb::kBackup);
+    release.abort = true;
+    clerk_.demand(release);
     const std::vector<Period> periods = list();
     check_gaps(periods);
     draw_cuts(periods, covered);

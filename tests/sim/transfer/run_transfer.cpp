@@ -5,6 +5,7 @@
 
 #include "dataserver/shard/limits.h"
 #include "tests/sim/everything/knobs.h"
+#include "tests/sim/transfer/flush_drill.h"
 #include "tests/sim/transfer/import_drill.h"
 #include "tests/sim/transfer/restore_drill.h"
 #include "transfer/redis/limits.h"
@@ -87,6 +88,10 @@ RunResult run_transfer_seed(const RunOptions& options) {
   if (options.seed % 4 == 0) {
     Site site(options, plan, skew_ms);
     drill_import(site);
+    result = site.result();
+  } else if (options.seed % 8 == 7 && plan.replicas > 0) {
+    Site site(options, plan, skew_ms);
+    drill_flush(site);
     result = site.result();
   } else {
     result = run_backup_drill(options, plan, skew_ms);

@@ -13,7 +13,7 @@ namespace {
 
 std::string title_of(const transfer::Request& request) {
   constexpr std::array kVerbs = {"backup", "backup list", "backup check", "restore",
-                                 "import", "verify",      "export"};
+                                 "import", "verify",      "export",       "undo-flush"};
   constexpr std::array kExisting = {"", " --replace", " --merge keep", " --merge overwrite"};
   return fmt::format("{}{}{}{}{}{}{}", kVerbs.at(static_cast<std::size_t>(request.verb)),
                      request.follow ? " --follow" : "", request.abort ? " --abort" : "",

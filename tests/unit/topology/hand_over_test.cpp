@@ -73,6 +73,24 @@ TEST_CASE_FIXTURE(TwoLogs, "hand-over: several make one version, and each counts
   CHECK_FALSE(settle_hand_overs(done, both).has_value());
 }
 
+TEST_CASE_FIXTURE(TwoLogs, "hand-over: an empty shard that asks to stay outlasts others' changes") {
+  const Topology edited = edit(first, kShardB);
+  HandOver last = all(edited, "a", "b");
+  last.stays = true;
+  const Topology emptied = settle(edited, {last});
+  REQUIRE(emptied.find_shard("a") != nullptr);
+  CHECK(emptied.slots_of("a") == 0);
+  CHECK(emptied.authority == "b");
+  const Topology grown = edit(
+      emptied, R"({"servers": [{"name": "b", "replicas": ["h:2"]}, {"name": "c", "replicas": ["h:3"]}]})");
+  const Topology moved = settle(grown, {all(grown, "b", "c")});
+  const Shard* waiting = moved.find_shard("a");
+  REQUIRE(waiting != nullptr);
+  CHECK(settle(moved, {{waiting->id, waiting->settled, {}, {}}}).find_shard("a") == nullptr);
+  const ShardNews forgets{.keys_can_move = true, .forgotten = "a"};
+  CHECK(edit_topology(emptied, listed(kShardB), rng, false, forgets).value().find_shard("a") == nullptr);
+}
+
 TEST_CASE_FIXTURE(TwoLogs, "hand-over: one that was taken back never comes true") {
   const Topology edited = edit(first, kThreeShards);
   HandOver nothing = all(edited, "a", "c");

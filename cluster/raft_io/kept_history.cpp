@@ -1,0 +1,257 @@
+#include "cluster/raft_io/kept_history.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/log.h"
+
+namespace ringhold::raft_io {
+
+namespace {
+
+using PointState = KeptPoint::State;
+
+constexpr std::size_t kKeptListBytesMax = 16 * limits::kMiB;
+// An application may flush many times a second.
+constexpr std::chrono::seconds kKeptRoundPause{1};
+// A pending point keeps the log from being compacted, and some file systems have no hard links.
+constexpr int kKeptAttempts = 3;
+
+}  // namespace
+
+KeptHistory::KeptHistory(const World& world, std::string directory, SnapshotFiles& snapshots,
+                         std::chrono::milliseconds keep)
+    : world_(world),
+      directory_(std::move(directory)),
+      snapshots_(snapshots),
+      list_{.keep = keep},
+      saver_(world.disk) {}
+
+std::string KeptHistory::path_of(const std::string& name) const {
+  return fmt::format("{}/{}{}", directory_, kKeptPrefix, name);
+}
+
+// --- the start ---
+
+void KeptHistory::open(const Identity& identity) {
+  list_ = {identity.cluster, identity.shard, identity.replica.value, identity.shard_name, list_.keep, {}};
+  find_files();
+  const std::string path = fmt::format("{}/{}", directory_, kKeptListName);
+  if (!world_.disk.file_exists(path)) return;
+  is_changed_ = true;
+  const Result<std::string> bytes = world_.disk.read_file(path, kKeptListBytesMax);
+  std::optional<KeptList> found = bytes ? decode_kept_list(*bytes) : std::nullopt;
+  if (!found) return log::warn("{} cannot be read: this replica cannot undo earlier flushes", path);
+  if (found->replica == list_.replica && found->shard == list_.shard) list_.points = std::move(found->points);
+  for (KeptPoint& point : list_.points) {
+    const std::vector<std::string> names = point.files();
+    const auto is_there = [this](const std::string& name) { return files_.contains(name); };
+    if (point.last_segment != 0 && std::all_of(names.begin(), names.end(), is_there)) continue;
+    // Files are removed before the list says so, and linked after it has a point.
+    if (point.has_files()) begin_at_newest(point);
+  }
+}
+
+void KeptHistory::find_files() {
+  const Result<std::vector<std::string>> names = world_.disk.list_directory(directory_);
+  for (const std::string& name : names ? *names : std::vector<std::string>()) {
+    if (!name.starts_with(kKeptPrefix)) continue;
+    const auto file = world_.disk.open_file(directory_ + "/" + name);
+    files_[name.substr(kKeptPrefix.size())] = file ? (*file)->size() : 0;
+    is_changed_ = true;
+  }
+}
+
+void KeptHistory::begin(const LogStore& log, const raft::Core& core) {
+  log_ = &log;
+  core_ = &core;
+}
+
+// --- points ---
+
+bool KeptHistory::add(raft::Position entry, std::uint32_t number, std::string note, bool needs_files) {
+  std::vector<KeptPoint>& points = list_.points;
+  if (!points.empty() &&
+      std::pair(entry.index, number) <= std::pair(points.back().entry.index, points.back().number))
+    return false;
+  KeptPoint& point = points.emplace_back(KeptPoint{entry, number, std::move(note)});
+  is_changed_ = true;
+  if (needs_files) begin_at_newest(point);
+  return true;
+}
+
+// Leaves the point without files if the newest snapshot is past it.
+void KeptHistory::begin_at_newest(KeptPoint& point) {
+  point = {point.entry, point.number, std::move(point.note)};
+  const raft::SnapshotMeta* newest = snapshots_.newest();
+  if (newest != nullptr && newest->position.index >= point.entry.index) return;
+  point.state = PointState::kPending;
+  if (newest == nullptr) return;
+  point.snapshot = snapshot_name(*newest);
+  point.snapshot_index = newest->position.index;
+  if (pins_.emplace(newest->position.index, newest->id).second) snapshots_.pin({newest->id}, *newest);
+}
+
+void KeptHistory::drop_files(std::size_t point) {
+  list_.points[point].state = PointState::kWithoutFiles;
+  is_changed_ = has_dropped_ = true;
+}
+
+void KeptHistory::forget(const std::vector<bool>& goes) {
+  std::vector<KeptPoint> left;
+  for (std::size_t at = 0; at < goes.size(); ++at) {
+    if (!goes[at]) left.push_back(std::move(list_.points[at]));
+  }
+  list_.points = std::move(left);
+  is_changed_ = true;
+}
+
+bool KeptHistory::is_shared(const KeptPoint& point) const {
+  const raft::SnapshotMeta* newest = snapshots_.newest();
+  return newest == nullptr ? point.snapshot.empty()
+                           : newest->position.index == point.snapshot_index && !point.snapshot.empty();
+}
+
+std::optional<std::uint64_t> KeptHistory::bytes_of(const std::string& name) const {
+  const auto found = files_.find(name);
+  return found != files_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+std::optional<raft::LogIndex> KeptHistory::needs_log_from() const {
+  for (const KeptPoint& point : list_.points) {
+    if (point.state == PointState::kPending) return point.snapshot_index.next();
+  }
+  return std::nullopt;
+}
+
+void KeptHistory::unpin_unneeded() {
+  const std::optional<raft::LogIndex> needed = needs_log_from();
+  while (!pins_.empty() && (!needed || pins_.begin()->first.next() < *needed)) {
+    snapshots_.unpin({pins_.begin()->second});
+    pins_.erase(pins_.begin());
+  }
+}
+
+// Also for a point that is kept: a start moves the log's last write into a new segment.
+void KeptHistory::locate(KeptPoint& point) {
+  if (!point.has_files()) return;
+  if (point.entry.index > core_->durable()) {
+    is_changed_ = is_changed_ || point.state == PointState::kPending;
+    return;
+  }
+  const std::optional<std::uint32_t> last = log_->segment_of(point.entry.index);
+  if (point.state == PointState::kPending) {
+    const std::optional<std::uint32_t> first = log_->first_segment_from(point.snapshot_index.next());
+    if (!first || !last) return give_up(point, "the leader's snapshot has replaced its log");
+    point.first_segment = *first;
+  }
+  point.last_segment = std::max(point.last_segment, last.value_or(0));
+}
+
+void KeptHistory::give_up(KeptPoint& point, std::string_view why) {
+  log::warn("this replica cannot keep what undoes the flush in entry {}: {}", point.entry.index.value, why);
+  point.state = PointState::kWithoutFiles;
+  is_changed_ = true;
+}
+
+// --- rounds ---
+
+void KeptHistory::tick() {
+  if (is_changed_ && !is_in_round_ && log_ != nullptr &&
+      (has_dropped_ || world_.clock.turn_time() >= next_round_))
+    begin_round();
+}
+
+void KeptHistory::store(std::function<void()> done) {
+  if (log_ == nullptr || (!is_changed_ && !is_in_round_) || broken(Bug::kFlushNotLinked)) return done();
+  (is_changed_ ? next_callers_ : callers_).push_back(std::move(done));
+  if (!is_in_round_) begin_round();
+}
+
+void KeptHistory::begin_round() {
+  is_in_round_ = true;
+  is_changed_ = has_dropped_ = false;
+  next_round_ = world_.clock.turn_time() + kKeptRoundPause;
+  callers_ = std::exchange(next_callers_, {});
+  std::set<std::string> needed;
+  std::pair<std::uint32_t, std::uint32_t> listed;  // the segments of the point before
+  for (KeptPoint& point : list_.points) {
+    locate(point);
+    if (!point.has_files() || point.last_segment == 0) continue;
+    if (!point.snapshot.empty()) needed.insert(point.snapshot);
+    const std::pair own(point.first_segment, point.last_segment);
+    if (std::exchange(listed, own) == own) continue;
+    for (std::string& name : point.files()) needed.insert(std::move(name));
+  }
+  for (const auto& [name, bytes] : files_) {
+    if (needed.erase(name) == 0) removals_.push_back(name);
+  }
+  links_.assign(needed.begin(), needed.end());
+  remove_next();
+}
+
+// A file that cannot be removed only takes room, and the next start tries again.
+void KeptHistory::remove_next() {
+  if (removals_.empty()) return link_next();
+  files_.erase(removals_.front());
+  world_.disk.remove_file(path_of(removals_.front()), guard_.wrap([this](const Result<void>& /*outcome*/) {
+    removals_.pop_front();
+    remove_next();
+  }));
+}
+
+void KeptHistory::link_next() {
+  if (links_.empty()) {
+    failed_rounds_ = 0;
+    for (KeptPoint& point : list_.points) {
+      if (point.state == PointState::kPending && point.last_segment != 0) point.state = PointState::kKept;
+    }
+    return save_list();
+  }
+  world_.disk.link_file(directory_ + "/" + links_.front(), path_of(links_.front()),
+                        guard_.wrap([this](const Result<void>& outcome) { on_linked(outcome); }));
+}
+
+void KeptHistory::on_linked(const Result<void>& outcome) {
+  if (outcome) {
+    const auto file = world_.disk.open_file(path_of(links_.front()));
+    files_[links_.front()] = file ? (*file)->size() : 0;
+    links_.pop_front();
+    return link_next();
+  }
+  is_changed_ = true;
+  if (++failed_rounds_ >= kKeptAttempts) {
+    for (KeptPoint& point : list_.points) {
+      const std::vector<std::string> names = point.files();
+      if (std::count(names.begin(), names.end(), links_.front()) > 0) give_up(point, outcome.error().message);
+    }
+  }
+  links_.clear();
+  save_list();
+}
+
+void KeptHistory::save_list() {
+  unpin_unneeded();
+  const std::string path = fmt::format("{}/{}", directory_, kKeptListName);
+  if (list_.points.empty())
+    return world_.disk.remove_file(path,
+                                   guard_.wrap([this](const Result<void>& /*outcome*/) { end_round(); }));
+  saver_.save(path, encode_kept_list(list_), [this](const Result<void>& outcome) {
+    is_changed_ = is_changed_ || !outcome;
+    end_round();
+  });
+}
+
+void KeptHistory::end_round() {
+  is_in_round_ = false;
+  const std::vector<std::function<void()>> callers = std::exchange(callers_, {});
+  if (!next_callers_.empty()) begin_round();
+  const Guard::Watch life = guard_.watch();
+  for (const std::function<void()>& done : callers) {
+    if (!life.expired()) done();
+  }
+}
+
+}  // namespace ringhold::raft_io

@@ -1,0 +1,166 @@
+#include "dataserver/replica/flush_keeper.h"
+
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+#include <utility>
+
+#include "common/base/log.h"
+
+namespace ringhold {
+
+namespace {
+
+// An undo reads each shard twice, and the other shards in between.
+constexpr std::chrono::minutes kFlushReadTime{15};
+constexpr std::chrono::seconds kFlushLookInterval{1};
+// A stalled log is tried again after a second, and shows only then whether the room was enough.
+constexpr std::chrono::milliseconds kFullDiskPause{1500};
+
+std::uint64_t keys_of(const FlushRecord& flush) {
+  std::uint64_t sum = 0;
+  for (const auto& [database, keys] : flush.keys) sum += keys;
+  return sum;
+}
+
+}  // namespace
+
+FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
+    : clock_(clock), driver_(driver), kept_(driver.kept()), disk_(std::move(disk)) {}
+
+// Of the points that a start has found. One that cannot be read has the time 0, and expires.
+void FlushKeeper::read_notes() {
+  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  while (flushes_.size() < points.size())
+    flushes_.push_back(decode_flush_record(points[flushes_.size()].note).value_or(FlushRecord()));
+}
+
+void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord flush) {
+  if (keep().count() == 0) return;
+  read_notes();
+  flush.is_unusual = is_unusual(flush, flushes_);
+  const bool has_keys = !flush.keys.empty();
+  // A shard that is empty now would take a snapshot at once, and `backup --no-snapshot` would not find the
+  // flush.
+  if (has_keys) driver_.postpone_snapshot();
+  if (!kept_.add(entry, number, encode_flush_record(flush), has_keys)) return;
+  flushes_.push_back(std::move(flush));
+  if (has_keys) {
+    figures_.newest = flushes_.back().time;
+    figures_.kept_until = figures_.newest + keep().count();
+  }
+  if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
+}
+
+void FlushKeeper::on_read() {
+  read_until_ = clock_.turn_time() + kFlushReadTime;
+}
+
+void FlushKeeper::tick(UnixMs now) {
+  read_notes();
+  if (!is_being_read()) forget_expired(now);
+  if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus();
+  make_room();
+  update_figures();
+  kept_.tick();
+}
+
+void FlushKeeper::forget(const std::vector<bool>& goes) {
+  kept_.forget(goes);
+  std::vector<FlushRecord> left;
+  for (std::size_t at = 0; at < goes.size(); ++at) {
+    if (!goes[at]) left.push_back(std::move(flushes_[at]));
+  }
+  flushes_ = std::move(left);
+}
+
+void FlushKeeper::forget_expired(UnixMs now) {
+  const auto has_expired = [&](const FlushRecord& flush) {
+    return keep().count() == 0 || now - flush.time >= keep().count();
+  };
+  if (std::none_of(flushes_.begin(), flushes_.end(), has_expired)) return;
+  std::vector<bool> goes(flushes_.size());
+  std::transform(flushes_.begin(), flushes_.end(), goes.begin(), has_expired);
+  forget(goes);
+}
+
+// The last one stays: it tells a start which flushes of the log are known.
+void FlushKeeper::forget_surplus() {
+  const std::vector<FlushRank> ranks = rank_flushes(flushes_);
+  std::vector<std::size_t> order(flushes_.size() - 1);
+  std::iota(order.begin(), order.end(), 0);
+  std::stable_sort(order.begin(), order.end(),
+                   [&](std::size_t a, std::size_t b) { return ranks[a] < ranks[b]; });
+  std::vector<bool> goes(flushes_.size());
+  for (std::size_t at = 0; at < flushes_.size() - limits::kKeptFlushesMax; ++at) {
+    goes[order[at]] = true;
+    if (ranks[order[at]] != FlushRank::kRoutine && kept_.list().points[order[at]].has_files())
+      warn_of_loss(flushes_[order[at]], "there are too many flushes");
+  }
+  forget(goes);
+}
+
+void FlushKeeper::make_room() {
+  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  const auto has_files = [](const raft_io::KeptPoint& point) { return point.has_files(); };
+  const bool lacks_room = driver_.take_lack_of_room();
+  if (std::none_of(points.begin(), points.end(), has_files)) return driver_.end_postponement();
+  const MonoTime now = clock_.turn_time();
+  const bool is_full = lacks_room && now >= next_give_up_;
+  const std::optional<DiskSpace> disk = disk_ ? disk_() : std::nullopt;
+  const bool is_short = missing_room(disk, is_full) > 0;
+  if (kept_.is_removing() || (!is_short && (now < next_look_ || is_being_read()))) return;
+  next_look_ = now + kFlushLookInterval;
+  if (is_full) next_give_up_ = now + kFullDiskPause;
+
+  const std::vector<FlushRank> ranks = rank_flushes(flushes_);
+  std::vector<FlushFiles> files;
+  std::vector<std::vector<std::size_t>> members;  // of each of `files`
+  bool has_shared = false;
+  for (std::size_t at = 0; at < points.size(); ++at) {
+    const raft_io::KeptPoint& point = points[at];
+    has_shared = has_shared || (point.has_files() && kept_.is_shared(point));
+    if (!point.has_files() || kept_.is_shared(point)) continue;
+    if (members.empty() || points[members.back().back()].snapshot != point.snapshot) {
+      files.emplace_back();
+      members.emplace_back();
+    }
+    members.back().push_back(at);
+    FlushFiles& own = files.back();
+    std::tie(own.rank, own.keys) =
+        std::max(std::pair(own.rank, own.keys), {ranks[at], keys_of(flushes_[at])});
+  }
+  for (std::size_t group = 0; group < files.size(); ++group) {
+    for (const std::string& name : points[members[group].back()].files())
+      files[group].bytes += kept_.bytes_of(name).value_or(0);
+  }
+  const std::vector<std::size_t> chosen = choose_given_up(files, disk, is_full);
+  for (const std::size_t group : chosen) {
+    for (const std::size_t at : members[group]) {
+      if (ranks[at] != FlushRank::kRoutine) warn_of_loss(flushes_[at], "the disk is short");
+      kept_.drop_files(at);
+    }
+  }
+  if (!has_shared || (is_short && chosen.empty())) driver_.end_postponement();
+}
+
+void FlushKeeper::warn_of_loss(const FlushRecord& flush, std::string_view why) const {
+  log::warn("{}: this replica can no longer undo the flush of {} keys {} s ago", why, keys_of(flush),
+            std::max<UnixMs>(clock_.wall_ms() - flush.time, 0) / 1000);
+}
+
+void FlushKeeper::update_figures() {
+  figures_ = {};
+  const std::vector<FlushRank> ranks = rank_flushes(flushes_);
+  for (std::size_t at = 0; at < flushes_.size(); ++at) {
+    const FlushRecord& flush = flushes_[at];
+    if (kept_.list().points[at].has_files()) {
+      figures_.newest = flush.time;
+      figures_.kept_until = flush.time + keep().count();
+    } else if (ranks[at] != FlushRank::kRoutine && !flush.keys.empty()) {
+      figures_.given_up = flush.time;
+    }
+  }
+}
+
+}  // namespace ringhold
