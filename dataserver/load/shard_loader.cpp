@@ -100,7 +100,8 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
 std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units) {
   LoadJob job{.spec = begin.spec};
   // Units that an open job has pinned cannot have begun to move.
-  SlotSet settled;
+  const bool is_pinned = earlier != nullptr && earlier->is_open() && takes_several_jobs();
+  SlotSet settled = is_pinned ? earlier->spec.pinned() : SlotSet();
   // What an earlier run has loaded stays closed, and an abort removes it.
   if (earlier != nullptr && earlier->closes() && earlier->phase != LoadPhase::kBegun) {
     job.phase = LoadPhase::kLoading;

@@ -92,7 +92,9 @@ def the_rights_of_the_manual_are_enough():
         importer = follow(target, source.url, "--source-user", "follower", env=env)
         assert done(target, "import", "--finish")["finished"] and importer.report()["finished"]
         for words in (("verify",), ("import", "--scan", "--replace")):
-            assert not done(target, *words, source.url, "--source-user", "scanner", env=env)["warnings"]
+            warnings = done(target, *words, source.url, "--source-user", "scanner", env=env)["warnings"]
+            # Debian 13 has Redis 8, whose streams have more.
+            assert [text for text in warnings if not text.startswith("streams lose")] == []
         compare(target, source)
 
 

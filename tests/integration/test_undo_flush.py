@@ -145,7 +145,7 @@ def a_leader_that_has_not_seen_the_flush():
         absent.start()
         cluster.wait_whole()
         assert not list(cluster.directory(absent.name).glob("raft/kept-*"))
-        assert cluster.ask(cluster.address(leader.name), "MEMBER", "TRANSFER", "a", cluster.address(absent.name)) == "OK"
+        assert typed(leader, "MEMBER", "TRANSFER", "a", cluster.address(absent.name)).stdout == "OK\n"
         eventually(lambda: cluster.leader() is absent, "it leads")
         assert done(node, "undo-flush", "--yes")["keys"] == 1
 

@@ -64,13 +64,16 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
   return !is_moving;
 }
 
-// Opens the shards at which a job of this name has changed nothing yet.
+// Ends a job of this name where that deletes no key: it has changed nothing yet, or it merges. It would hold
+// up a resize.
 Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
   const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
   for (const TargetShard& shard : target->shards) {
     const std::optional<LoadJob>& job = shard.job;
-    if (!job || job->spec.name != name || job->phase != LoadPhase::kBegun) continue;
+    if (!job || job->spec.name != name || !job->is_open() ||
+        (job->closes() && job->phase != LoadPhase::kBegun))
+      continue;
     if (Result<void> ended = end_run(cluster, {target->layout, {shard}}, job->spec.run, /*is_done=*/false);
         !ended)
       return ended;

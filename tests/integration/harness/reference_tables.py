@@ -14,7 +14,8 @@ CONFIGURATION = PAGES / "configuration.md"
 COMPATIBILITY = PAGES / "redis-compatibility.md"
 
 _BLOCK = re.compile(r"(<!-- table ([\w -]+) -->\n).*?(<!-- /table -->)", re.DOTALL)
-_FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?:=(\S+))?(?: FILE)?\s+(.+)$", re.MULTILINE)
+# CLI11 2.1 writes a default as --name=value, later versions as --name [value].
+_FLAG = re.compile(r"^  (?:-\w,)?--([\w-]+)(?:(?:=| \[)(\S+?)\]?(?=\s))?(?: FILE)?\s+(.+)$", re.MULTILINE)
 _SHARDS = {"request_policy:multi_shard": "keys of several shards", "request_policy:all_shards": "all shards"}
 # The version whose commands the page does not mark as new.
 _REDIS = (7, 4)

@@ -25,11 +25,11 @@ class FlushDrill {
     KeyContents before = site_.contents();
     // A flush that meets a fault may be sent twice.
     const bool meets_edits = plan_.faults.total() == 0 && !plan_.faults.at_edits;
-    if (meets_edits) site_.trouble({});
+    if (meets_edits) site_.trouble({&tool_.process()});
     site_.run_for_ms(0, meets_edits ? 2000 : 10);
     flush();
     if (rng_.one_in(2)) site_.strike();
-    if (!meets_edits) site_.trouble({});
+    if (!meets_edits) site_.trouble({&tool_.process()});
     go_on();
     site_.calm();
     // Commands of the clients that have gone may still be on their way.

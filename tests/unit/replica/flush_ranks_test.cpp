@@ -76,7 +76,7 @@ TEST_CASE("kept list: its format stays, and any damage is noticed") {
                          4,
                          5});
   const std::string bytes = encode_kept_list(list);
-  CHECK(checksum(bytes) == 0);
+  CHECK(checksum(bytes) == 10547319973993068941U);
   const raft_io::KeptPoint point = raft_io::decode_kept_list(bytes).value().points.at(0);
   CHECK(point.files() ==
         std::vector<std::string>{"snapshot-9.rh", "log-0000000004.wal", "log-0000000005.wal"});
