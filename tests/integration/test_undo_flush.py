@@ -229,7 +229,7 @@ def an_application_that_flushes_does_not_push_out_the_accident():
         namespaces.unmount(disk)
 
 
-@case(timeout=60)
+@case(slow=True)
 def a_disk_that_is_short_goes_first():
     disk = workspace.new_folder("small") / "disk"
     namespaces.small_disk(disk, 160)

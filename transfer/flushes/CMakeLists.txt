@@ -1,4 +1,3 @@
 ringhold_library(rh_transfer_flushes
   SOURCES flush_source.cpp keeper.cpp kept_flushes.cpp
-  LINKS rh_transfer_archive
-  OPTIONS ${RINGHOLD_COLD_CODE})
+  LINKS rh_transfer_archive)

@@ -87,9 +87,10 @@ TEST_CASE("audit: everything that needs an administrator, or destroys or ends so
   CHECK(open == std::set<std::string_view>{"bgsave", "flushall", "flushdb", "save", "script|flush",
                                            "script|kill", "slowlog|reset"});
   // A transfer sends these all the time; the log has the commands that begin and end it.
-  CHECK(unlogged == std::set<std::string_view>{"archive|ack", "archive|info", "archive|log", "archive|read",
-                                               "archive|topology", "load|clear", "load|digest", "load|scan",
-                                               "load|status", "load|step"});
+  CHECK(unlogged == std::set<std::string_view>{"archive|ack", "archive|flushed", "archive|info",
+                                               "archive|log", "archive|read", "archive|topology",
+                                               "load|clear", "load|digest", "load|scan", "load|status",
+                                               "load|step"});
 }
 
 }  // namespace
