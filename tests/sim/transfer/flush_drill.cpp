@@ -27,9 +27,14 @@ class FlushDrill {
     const bool meets_edits = plan_.faults.total() == 0 && !plan_.faults.at_edits;
     if (meets_edits) site_.trouble({&tool_.process()});
     site_.run_for_ms(0, meets_edits ? 2000 : 10);
-    flush();
-    if (rng_.one_in(2)) site_.strike();
-    if (!meets_edits) site_.trouble({&tool_.process()});
+    const bool meets_only_a_crash = !meets_edits && rng_.one_in(3);
+    if (meets_only_a_crash) {
+      flush_and_crash();
+    } else {
+      flush();
+      if (rng_.one_in(2)) site_.strike();
+      if (!meets_edits) site_.trouble({&tool_.process()});
+    }
     go_on();
     site_.calm();
     // Commands of the clients that have gone may still be on their way.
@@ -40,7 +45,7 @@ class FlushDrill {
     all.merge(before);
     if (undo()) return site_.expect(all, "after undo-flush");
     // The replicas that had the keys may be gone, or have needed the room.
-    if (plan_.edit_interval_ms == 0 && plan_.faults.full_disk == 0)
+    if (meets_only_a_crash || (plan_.edit_interval_ms == 0 && plan_.faults.full_disk == 0))
       site_.fail("the flush cannot be undone: " + tool_.error());
     site_.expect(after, "after an undo-flush that has failed");
   }
@@ -67,6 +72,23 @@ class FlushDrill {
       return void(site_.insist({{"SELECT", "2"}, {"MULTI"}, {"SET", "last", "new"}, {"FLUSHDB"}, {"EXEC"}}));
     site_.insist(
         {{"SELECT", "2"}, {"EVAL", "redis.call('SET', 'last', 'new') return redis.call('FLUSHDB')", "0"}});
+  }
+
+  // After an earlier flush, the replicas wait a second before they list the next. Snapshots fall into it.
+  void flush_and_crash() {
+    site_.insist({{"SELECT", "5"}, {"SET", "c", "c"}, {"FLUSHDB"}});
+    site_.run_for_ms(110, 150);
+    flush();
+    for (int key = 0; key < 12; ++key) {
+      site_.insist({{"SET", fmt::format("b{}", key % 3), std::string(2 * plan_.snapshot_log_bytes, 'b')}});
+      site_.run_for_ms(10, 50);
+    }
+    site_.note("crash and restart of all servers");
+    for (SimServer& server : site_.cluster().servers()) {
+      if (server.program == nullptr) continue;
+      site_.cluster().crash(server, CrashMode::kReset);
+      site_.cluster().start(server);
+    }
   }
 
   // Writes that make many snapshots, and an application that flushes its own database all the time.
