@@ -221,7 +221,7 @@ def completion_in_bash():
     assert {"set", "setex", "setnx"} <= set(tab("ringhold set"))
     assert tab("ringhold --addr localhost:9443 --json SET k v N") == ["NX"]
     assert tab("ringhold -n 3 --timeout=5s cluster pla") == ["plan"]
-    assert tab("ringhold -p 1 impo") == ["import"] and tab("ringhold backup dir --fo") == ["--follow"]
+    assert tab("ringhold -p 1 impo") == ["import"] and tab("ringhold backup dir --fol") == ["--follow"]
     assert tab(f"ringhold restore {unpacked()}/et") == [str(unpacked() / "etc")]
     assert tab("ringhold-dataserver --eviction volatile-t") == ["volatile-ttl"]
     assert str(unpacked() / "etc" / "ringhold" / "proxy.toml") in tab(f"ringhold-proxy --config {unpacked()}/etc/ringhold/")

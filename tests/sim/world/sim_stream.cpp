@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/base/limits.h"
 #include "tests/sim/world/link.h"
 #include "tests/sim/world/sim_loop.h"
 
@@ -50,6 +51,11 @@ void SimStream::send_busy_signal() {
 
 std::size_t SimStream::unsent() const {
   return output_.size() + link_->pending(side_);
+}
+
+// Stands in for --buffer-memory, of which the largest reply is half.
+bool SimStream::reserve(std::size_t bytes) {
+  return !carries_commands() || unsent() + bytes <= limits::kOutputHighBytes + 2 * limits::kReplyBytesMax;
 }
 
 void SimStream::pause_reading() {

@@ -24,6 +24,7 @@ class SimStream final : public Stream {
   void flush() override;
   void set_busy_signal(std::string_view message) override;
   std::size_t unsent() const override;
+  bool reserve(std::size_t bytes) override;
   void pause_reading() override;
   void resume_reading() override;
   void close() override;
