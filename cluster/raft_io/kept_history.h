@@ -46,7 +46,7 @@ class KeptHistory {
   void forget(const std::vector<bool>& goes);
   // Whether the point's files are still the replica's own, and so take no room of their own.
   bool is_shared(const KeptPoint& point) const;
-  // Of a file that is kept, by its name without the prefix; else nullopt.
+  // The size of a kept file, or nullopt if it is not kept. `name` is without kKeptPrefix.
   std::optional<std::uint64_t> bytes_of(const std::string& name) const;
   std::string path_of(const std::string& name) const;
 

@@ -28,7 +28,7 @@ std::uint64_t keys_of(const FlushRecord& flush) {
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
     : clock_(clock), driver_(driver), kept_(driver.kept()), disk_(std::move(disk)) {}
 
-// Of the points that a start has found. One that cannot be read has the time 0, and expires.
+// Decodes the notes of the points found at the start. An unreadable note gets the time 0, so it expires.
 void FlushKeeper::read_notes() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   while (flushes_.size() < points.size())
