@@ -39,11 +39,13 @@ bool same_shape(const SyntaxNode& a, const SyntaxNode& b) {
   return a.kind == b.kind && a.name == b.name && a.token == b.token;
 }
 
-// A sequence within brackets becomes one node; a token at its front belongs to what follows.
+// A sequence within brackets becomes one node; a token at its front belongs to what follows, unless that
+// has a token itself or may be left out.
 SyntaxNode fold(Nodes sequence) {
   INVARIANT(!sequence.empty());
   if (sequence.size() == 1) return std::move(sequence.front());
-  if (sequence.front().kind != Kind::kToken) return group(Kind::kBlock, std::move(sequence));
+  const bool stands_alone = sequence.size() == 2 && (sequence[1].optional || !sequence[1].token.empty());
+  if (sequence.front().kind != Kind::kToken || stands_alone) return group(Kind::kBlock, std::move(sequence));
   std::string token = std::move(sequence.front().token);
   sequence.erase(sequence.begin());
   SyntaxNode node = fold(std::move(sequence));
