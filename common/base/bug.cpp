@@ -298,6 +298,10 @@ constexpr std::array kBugs = {
            "an import changes the source of a command before its destination"},
     BugRow{Bug::kDeadLocksGranted, "dead-locks-granted",
            "the waiting LOCKs of a failed leader are granted one after the other"},
+    BugRow{Bug::kJsonHalfApplied, "json-half-applied", "a command changes only the first of its matches"},
+    BugRow{Bug::kSpliceNotSent, "splice-not-sent", "a change of a document that moves does not follow it"},
+    BugRow{Bug::kValueAboveLevel, "value-above-level",
+           "a transaction hands a value to a shard that cannot hold it"},
 };
 }  // namespace
 

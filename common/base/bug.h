@@ -200,6 +200,10 @@ enum class Bug {
   kWakeupUnderLock,               // a client is woken although its key's slot is locked
   kImportSourceFirst,             // an import changes the source of a command before its destination
   kDeadLocksGranted,              // the waiting LOCKs of a failed leader are granted one after the other
+  // JSON documents
+  kJsonHalfApplied,  // a command changes only the first of its matches
+  kSpliceNotSent,    // a change of a document that moves does not follow it
+  kValueAboveLevel,  // a transaction hands a value to a shard that cannot hold it
 };
 
 struct BugRow {

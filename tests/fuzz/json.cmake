@@ -1,0 +1,1 @@
+ringhold_fuzzer(json LINKS rh_json nlohmann_json::nlohmann_json)

@@ -1,0 +1,1 @@
+ringhold_fuzzer(json_path LINKS rh_json)

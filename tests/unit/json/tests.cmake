@@ -1,0 +1,1 @@
+ringhold_unit_test(json LINKS rh_json nlohmann_json::nlohmann_json)
