@@ -19,10 +19,11 @@ set(layer_sources
   client/connection/connection client/connection/tcp_connect client/connection/tls_connection
   common/base/byte_buffer common/base/check common/base/ids common/base/json_text common/base/large_bytes
   common/base/sha256 common/base/text common/base/text_file
-  common/command/command_table common/command/lookup_error common/command/absent_commands
+  common/command/command_table common/command/lookup_error common/command/absent_commands common/command/foreign_types
   # The rows of the table name their parsers.
   common/command/bit_options common/command/command_arguments common/command/effects common/command/envelopes
   common/command/pop_options common/command/scan_options common/command/stream_options common/command/string_options
+  common/command/json_options common/command/newer_options
   common/command/wait_time common/base/bit_fields common/base/glob common/base/long_double common/base/slot
   common/tls/alpn common/tls/certificate common/tls/certificate_ends common/disk/files common/tls/own_chain
   common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session common/tls/trust_check

@@ -4,5 +4,5 @@ ringhold_library(rh_client_text
           key_uses.cpp latency_histogram.cpp line_reader.cpp move_view.cpp output.cpp progress.cpp reply_pairs.cpp
           server_url.cpp status_fields.cpp status_table.cpp status_view.cpp style.cpp subcommands.cpp text_table.cpp
           transfer_words.cpp typed_command.cpp
-  LINKS rh_resp rh_command rh_reactor nlohmann_json::nlohmann_json fmt::fmt
+  LINKS rh_resp rh_command rh_json rh_reactor nlohmann_json::nlohmann_json fmt::fmt
   OPTIONS ${RINGHOLD_COLD_CODE})

@@ -1,15 +1,41 @@
 #include "client/text/output.h"
 
 #include <cstdio>
+#include <optional>
 
 #include "client/text/format_json.h"
 #include "common/base/limits.h"
+#include "common/base/text.h"
+#include "common/json/canonical.h"
+#include "common/json/layout.h"
 
 namespace ringhold::client {
 
+namespace {
+
+bool gets_document(std::span<const std::string> args) {
+  return !args.empty() && equals_ignore_case(args[0], "json.get");
+}
+
+// The reply to JSON.GET in lines, for a person.
+std::optional<std::string> indented_document(const ReplyValue& reply) {
+  if (reply.kind != ReplyValue::Kind::kBulk) return std::nullopt;
+  const Result<json::Canonical> document = json::Canonical::of(reply.text);
+  const json::Layout layout{"  ", "\n", " "};
+  constexpr std::uint64_t kBytesMax = 256 * limits::kMiB;
+  if (!document || json::laid_out_size(document->text(), layout) > kBytesMax) return std::nullopt;
+  std::string text;
+  json::lay_out(document->text(), layout, 0, [&](std::string_view piece) {
+    text += piece == layout.newline ? std::string(piece) : escape_controls(piece);
+  });
+  return text + "\n";
+}
+
+}  // namespace
+
 bool write_reply(const ReplyValue& reply, std::span<const std::string> args, OutputStyle output,
                  const Sink& sink) {
-  if (output.format == OutputFormat::kTerminal && !replies_with_text(args)) {
+  if (output.format == OutputFormat::kTerminal && !replies_with_text(args) && !gets_document(args)) {
     return write_for_terminal(reply, output.style, sink);
   }
   constexpr std::size_t kWriteBytes = 64 * limits::kKiB;
@@ -23,6 +49,9 @@ bool write_reply(const ReplyValue& reply, std::span<const std::string> args, Out
 std::string render_reply(const ReplyValue& reply, std::span<const std::string> args, OutputStyle output) {
   const OutputFormat format = output.format;
   if (format == OutputFormat::kJson) return format_json(reply) + "\n";
+  if (format == OutputFormat::kTerminal && gets_document(args)) {
+    if (std::optional<std::string> lines = indented_document(reply)) return std::move(*lines);
+  }
   if (replies_with_text(args)) {
     std::string text = format_raw(reply);
     // Redis's texts end their last line themselves; whichever does not is helped.

@@ -105,9 +105,10 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
   }
   std::vector<UpstreamRequest*> requests;
   for (std::size_t part = 0; part < part_args.size(); ++part) {
+    for (const std::string_view word : words_behind_keys(*request.row, args)) part_args[part].push_back(word);
     UpstreamRequest& made = request.pipeline->make_part(request, part_args[part], scatter, part);
     made.slot = slot_of(part_args[part][1]);
-    made.many_slots = part_args[part].size() > 1 + stride;
+    made.many_slots = scatter.parts_[part].elements.size() > 1;
     requests.push_back(&made);
   }
   scatter.start_parts(request, requests);

@@ -134,8 +134,7 @@ std::string CommandRules::text(Audience audience) const {
   std::string text = begins_with_all_ ? "+@all" : "-@all";
   for (const std::string& rule : rules_) {
     const std::string_view name = std::string_view(rule).substr(1);
-    const bool is_carried =
-        audience == Audience::kPeers && row_of_rule(name) == nullptr && is_foreign_name(name);
+    const bool is_carried = audience == Audience::kPeers && is_foreign_name(name);
     text.append(" ").append(is_carried ? carrier_of(rule) : rule);
   }
   return text;

@@ -9,6 +9,7 @@ namespace ringhold::acl {
 
 namespace {
 
+// Names stay here when Ringhold gains them, because older releases refuse their rules.
 // A command stands for all its subcommands. Those of Redis 7.0 are in common/command/absent_commands.cpp.
 constexpr std::string_view kForeignNames =
     // Redis 8.8

@@ -17,8 +17,10 @@ namespace ringhold::acl {
 namespace {
 
 // The command that REST GET stands for, by the type of the value.
-constexpr std::pair<std::string_view, CommandId> kWholeReads[] = {
-    {"string", CommandId::kGet}, {"list", CommandId::kLrange}, {"hash", CommandId::kHgetall}};
+constexpr std::pair<std::string_view, CommandId> kWholeReads[] = {{"string", CommandId::kGet},
+                                                                  {"list", CommandId::kLrange},
+                                                                  {"hash", CommandId::kHgetall},
+                                                                  {"ReJSON-RL", CommandId::kJsonGet}};
 
 }  // namespace
 

@@ -501,6 +501,12 @@ inline constexpr std::uint64_t kGrowthPerByte = 16;
 inline constexpr std::uint64_t kUnpackedBytesMax = 48 * kKiB;
 // A command that pops or delivers no more elements than this takes little memory.
 inline constexpr std::size_t kFewElements = 100;
+// The idempotent IDs that one stream remembers. A backup copies them within one turn.
+inline constexpr std::size_t kProducedEntriesMax = 1'000'000;
+// XCLAIM can make an entry idle at any time, and wakes nobody. Clients that wait with CLAIM look so often.
+inline constexpr std::chrono::milliseconds kIdleEntriesLookInterval{100};
+// Of GEOSEARCH BYPOLYGON: each place near it is compared with each of them.
+inline constexpr std::size_t kPolygonVerticesMax = 10'000;
 // What one command may hold for a moment, beside the memory that the keys leave free under --max-memory.
 inline constinit Knob kScratchBytesMax = kGiB;
 // A command of a tenant may hold twice its ceiling, or return as much; but at least this.

@@ -28,6 +28,8 @@
 //      at a shard; the users that a restore has left out; a removed shard that stays for the archive
 //  13  the message Events; pongs with the server's usage and the progress of transfers
 //      transactions across shards: ATOMIC; their steps in the log; locks and outcomes in snapshots
+//  14  JSON documents; the writes of Redis 8.8 and Valkey 9.1, with which streams have producers and released
+//      entries; snapshots of backup format 7
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -82,7 +84,9 @@ inline constexpr ReleaseLevel kLevelOfSeveralJobs = 12;
 inline constexpr ReleaseLevel kLevelOfLeftOutUsers = 12;
 inline constexpr ReleaseLevel kLevelOfEvents = 13;
 inline constexpr ReleaseLevel kLevelOfLocks = 13;
+inline constexpr ReleaseLevel kLevelOfJson = 14;
+inline constexpr ReleaseLevel kLevelOfRedis88 = 14;
 
-inline constexpr ReleaseLevel kOwnLevel = 13;
+inline constexpr ReleaseLevel kOwnLevel = 14;
 
 }  // namespace ringhold

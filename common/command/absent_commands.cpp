@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "common/base/text.h"
+#include "common/command/foreign_types.h"
 
 namespace ringhold {
 namespace {
@@ -24,10 +25,16 @@ constexpr Absent kAbsent[] = {
     {"the topology changes by edits of servers.json",
      "cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|delslots cluster|delslotsrange "
      "cluster|failover cluster|flushslots cluster|meet cluster|replicate cluster|reset "
-     "cluster|saveconfig cluster|set-config-epoch cluster|setslot"},
+     "cluster|saveconfig cluster|set-config-epoch cluster|setslot cluster|migration cluster|syncslots "
+     "cluster|flushslot cluster|migrateslots cluster|getslotmigrations cluster|cancelslotmigrations "
+     "trimslots"},
     {"Ringhold does not have it",
      "cluster|count-failure-reports cluster|links "
-     "cluster|replicas cluster|slaves memory|malloc-stats"},
+     "cluster|replicas cluster|slaves memory|malloc-stats cluster|slot-stats script|show"},
+    {"`ringhold --hotkeys` finds the keys that are used most", "hotkeys"},
+    {"SLOWLOG shows slow commands", "commandlog"},
+    {"SCAN at a proxy covers the cluster", "clusterscan"},
+    {"`ringhold import` keeps imported keys from expiring", "client|import-source"},
     {"Ringhold has no debugger for scripts", "script|debug"},
 };
 
@@ -42,9 +49,11 @@ bool has_word(std::string_view words, std::string_view word) {
 
 }  // namespace
 
-std::string_view what_is_missing_for(std::string_view command) {
+std::string what_is_missing_for(std::string_view command) {
+  if (const ForeignType* type = foreign_type_of_command(command))
+    return "Ringhold has no " + std::string(type->many);
   for (const Absent& absent : kAbsent) {
-    if (has_word(absent.commands, command)) return absent.missing;
+    if (has_word(absent.commands, command)) return std::string(absent.missing);
   }
   return {};
 }

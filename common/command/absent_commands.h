@@ -2,12 +2,13 @@
 // missing, not that the command is unknown.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace ringhold {
 
 // What is missing, as the end of a sentence: "Ringhold has no transactions". Empty if Redis does not have the
 // command either. In any case; a subcommand as "client|tracking".
-std::string_view what_is_missing_for(std::string_view command);
+std::string what_is_missing_for(std::string_view command);
 
 }  // namespace ringhold

@@ -105,6 +105,19 @@ Result<void> key_positions(const CommandRow& row, std::span<const std::string_vi
   return {};
 }
 
+std::vector<std::vector<std::string_view>> split_by_key(const CommandRow& row,
+                                                        std::span<const std::string_view> args) {
+  const auto rest = words_behind_keys(row, args);
+  const auto stride = static_cast<std::size_t>(row.keys.step);
+  std::vector<std::vector<std::string_view>> commands;
+  for (std::size_t at = 1; at + rest.size() < args.size(); at += stride) {
+    std::vector<std::string_view>& one = commands.emplace_back(1, args.front());
+    std::ranges::copy(args.subspan(at, stride), std::back_inserter(one));
+    std::ranges::copy(rest, std::back_inserter(one));
+  }
+  return commands;
+}
+
 CommandLookup find_full_command(std::span<const std::string_view>& args,
                                 std::vector<std::string_view>& rewritten) {
   CommandLookup found = find_command(args);

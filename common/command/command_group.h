@@ -16,6 +16,7 @@ enum class CommandGroup : std::uint8_t {
   kHash,
   kHttp,
   kHyperloglog,
+  kJson,
   kList,
   kPubsub,
   kScripting,
@@ -45,6 +46,8 @@ constexpr std::string_view group_name(CommandGroup group) {
       return "http";
     case CommandGroup::kHyperloglog:
       return "hyperloglog";
+    case CommandGroup::kJson:
+      return "json";
     case CommandGroup::kList:
       return "list";
     case CommandGroup::kPubsub:

@@ -16,6 +16,7 @@
 #include "common/command/rows_http.h"
 #include "common/command/rows_hyperloglog.h"
 #include "common/command/rows_introspection.h"
+#include "common/command/rows_json.h"
 #include "common/command/rows_list.h"
 #include "common/command/rows_pubsub.h"
 #include "common/command/rows_scripting.h"
@@ -37,12 +38,12 @@ constexpr std::array<CommandRow, kCommandCount> assemble() {
   std::array<CommandRow, kCommandCount> all{};
   std::size_t count = 0;
   const std::span<const CommandRow> groups[] = {
-      rows::kConnectionRows,  rows::kGenericRows,   rows::kStringRows,        rows::kBitmapRows,
-      rows::kListRows,        rows::kGeoRows,       rows::kSortedSetRows,     rows::kHashRows,
-      rows::kSetRows,         rows::kServerRows,    rows::kIntrospectionRows, rows::kClusterRows,
-      rows::kHttpRows,        rows::kScriptingRows, rows::kWaitingRows,       rows::kStreamRows,
-      rows::kHyperLogLogRows, rows::kPubSubRows,    rows::kAclRows,           rows::kWatchingRows,
-      rows::kTransactionRows, rows::kTransferRows,  rows::kShortRows,
+      rows::kConnectionRows, rows::kGenericRows,     rows::kStringRows,        rows::kBitmapRows,
+      rows::kListRows,       rows::kGeoRows,         rows::kSortedSetRows,     rows::kHashRows,
+      rows::kSetRows,        rows::kServerRows,      rows::kIntrospectionRows, rows::kClusterRows,
+      rows::kHttpRows,       rows::kScriptingRows,   rows::kWaitingRows,       rows::kStreamRows,
+      rows::kJsonRows,       rows::kHyperLogLogRows, rows::kPubSubRows,        rows::kAclRows,
+      rows::kWatchingRows,   rows::kTransactionRows, rows::kTransferRows,      rows::kShortRows,
   };
   for (const std::span<const CommandRow> group : groups) {
     for (const CommandRow& row : group) all[count++] = row;

@@ -290,6 +290,15 @@ void rewrite_short_form(const CommandRow& row, std::span<const std::string_view>
 CommandLookup find_full_command(std::span<const std::string_view>& args,
                                 std::vector<std::string_view>& rewritten);
 
+// Of a command that may be split (Routing::kSplit): the words behind its keys, which each part needs, too.
+inline std::span<const std::string_view> words_behind_keys(const CommandRow& row,
+                                                           std::span<const std::string_view> args) {
+  return args.last(static_cast<std::size_t>(-1 - row.keys.last));
+}
+// The same command for each of its keys alone, in their order.
+std::vector<std::vector<std::string_view>> split_by_key(const CommandRow& row,
+                                                        std::span<const std::string_view> args);
+
 // The positions of the keys in `args`, ascending. An error where numkeys makes no sense (Redis's text).
 // Clears `positions` first; reuses its memory.
 Result<void> key_positions(const CommandRow& row, std::span<const std::string_view> args,

@@ -75,6 +75,7 @@ std::string_view group_category(const CommandRow& row) {
   if (row.group == CommandGroup::kHyperloglog) return "@hyperloglog";
   if (row.group == CommandGroup::kGeo) return "@geo";
   if (row.group == CommandGroup::kStream) return "@stream";
+  if (row.group == CommandGroup::kJson) return "@json";
   return {};
 }
 

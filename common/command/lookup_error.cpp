@@ -23,8 +23,8 @@ std::string_view quoted(std::string_view bytes, std::size_t bytes_max) {
 std::string unknown_command_error(std::span<const std::string_view> args) {
   const std::string name = std::string("ERR unknown command '").append(quoted(args[0], kQuotedBytesMax));
   const bool is_name = args[0].find('|') == std::string_view::npos;
-  if (const std::string_view missing = what_is_missing_for(args[0]); is_name && !missing.empty())
-    return name + "': " + std::string(missing);
+  if (const std::string missing = what_is_missing_for(args[0]); is_name && !missing.empty())
+    return name + "': " + missing;
   std::string beginning;
   for (std::size_t i = 1; i < args.size() && beginning.size() < kQuotedBytesMax; ++i) {
     const std::size_t room = kQuotedBytesMax - beginning.size();
@@ -34,7 +34,7 @@ std::string unknown_command_error(std::span<const std::string_view> args) {
 }
 
 std::string unknown_subcommand_error(std::span<const std::string_view> args) {
-  const std::string_view missing =
+  const std::string missing =
       what_is_missing_for(std::string(args[0]).append("|").append(args[1].substr(0, kQuotedBytesMax)));
   return std::string("ERR unknown subcommand '")
       .append(quoted(args[1], kQuotedBytesMax))

@@ -102,10 +102,10 @@ class NameIndex {
   constexpr std::size_t longest_probe() const { return longest_probe_; }
 
  private:
-  // Four times the number of names keeps the ways short; a power of two.
-  static constexpr std::size_t kBucketBits = 11;
+  // Eight times the number of names keeps the ways short; a power of two.
+  static constexpr std::size_t kBucketBits = 12;
   static constexpr std::size_t kBuckets = std::size_t{1} << kBucketBits;
-  static_assert(kCommandCount * 4 <= kBuckets, "the command table has grown: enlarge its index");
+  static_assert(kCommandCount * 8 <= kBuckets, "the command table has grown: enlarge its index");
 
   static constexpr std::size_t home(const PackedName& name, std::uint16_t parent) {
     // Odd constants with well mixed bits; the upper bits of the product depend on all bits of the name.

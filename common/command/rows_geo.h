@@ -1,6 +1,7 @@
 // The rows of the geo commands. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/command/newer_options.h"
 #include "common/command/row_parts.h"
 
 namespace ringhold::rows {
@@ -137,13 +138,14 @@ inline constexpr CommandRow kGeoRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kGeo,
      .since = "6.2.0",
-     .syntax =
-         "key <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> | "
-         "BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] [WITHCOORD] "
-         "[WITHDIST] [WITHHASH]",
-     .summary = "Returns the places in a circle or a box.",
+     .syntax = "key <<FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | FT | MI> "
+               "| BYBOX width height <M | KM | FT | MI>> | BYPOLYGON num-vertices longitude latitude "
+               "longitude latitude longitude latitude [longitude latitude ...]> [ASC | DESC] [COUNT count "
+               "[ANY]] [WITHCOORD] [WITHDIST] [WITHHASH]",
+     .summary = "Returns the places in a circle, a box or a polygon.",
      .complexity = kGeoSearchComplexity,
-     .level = kLevelOfGeo},
+     .level = kLevelOfGeo,
+     .effects = geosearch_effects},
     {.name = "geosearchstore",
      .id = CommandId::kGeosearchstore,
      .arity = -8,
@@ -152,13 +154,15 @@ inline constexpr CommandRow kGeoRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kGeo,
      .since = "6.2.0",
-     .syntax = "destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | "
-               "KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] "
-               "[STOREDIST]",
-     .summary = "Stores the places in a circle or a box as another sorted set.",
+     .syntax = "destination source <<FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M "
+               "| KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> | BYPOLYGON num-vertices longitude "
+               "latitude longitude latitude longitude latitude [longitude latitude ...]> [ASC | DESC] [COUNT "
+               "count [ANY]] [STOREDIST]",
+     .summary = "Stores the places in a circle, a box or a polygon as another sorted set.",
      .complexity = kGeoSearchComplexity,
      .level = kLevelOfGeo,
-     .event = "geosearchstore"},
+     .event = "geosearchstore",
+     .effects = geosearch_effects},
 };
 
 }  // namespace ringhold::rows

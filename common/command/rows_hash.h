@@ -1,6 +1,7 @@
 // The rows of the hash commands. Included by command_table.cpp alone.
 #pragma once
 
+#include "common/command/newer_options.h"
 #include "common/command/row_parts.h"
 #include "common/command/scan_options.h"
 
@@ -292,12 +293,13 @@ inline constexpr CommandRow kHashRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kHash,
      .since = "8.0.0",
-     .syntax = "key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
+     .syntax = "key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
                "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]",
      .summary = "Sets fields of a hash, with a deadline.",
      .complexity = "O(N) where N is the number of fields named.",
      .level = kLevelOfFieldDeadlines,
-     .event = kHandlerEvents},
+     .event = kHandlerEvents,
+     .effects = hsetex_effects},
     {.name = "hsetnx",
      .id = CommandId::kHsetnx,
      .arity = 4,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/command/effects.h"
+#include "common/command/newer_options.h"
 #include "common/command/pop_options.h"
 #include "common/command/row_parts.h"
 
@@ -87,10 +88,11 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kSortedSet,
      .since = "6.2.0",
-     .syntax =
-         "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]",
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] "
+               "[WITHSCORES]",
      .summary = "Returns the members that all the given sorted sets have, with combined scores.",
-     .complexity = "O(N*K+M*log(M)) where N is the size of the smallest of K sets and M that of the result."},
+     .complexity = "O(N*K+M*log(M)) where N is the size of the smallest of K sets and M that of the result.",
+     .effects = aggregate_effects},
     {.name = "zintercard",
      .id = CommandId::kZintercard,
      .arity = -3,
@@ -110,11 +112,12 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kSortedSet,
      .since = "2.0.0",
-     .syntax =
-         "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]",
+     .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX "
+               "| COUNT>]",
      .summary = "Stores the members that all the given sorted sets have, with combined scores.",
      .complexity = "As ZINTER.",
-     .event = "zinterstore"},
+     .event = "zinterstore",
+     .effects = aggregate_effects},
     {.name = "zlexcount",
      .id = CommandId::kZlexcount,
      .arity = 4,
@@ -353,9 +356,10 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kSortedSet,
      .since = "2.8.0",
-     .syntax = "key cursor [MATCH pattern] [COUNT count]",
+     .syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
      .summary = "Goes through the members of a sorted set and their scores, a few at each call.",
-     .complexity = "O(1) for each call, O(N) for all members."},
+     .complexity = "O(1) for each call, O(N) for all members.",
+     .effects = zscan_effects},
     {.name = "zscore",
      .id = CommandId::kZscore,
      .arity = 3,
@@ -375,10 +379,11 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kSortedSet,
      .since = "6.2.0",
-     .syntax =
-         "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]",
+     .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] "
+               "[WITHSCORES]",
      .summary = "Returns the members that any of the given sorted sets has, with combined scores.",
-     .complexity = "O(N+M*log(M)) where N is the size of all sets together and M that of the result."},
+     .complexity = "O(N+M*log(M)) where N is the size of all sets together and M that of the result.",
+     .effects = aggregate_effects},
     {.name = "zunionstore",
      .id = CommandId::kZunionstore,
      .arity = -4,
@@ -387,11 +392,12 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .routing = Routing::kKeys,
      .group = CommandGroup::kSortedSet,
      .since = "2.0.0",
-     .syntax =
-         "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]",
+     .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX "
+               "| COUNT>]",
      .summary = "Stores the members that any of the given sorted sets has, with combined scores.",
      .complexity = "As ZUNION.",
-     .event = "zunionstore"},
+     .event = "zunionstore",
+     .effects = aggregate_effects},
 };
 
 }  // namespace ringhold::rows

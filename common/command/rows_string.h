@@ -180,6 +180,22 @@ inline constexpr CommandRow kStringRows[] = {
      .summary = "Adds a number to the floating point number at a key; a missing key counts as 0.",
      .complexity = "O(1)",
      .event = "incrbyfloat"},
+    {.name = "increx",
+     .id = CommandId::kIncrex,
+     .arity = -2,
+     .flags = kWrite | kDenyOom | kFast | kTenant,
+     .keys = one_key(kReadModify),
+     .routing = Routing::kKeys,
+     .group = CommandGroup::kString,
+     .since = "8.8.0",
+     .syntax =
+         "key [BYINT integer | BYFLOAT float] [SATURATE] [LBOUND lowerbound] [UBOUND upperbound] [EX seconds "
+         "| PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds | PERSIST] [ENX]",
+     .summary =
+         "Adds to a number within bounds, and sets its deadline; returns the number and what was added.",
+     .complexity = "O(1)",
+     .level = kLevelOfRedis88,
+     .event = kHandlerEvents},
     {.name = "lcs",
      .id = CommandId::kLcs,
      .arity = -3,

@@ -27,6 +27,8 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
     } else if (equals_ignore_case(word, "novalues")) {
       if (of != ScanOf::kFields) return Error{"ERR NOVALUES option can only be used in HSCAN"};
       options.has_values = false;
+    } else if (of == ScanOf::kScoredMembers && equals_ignore_case(word, "noscores")) {
+      options.has_values = false;
     } else {
       return Error{errors::kSyntax};
     }

@@ -48,6 +48,25 @@ const char* take_threshold(std::span<const std::string_view> args, std::size_t& 
   return trim.first ? nullptr : errors::kStreamId;
 }
 
+// The number of words of IDMP or IDMPAUTO at args[at]; 0 if it is neither.
+std::size_t idempotence_words(std::span<const std::string_view> args, std::size_t at) {
+  const std::size_t words = equals_ignore_case(args[at], "idmp")       ? 3
+                            : equals_ignore_case(args[at], "idmpauto") ? 2
+                                                                       : 0;
+  return at + words <= args.size() ? words : 0;
+}
+
+const char* take_idempotence(std::span<const std::string_view> words, StreamAdd& add) {
+  const bool is_automatic = words.size() == 2;
+  if (add.idempotence) return "ERR syntax error, IDMP/IDMPAUTO specified multiple times";
+  if (words[1].empty())
+    return is_automatic ? "ERR syntax error, IDMPAUTO requires a non-empty producer ID"
+                        : "ERR syntax error, IDMP requires a non-empty producer ID";
+  if (words.back().empty()) return "ERR syntax error, IDMP requires a non-empty idempotent ID";
+  add.idempotence = {words[1], is_automatic ? std::string_view() : words[2]};
+  return nullptr;
+}
+
 const char* find_trim_conflict(const StreamTrim& trim, bool is_add) {
   if (trim.limit > 0U && !trim.is_given())
     return "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy";
@@ -88,6 +107,13 @@ Result<std::size_t> take_read_option(std::span<const std::string_view> words, Re
     read.limit = static_cast<std::size_t>(std::max<std::int64_t>(*count, 0));
     return 2;
   }
+  if (is("claim", 1)) {
+    if (reader == ReadingAs::kAlone) return only_for_groups("CLAIM");
+    read.claims_idle_ms = parse_int64(words[1]);
+    if (!read.claims_idle_ms) return Error{"ERR min-idle-time is not an integer or out of range"};
+    if (*read.claims_idle_ms < 0) return Error{"ERR min-idle-time must be a positive integer"};
+    return 2;
+  }
   if (is("group", 2)) {
     if (reader == ReadingAs::kAlone) return only_for_groups("GROUP");
     read.group = words[1];
@@ -100,12 +126,14 @@ Result<std::size_t> take_read_option(std::span<const std::string_view> words, Re
   return 1;
 }
 
-// Each entry that it delivers becomes pending, and each of its streams may get a new consumer.
+// Each entry that it delivers becomes pending, and each of its streams may get a new consumer. CLAIM may have
+// to index all pending entries.
 Growth growth_of_group_read(const StreamRead& read) {
   const bool is_small =
       read.limit > 0 && read.limit <= limits::kFewElements && read.keys.size() <= limits::kFewElements;
   const std::uint64_t each = limits::kUnpackedBytesMax + 2 * read.consumer.size();
-  return {.adds = true, .is_costly = !is_small, .extra_bytes = read.keys.size() * each};
+  return {
+      .adds = true, .is_costly = !is_small || read.claims_idle_ms, .extra_bytes = read.keys.size() * each};
 }
 
 }  // namespace
@@ -133,6 +161,8 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
     if (const auto id = is_add ? parse_wanted_id(word) : std::nullopt) {
       add.id = *id;
       add.fields = args.subspan(at + 1);
+      if (add.idempotence && id->ms)
+        return Error{"ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"};
       break;
     }
     if (has_more && (equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid"))) {
@@ -143,6 +173,10 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
       add.makes_stream = false;
     } else if (group_references_named(word) && !add.trim.references && level >= kLevelOfRedis74) {
       add.trim.references = group_references_named(word);
+    } else if (const std::size_t words = idempotence_words(args, at);
+               words > 0 && is_add && level >= kLevelOfRedis88) {
+      error = take_idempotence(args.subspan(at, words), add);
+      at += words - 1;
     } else {
       error = is_add ? errors::kStreamId : errors::kSyntax;
     }
@@ -177,6 +211,7 @@ void stream_add_effects(const CommandRow& row, std::span<const std::string_view>
   const Result<StreamAdd> add = parse_stream_add(args, /*is_add=*/row.has(kDenyOom), kOwnLevel);
   effects.is_valid = add.ok();
   if (add && add->trim.references) effects.level = kLevelOfRedis74;
+  if (add && add->idempotence) effects.level = kLevelOfRedis88;
 }
 
 void stream_read_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
@@ -185,6 +220,7 @@ void stream_read_effects(const CommandRow& row, std::span<const std::string_view
   effects.is_valid = read.ok();
   if (!read) return;
   if (is_of_group) effects.growth = growth_of_group_read(*read);
+  if (read->claims_idle_ms) effects.level = kLevelOfRedis88;
   for (const std::string_view id : read->ids) {
     if (!is_of_group && id == kLastEntryId) {
       effects.level = kLevelOfRedis74;

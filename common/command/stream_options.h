@@ -42,10 +42,19 @@ struct WantedId {
   std::optional<std::uint64_t> number;  // none: the next one
 };
 
+// IDMP producer name, or IDMPAUTO producer, which has no name.
+struct Idempotence {
+  std::string_view producer;
+  std::string_view name;
+};
+// The name that IDMPAUTO gives an entry: a hash of its fields, whatever their order. It stands in backups.
+std::string automatic_name(std::span<const std::string_view> fields);
+
 struct StreamAdd {
   StreamTrim trim;
   // The rest is XADD's.
   bool makes_stream = true;
+  std::optional<Idempotence> idempotence;
   WantedId id;
   std::span<const std::string_view> fields;
 };
@@ -57,12 +66,14 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
 // The ID with which XREAD asks for a stream's last entry.
 inline constexpr std::string_view kLastEntryId = "+";
 
-// [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] id [id ...]
+// [GROUP group consumer] [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK]
+//   STREAMS key [key ...] id [id ...]
 struct StreamRead {
   std::optional<std::string_view> group;
   std::string_view consumer;
   std::size_t limit = 0;  // 0: none
   std::optional<std::chrono::milliseconds> block;
+  std::optional<std::int64_t> claims_idle_ms;
   bool acknowledges = false;  // at once: NOACK
   std::span<const std::string_view> keys;
   std::span<const std::string_view> ids;  // as many

@@ -1,5 +1,7 @@
 #include "common/command/string_options.h"
 
+#include <utility>
+
 #include "common/base/limits.h"
 #include "common/base/text.h"
 
@@ -87,6 +89,35 @@ std::optional<StringOptions> parse_getex_options(std::span<const std::string_vie
     }
   }
   if (options.persist && options.expire) return std::nullopt;
+  return options;
+}
+
+// Unlike those of SET, none may be repeated.
+std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words) {
+  IncrementOptions options;
+  StringOptions times;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    const auto is = [word](std::string_view name) { return equals_ignore_case(word, name); };
+    bool* flag = is("saturate")  ? &options.saturates
+                 : is("persist") ? &options.persist
+                 : is("enx")     ? &options.keeps_deadline
+                                 : nullptr;
+    auto* number = is("byint") || is("byfloat") ? &options.by
+                   : is("lbound")               ? &options.lowest
+                   : is("ubound")               ? &options.highest
+                                                : nullptr;
+    if (flag != nullptr) {
+      if (std::exchange(*flag, true)) return std::nullopt;
+    } else if (++i == words.size() ||
+               (number != nullptr ? std::exchange(*number, words[i]).has_value()
+                                  : times.expire || !take_expire(times, word, words[i]))) {
+      return std::nullopt;
+    }
+    options.is_float = options.is_float || is("byfloat");
+  }
+  options.expire = times.expire;
+  if (options.persist && (options.expire || options.keeps_deadline)) return std::nullopt;
   return options;
 }
 

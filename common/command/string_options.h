@@ -1,5 +1,5 @@
-// The options of SET, MSETEX, GETEX and DELEX. Like all parsers of this folder, these see no store and write
-// no reply.
+// The options of SET, MSETEX, GETEX, DELEX and INCREX. Like all parsers of this folder, these see no store
+// and write no reply.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +48,19 @@ struct StringOptions {
 // that level.
 std::optional<StringOptions> parse_set_options(std::span<const std::string_view> words, ReleaseLevel level);
 std::optional<StringOptions> parse_getex_options(std::span<const std::string_view> words);
+
+// Numbers are still text: how they are read depends on `is_float`.
+struct IncrementOptions {
+  std::optional<std::string_view> by;
+  bool is_float = false;
+  std::optional<std::string_view> lowest;
+  std::optional<std::string_view> highest;
+  bool saturates = false;
+  std::optional<ExpireArgument> expire;
+  bool persist = false;
+  bool keeps_deadline = false;  // ENX: `expire` is only for a key that has none
+};
+std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words);
 
 void set_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void append_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);

@@ -78,7 +78,11 @@ void Writer::begin(Type value_type, std::size_t items) {
 
 std::string Writer::finish() && {
   const bool is_timed = bytes().starts_with(static_cast<char>(rdb::Form::kTimedHash));
-  little(is_timed ? rdb::kVersionOfTimedHashes : rdb::kVersion, kVersionBytes);
+  const bool is_newest = bytes().starts_with(static_cast<char>(rdb::Form::kStream5));
+  little(is_newest  ? rdb::kVersionOfReleasedEntries
+         : is_timed ? rdb::kVersionOfTimedHashes
+                    : rdb::kVersion,
+         kVersionBytes);
   little(rdb::crc64(bytes()), kChecksumBytes);
   return take();
 }

@@ -4,28 +4,42 @@
 
 namespace ringhold::rdb {
 
-// Nine characters of six bits each, and ten bits of version.
-std::string read_module_name(Input& in) {
-  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+namespace {
+
+// An ID has nine of these characters in six bits each, and ten bits of encoding.
+constexpr std::string_view kModuleAlphabet =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
+}  // namespace
+
+ModuleType read_module_type(Input& in) {
   const std::uint64_t id = in.length();
-  std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6) name += kAlphabet[id >> shift & 0x3FU];
-  return name;
+  ModuleType type{{}, id & 0x3FFU};
+  for (int shift = 58; shift >= 10; shift -= 6) type.name += kModuleAlphabet[id >> shift & 0x3FU];
+  return type;
 }
 
-void skip_module_parts(Input& in) {
-  enum Part : std::uint64_t { kEnd, kSigned, kUnsigned, kFloat, kDouble, kString };
-  for (std::uint64_t part = in.length(); part != kEnd; part = in.length()) {
-    if (part == kSigned || part == kUnsigned) {
-      in.length();
-    } else if (part == kFloat || part == kDouble) {
-      in.skip(part == kFloat ? sizeof(float) : sizeof(double));
-    } else if (part == kString) {
+std::uint64_t module_type_id(const ModuleType& type) {
+  std::uint64_t id = 0;
+  for (const char letter : type.name) id = id << 6U | kModuleAlphabet.find(letter);
+  return id << 10U | type.encoding;
+}
+
+std::vector<std::uint64_t> skip_module_parts(Input& in) {
+  constexpr std::size_t kNumbersMax = 2;
+  std::vector<std::uint64_t> numbers;
+  for (std::uint64_t part = in.length(); part != kEndOfParts; part = in.length()) {
+    if (part == kSignedPart || part == kUnsignedPart) {
+      if (const std::uint64_t number = in.length(); numbers.size() < kNumbersMax) numbers.push_back(number);
+    } else if (part == kFloatPart || part == kDoublePart) {
+      in.skip(part == kFloatPart ? sizeof(float) : sizeof(double));
+    } else if (part == kStringPart) {
       in.skip_text();
     } else {
       in.fail(fmt::format("the data of a module has the unknown opcode {}", part));
     }
   }
+  return numbers;
 }
 
 void skip_key_metadata(Input& in) {

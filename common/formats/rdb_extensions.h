@@ -2,16 +2,32 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "common/formats/rdb_forms.h"
 #include "common/formats/rdb_input.h"
 
 namespace ringhold::rdb {
 
-// Reads the ID with which a module's value or data begins, and returns the name in it.
-std::string read_module_name(Input& in);
+// What a module's value or data begins with.
+struct ModuleType {
+  std::string name;  // nine characters
+  std::uint64_t encoding = 0;
+};
+ModuleType read_module_type(Input& in);
+std::uint64_t module_type_id(const ModuleType& type);
+
+enum ModulePart : std::uint8_t {
+  kEndOfParts,
+  kSignedPart,
+  kUnsignedPart,
+  kFloatPart,
+  kDoublePart,
+  kStringPart
+};
 // Skips the rest, in which an opcode precedes each part.
-void skip_module_parts(Input& in);
+// Returns the first numbers among them.
+std::vector<std::uint64_t> skip_module_parts(Input& in);
 // Skips what modules have attached to the next key.
 void skip_key_metadata(Input& in);
 void skip_array(Input& in);

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "common/base/text.h"
+#include "common/command/foreign_types.h"
 #include "common/formats/rdb_extensions.h"
 
 namespace ringhold::rdb {
@@ -95,9 +96,7 @@ class FileParser {
       const std::string code = read_library(in_, opcode);
       if (in_.ok()) stop_unless(visitor_.library(code), in_);
     } else if (opcode == Opcode::kModuleData) {
-      const std::string name = read_module_name(in_);
-      skip_module_parts(in_);
-      if (in_.ok()) visitor_.skipped(fmt::format("the global data of the module type {}", name));
+      skip_module_data();
     } else if (opcode == Opcode::kKeyMetadata && dialect_ == Dialect::kRedis) {
       skip_key_metadata(in_);
       if (in_.ok()) visitor_.skipped("the metadata that modules attach to keys");
@@ -112,6 +111,21 @@ class FileParser {
                            static_cast<int>(opcode), dialect_ == Dialect::kValkey ? "Valkey" : "Redis",
                            version_));
     }
+  }
+
+  void skip_module_data() {
+    const std::string name = read_module_type(in_).name;
+    // The first number says when it was saved. Redis's search module goes on with how many indexes it has.
+    const std::vector<std::uint64_t> numbers = skip_module_parts(in_);
+    if (!in_.ok()) return;
+    if (name != "ft_index0" || numbers.size() < 2) {
+      const bool is_search = foreign_type_of_module(name) == &search_indexes();
+      return visitor_.skipped(is_search ? "the definition of any search index"
+                                        : "the global data of the module type " + name);
+    }
+    if (numbers[1] > 0)
+      visitor_.skipped(
+          fmt::format("the definition of {} search index{}", numbers[1], numbers[1] > 1 ? "es" : ""));
   }
 
   void read_database() {

@@ -10,13 +10,16 @@ namespace ringhold::rdb {
 inline constexpr std::uint16_t kVersion = 10;
 // That of Redis 7.4, for the payload of a hash whose fields have deadlines.
 inline constexpr std::uint16_t kVersionOfTimedHashes = 12;
+// That of Redis 8.8, for the payload of a stream with producers or released entries.
+inline constexpr std::uint16_t kVersionOfReleasedEntries = 14;
 // From this version on, a DUMP payload is Valkey's.
 inline constexpr std::uint16_t kFirstValkeyVersion = 80;
 
 // Redis and Valkey have given different meanings to the same numbers, from type 22 on.
 enum class Dialect : std::uint8_t { kRedis, kValkey };
 
-// The numbers are those of the forms in which these types are written. kOther is none of Ringhold's.
+// The numbers are those of the forms in which these types are written. kOther is a module's, as
+// a JSON document is, or none of Ringhold's.
 enum class Type : std::uint8_t {
   kString = 0,
   kList = 1,

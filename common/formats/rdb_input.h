@@ -35,6 +35,9 @@ struct ReadOptions {
   // A string value comes in pieces of about this size, and may then have any length. 0: it comes whole.
   std::size_t piece_bytes = 0;
   Scope scope = Scope::kAll;
+  // False, as in logs below kLevelOfRedis88: documents do not fit, streams lose their producers, and released
+  // entries go to a consumer without a name.
+  bool keeps_redis88 = true;
 };
 
 // A string that is kept as small as the input had it.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 #include <utility>
 
 #include "common/formats/rdb_stream_nodes.h"
@@ -31,7 +32,7 @@ class StreamParser {
     read_marks();
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_group();
     if (!sort_uniquely(stream_.groups, &Group::name)) in_.fail("a stream has the same group twice");
-    if (form_ >= Form::kStream4) skip_producers();
+    if (form_ >= Form::kStream4) in_.options().keeps_redis88 ? read_producers() : skip_producers();
     return std::move(stream_);
   }
 
@@ -120,27 +121,22 @@ class StreamParser {
     assign_pending(group, group.consumers.size() - 1, in_.length());
   }
 
-  // XNACK leaves entries pending without a consumer. If they were dropped, nobody would ever get them again.
+  // XNACK leaves entries pending without a consumer.
   void read_released(Group& group) {
-    const std::uint64_t count = in_.length();
-    if (count == 0) return;
-    stream_.losses.released_entries = true;
-    std::vector<Consumer>& all = group.consumers;
-    const auto nameless =
-        std::find_if(all.begin(), all.end(), [](const Consumer& one) { return one.name.empty(); });
-    const auto index = static_cast<std::size_t>(nameless - all.begin());
-    if (index == all.size()) all.emplace_back();
-    assign_pending(group, index, count);
+    assign_pending(group, Pending::kReleased, in_.length());
+    if (!in_.options().keeps_redis88) group.give_released_to_nameless();
   }
 
   void assign_pending(Group& group, std::size_t consumer, std::uint64_t count) {
-    for (; count > 0 && in_.ok(); --count) {
+    for (std::uint64_t place = 0; place < count && in_.ok(); ++place) {
       const EntryId wanted = raw_id();
       const auto found = std::partition_point(group.pending.begin(), group.pending.end(),
                                               [&wanted](const Pending& one) { return one.id < wanted; });
       if (found == group.pending.end() || found->id != wanted || found->consumer != kNoConsumer)
         return in_.fail("a consumer has an entry that is not pending for it");
       found->consumer = consumer;
+      if (found->is_released() && in_.options().keeps_redis88)
+        found->delivered_at = static_cast<std::int64_t>(place);
     }
   }
 
@@ -152,11 +148,29 @@ class StreamParser {
     if (!sort_uniquely(by_name, &Consumer::name)) in_.fail("a group has the same consumer twice");
   }
 
+  // Redis saves the settings of every stream. Only one that has used them has producers here.
+  void read_producers() {
+    Producers read{.seconds = in_.length(), .each_max = in_.length()};
+    std::set<std::pair<std::string, std::string>> seen;
+    for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
+      const std::string producer = name(0);
+      for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
+        const Produced entry{producer, name(4 * sizeof(Produced) + 2 * producer.size()), id()};
+        if (seen.emplace(producer, entry.name).second) read.entries.push_back(entry);
+      }
+    }
+    read.added = in_.length();
+    read.duplicates = in_.length();
+    const Producers usual;
+    if (!read.entries.empty() || read.added > 0 || read.seconds != usual.seconds ||
+        read.each_max != usual.each_max)
+      stream_.producers = std::move(read);
+  }
+
   void skip_producers() {
     in_.length();  // for how long the IDs of a producer are kept
     in_.length();  // and how many
     for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
-      stream_.losses.producers = true;
       in_.skip_text();
       for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
         in_.skip_text();
@@ -179,6 +193,24 @@ class StreamParser {
 };
 
 }  // namespace
+
+bool Group::give_released_to_nameless() {
+  if (std::ranges::none_of(pending, &Pending::is_released)) return false;
+  const auto index = static_cast<std::size_t>(std::ranges::find(consumers, std::string(), &Consumer::name) -
+                                              consumers.begin());
+  if (index == consumers.size()) consumers.emplace_back();
+  for (Pending& entry : pending) {
+    if (entry.is_released()) entry = {entry.id, index, 0, entry.deliveries};
+  }
+  return true;
+}
+
+Form StreamState::form() const {
+  const auto has_released = [](const Group& group) {
+    return std::ranges::any_of(group.pending, &Pending::is_released);
+  };
+  return producers || std::ranges::any_of(groups, has_released) ? Form::kStream5 : Form::kStream2;
+}
 
 Stream read_stream(Input& in, Form form) {
   return StreamParser(in, form).read();

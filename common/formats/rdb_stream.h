@@ -7,6 +7,7 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,10 +41,14 @@ struct Consumer {
 };
 
 struct Pending {
+  static constexpr std::size_t kReleased = SIZE_MAX - 1;
+
   EntryId id;
-  std::size_t consumer = 0;  // an index into the group's consumers
-  std::int64_t delivered_at = 0;
+  std::size_t consumer = 0;       // an index into the group's consumers, or kReleased
+  std::int64_t delivered_at = 0;  // of released entries it only says which came first
   std::uint64_t deliveries = 0;
+
+  bool is_released() const { return consumer == kReleased; }
 };
 
 struct Group {
@@ -52,6 +57,24 @@ struct Group {
   std::int64_t read = -1;  // entries up to there; -1: not known
   std::vector<Consumer> consumers = {};
   std::vector<Pending> pending = {};  // by ID
+
+  // For a reader that knows no released entries: they go to a consumer with the empty name, since nobody
+  // would get them again if they were dropped. Returns whether there were any.
+  bool give_released_to_nameless();
+};
+
+// What XADD with IDMP has left.
+struct Produced {
+  std::string producer;
+  std::string name;
+  EntryId id;
+};
+struct Producers {
+  std::uint64_t seconds = 100;
+  std::uint64_t each_max = 100;
+  std::uint64_t added = 0;
+  std::uint64_t duplicates = 0;
+  std::vector<Produced> entries = {};  // those of one producer are together, and no names come twice
 };
 
 // All of a stream but its entries.
@@ -60,14 +83,16 @@ struct StreamState {
   EntryId max_deleted;
   std::uint64_t added = 0;
   std::vector<Group> groups;  // by name
+  std::optional<Producers> producers = {};
+
+  // The oldest that holds all of it.
+  Form form() const;
 };
 
 // What the input had, and a StreamState cannot hold.
 struct StreamLosses {
   bool active_times = false;
-  bool producers = false;
-  bool wrong_length = false;      // Redis loads a stream whose length is not the number of its entries
-  bool released_entries = false;  // they stay pending, for the consumer with the empty name
+  bool wrong_length = false;  // Redis loads a stream whose length is not the number of its entries
 };
 
 struct StreamNode {
@@ -79,7 +104,7 @@ struct StreamNode {
 using VisitEntry = std::function<bool(const EntryId& id, std::span<const std::string_view> fields)>;
 
 // Once it has been read without a mistake, it is consistent: IDs ascend up to the last one, names are unique,
-// and each pending entry has one consumer.
+// and each pending entry has one consumer or is released.
 struct Stream : StreamState {
   std::vector<StreamNode> nodes;
   StreamLosses losses;

@@ -1,5 +1,6 @@
 // StreamWriter. rdb_stream_nodes.h has the layout of a node.
 #include <algorithm>
+#include <map>
 
 #include "common/formats/compact_forms.h"
 #include "common/formats/rdb_writer.h"
@@ -58,25 +59,51 @@ void put_raw_entry_id(Writer& out, const EntryId& id) {
   out.big(id.number, 8);
 }
 
-void put_group(Writer& out, const Group& group) {
+void put_group(Writer& out, const Group& group, Form form) {
   out.text(group.name);
   put_entry_id(out, group.last);
   out.length(static_cast<std::uint64_t>(group.read));
   std::vector<std::vector<EntryId>> owned(group.consumers.size());
+  std::vector<std::pair<std::int64_t, EntryId>> released;
   out.length(group.pending.size());
   for (const Pending& pending : group.pending) {
     put_raw_entry_id(out, pending.id);
-    out.little(static_cast<std::uint64_t>(pending.delivered_at), 8);
+    out.little(pending.is_released() ? 0 : static_cast<std::uint64_t>(pending.delivered_at), 8);
     out.length(pending.deliveries);
-    owned[pending.consumer].push_back(pending.id);
+    pending.is_released() ? void(released.emplace_back(pending.delivered_at, pending.id))
+                          : owned[pending.consumer].push_back(pending.id);
   }
   out.length(group.consumers.size());
   for (std::size_t i = 0; i < owned.size(); ++i) {
     out.text(group.consumers[i].name);
     out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
+    if (form == Form::kStream5)
+      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);  // when it was active
     out.length(owned[i].size());
     for (const EntryId& id : owned[i]) put_raw_entry_id(out, id);
   }
+  if (form != Form::kStream5) return;
+  std::sort(released.begin(), released.end());
+  out.length(released.size());
+  for (const auto& [time, id] : released) put_raw_entry_id(out, id);
+}
+
+void put_producers(Writer& out, const Producers& producers) {
+  out.length(producers.seconds);
+  out.length(producers.each_max);
+  std::map<std::string_view, std::vector<const Produced*>> by_producer;
+  for (const Produced& entry : producers.entries) by_producer[entry.producer].push_back(&entry);
+  out.length(by_producer.size());
+  for (const auto& [producer, entries] : by_producer) {
+    out.text(producer);
+    out.length(entries.size());
+    for (const Produced* entry : entries) {
+      out.text(entry->name);
+      put_entry_id(out, entry->id);
+    }
+  }
+  out.length(producers.added);
+  out.length(producers.duplicates);
 }
 
 }  // namespace
@@ -139,7 +166,9 @@ void StreamWriter::finish(const StreamState& state, Writer& out) {
   put_entry_id(out, state.max_deleted);
   out.length(state.added);
   out.length(state.groups.size());
-  for (const Group& group : state.groups) put_group(out, group);
+  const Form form = state.form();
+  for (const Group& group : state.groups) put_group(out, group, form);
+  if (form == Form::kStream5) put_producers(out, state.producers.value_or(Producers()));
 }
 
 }  // namespace ringhold::rdb

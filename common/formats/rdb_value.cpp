@@ -9,7 +9,9 @@
 #include <limits>
 
 #include "common/base/text.h"
+#include "common/command/foreign_types.h"
 #include "common/formats/compact_forms.h"
+#include "common/formats/rdb_document.h"
 #include "common/formats/rdb_extensions.h"
 
 namespace ringhold::rdb {
@@ -54,7 +56,7 @@ class ValueParser {
       case Form::kTimedHashInListpack:
         return read_timed_listpack();
       default:
-        return type_of(form_) == Type::kStream ? give_stream() : skip_other();
+        return type_of(form_) == Type::kStream ? give_stream() : read_other();
     }
   }
 
@@ -186,12 +188,12 @@ class ValueParser {
     if (in_.ok()) stop_unless(visitor_.stream(stream), in_);
   }
 
-  void skip_other() {
+  void read_other() {
     if (form_ == Form::kArray) {
       skip_array(in_);
-      return give_unfit(Unfit::kOtherType, "it is an array, a type that Ringhold does not have");
+      return give_unfit(Unfit::kOtherType, sparse_arrays().misfit());
     }
-    const std::string name = read_module_name(in_);
+    const auto [name, encoding] = read_module_type(in_);
     if (form_ == Form::kOldModule) {
       return in_.fail(
           fmt::format("a value of the module type {} is in a form that only the module can skip; delete the "
@@ -199,8 +201,12 @@ class ValueParser {
                       "or save the file with Redis 4.0 or later",
                       name));
     }
+    if (name == kDocumentModuleType && in_.options().keeps_redis88)
+      return read_document(in_, encoding, visitor_);
     skip_module_parts(in_);
-    give_unfit(Unfit::kOtherType, fmt::format("it is a value of the module type {}", name));
+    const ForeignType* known = foreign_type_of_module(name);
+    give_unfit(Unfit::kOtherType,
+               known != nullptr ? known->misfit() : fmt::format("it is a value of the module type {}", name));
   }
 
   Input& in_;

@@ -31,6 +31,7 @@ class ValueVisitor {
   virtual bool string_piece(std::string_view piece, bool is_last) = 0;
   virtual bool item(const Item& item) = 0;
   virtual bool stream(const Stream& stream) = 0;
+  virtual bool document(std::string_view canonical_text) = 0;
   // The value was skipped. `detail` is a clause, such as "the stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
 };

@@ -48,8 +48,8 @@ class StreamWriter {
  public:
   // `fields` has names and values in turn. Precondition: the IDs ascend, and there is a field.
   void add(const EntryId& id, std::span<const std::string_view> fields);
-  // Writes the value, without its type byte. Precondition: each pending entry has one of its group's
-  // consumers.
+  // Writes the value in state.form(), without that type byte. Precondition: each pending entry is released,
+  // or has one of its group's consumers.
   void finish(const StreamState& state, Writer& out);
   // Whether a field has one of the three sizes for which no encoding suits all of Redis and Valkey. It gets
   // that of Redis 7.0.

@@ -40,6 +40,11 @@ int status_of_error(std::string_view text) {
   return 500;
 }
 
+// Lists and hashes come as items, and become JSON here.
+bool is_sent_as_bytes(std::string_view type) {
+  return type == "string" || type == "ReJSON-RL";
+}
+
 // A field's name in a JSON object, which must be a text: what is none, and what could be mistaken for it, is
 // "base64:…".
 void append_json_name(std::string& out, std::string_view name) {
@@ -212,8 +217,8 @@ ReplyTranslator::Progress ReplyTranslator::read_value_head(ByteBuffer& reply, By
     const ElementRead size = read_element(reply.view(), at, searched);
     if (size.status == ElementStatus::kNeedMore) return Progress::kNeedMore;
     if (size.status == ElementStatus::kError) return give_up(reply, out);
-    write_value_head(out,
-                     type_ == "string" ? std::optional<std::uint64_t>(size.element.integer) : std::nullopt);
+    write_value_head(
+        out, is_sent_as_bytes(type_) ? std::optional<std::uint64_t>(size.element.integer) : std::nullopt);
     reply.consume(size.element.end);
     return Progress::kDone;
   }
@@ -240,7 +245,8 @@ ReplyTranslator::Progress ReplyTranslator::read_part_head(ByteBuffer& reply, Byt
     answer.more = fmt::format("Content-Range: bytes */{}\r\n", size);
     return finish(reply, at, out, answer);
   }
-  part_ = {static_cast<std::uint64_t>(parts[1].integer), size};
+  // A document always comes as one part with all of it.
+  if (type_ == "string") part_ = {static_cast<std::uint64_t>(parts[1].integer), size};
   return start_bytes(reply, out, at);
 }
 

@@ -240,6 +240,8 @@ void cpu_section(InfoWriter& out, const ProcessSnapshot& process) {
 
 void modules_section(InfoWriter& out, const ProcessSnapshot& /*process*/) {
   out.section("Modules");
+  out.field("module", fmt::format("name={},ver={},api=1,filters=0,usedby=[],using=[],options=[]",
+                                  kJsonModuleName, kJsonModuleVersion));
 }
 
 void errorstats_section(InfoWriter& out, const ProcessSnapshot& process) {

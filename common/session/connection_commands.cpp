@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/compatibility.h"
 #include "common/base/text.h"
 #include "common/process/standalone.h"
 #include "common/session/connection_handlers.h"
@@ -53,6 +54,21 @@ void handle_client_getname(ConnectionContext& context) {
   } else {
     context.reply.bulk(context.client.name);
   }
+}
+
+// Libraries look here before they use JSON.
+void handle_module_list(ConnectionContext& context) {
+  ReplyWriter& reply = context.reply;
+  reply.array(1);
+  reply.map(4);
+  reply.bulk("name");
+  reply.bulk(kJsonModuleName);
+  reply.bulk("ver");
+  reply.integer(kJsonModuleVersion);
+  reply.bulk("path");
+  reply.bulk("");
+  reply.bulk("args");
+  reply.array(0);
 }
 
 }  // namespace
@@ -129,12 +145,14 @@ void execute_connection_command(ConnectionContext& context) {
           "latencies of all commands.\n");
     case CommandId::kConfigRewrite:
       return context.reply.error("ERR The server is running without a config file");
+    case CommandId::kClientCapa:
     case CommandId::kMemoryPurge:
       return context.reply.ok();
     case CommandId::kLatencyHistory:
     case CommandId::kLatencyLatest:
-    case CommandId::kModuleList:
       return context.reply.array(0);
+    case CommandId::kModuleList:
+      return handle_module_list(context);
     case CommandId::kLatencyReset:
       return context.reply.integer(0);
     default:

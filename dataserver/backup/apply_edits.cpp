@@ -11,6 +11,7 @@
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
+#include "dataserver/store/documents.h"
 #include "dataserver/store/hash_editor.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/sets.h"
@@ -104,7 +105,8 @@ bool edit_zset(zsets::Zset zset, const ValueEdit& edit) {
   }
 }
 
-bool edit_group(CountedHeap& heap, StreamGroup& group, const ValueEdit& edit, UnixMs later) {
+bool edit_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, const ValueEdit& edit,
+                UnixMs later) {
   const auto& numbers = edit.numbers;
   const StreamId id{numbers[0], numbers[1]};
   const auto consumer = static_cast<std::uint32_t>(numbers[edit.kind == ValueEdit::kPutPending ? 2 : 0]);
@@ -124,8 +126,8 @@ bool edit_group(CountedHeap& heap, StreamGroup& group, const ValueEdit& edit, Un
       group.remove_consumer(heap, edit.value);
       return true;
     case ValueEdit::kPutPending:
-      if (!group.has_consumer(consumer)) return false;
-      group.put_pending(heap, {id, consumer, shifted_time(numbers[3], later), numbers[4]});
+      if (!group.has_consumer(consumer) && consumer != PendingEntry::kReleased) return false;
+      stream.put_pending(heap, group, {id, consumer, shifted_time(numbers[3], later), numbers[4]});
       return true;
     case ValueEdit::kRemovePending:
       return group.remove_pending(heap, id);
@@ -151,6 +153,16 @@ bool edit_stream_value(CountedHeap& heap, StreamValue& stream, const ValueEdit& 
       if (id < stream.top_id()) return false;
       stream.marks = {id, {numbers[2], numbers[3]}, numbers[4]};
       return true;
+    case ValueEdit::kProducerMarks:
+      stream.set_producer_marks(heap, {numbers[0], numbers[1], numbers[2], numbers[3]});
+      return true;
+    case ValueEdit::kAddProduced:
+      return stream.add_produced(heap, {edit.name, edit.value, id});
+    case ValueEdit::kRemoveProduced:
+      return stream.remove_produced(heap, edit.name, edit.value);
+    case ValueEdit::kClearProduced:
+      stream.clear_produced(heap);
+      return true;
     case ValueEdit::kRemoveGroup:
       return stream.remove_group(heap, edit.name);
     case ValueEdit::kPutGroup:
@@ -160,7 +172,7 @@ bool edit_stream_value(CountedHeap& heap, StreamValue& stream, const ValueEdit& 
       break;
   }
   StreamGroup* group = stream.group(edit.name);
-  return group != nullptr && edit_group(heap, *group, edit, later);
+  return group != nullptr && edit_group(heap, stream, *group, edit, later);
 }
 
 bool edit_stream(streams::Stream stream, const ValueEdit& edit, UnixMs later) {
@@ -169,6 +181,16 @@ bool edit_stream(streams::Stream stream, const ValueEdit& edit, UnixMs later) {
         [&](CountedHeap& heap, StreamValue& value) { return edit_stream_value(heap, value, edit, later); });
   if (edit.numbers[0] > stream.value().size()) return false;
   stream.cut(edit.numbers[0]);
+  return true;
+}
+
+bool edit_document(documents::Document document, const ValueEdit& edit) {
+  const std::uint64_t at = edit.numbers[0];
+  const std::uint64_t removed = edit.numbers[1];
+  const std::uint64_t size = document.text().size();
+  if (edit.kind != ValueEdit::kSplice || edit.numbers[2] != size || at > size || removed > size - at)
+    return false;
+  document.replace(at, removed, edit.value);
   return true;
 }
 
@@ -194,6 +216,8 @@ bool apply_edit(Store& store, const HashedKey& key, const ValueEdit& edit, UnixM
       return edit_hash({store, key, place}, edit, later);
     case ValueType::kStream:
       return edit_stream({store, key.bytes, kNoTime, Use::kWrite}, edit, later);
+    case ValueType::kJson:
+      return edit_document({store, key.bytes, kNoTime, Use::kWrite}, edit);
   }
   return false;
 }

@@ -29,8 +29,10 @@
 
 namespace ringhold {
 
-inline constexpr std::uint32_t kBackupVersion = 6;
+inline constexpr std::uint32_t kBackupVersion = 7;
+inline constexpr std::uint32_t kBackupVersionDocuments = 7;
 inline constexpr std::uint32_t kBackupVersionFieldDeadlines = 6;
+inline constexpr std::uint32_t kBackupVersionStreams = 5;
 inline constexpr std::uint32_t kBackupVersionDatabases = 4;
 inline constexpr std::uint32_t kBackupVersionOneDatabase = 3;
 inline constexpr std::uint32_t kBackupVersionMin = 1;  // the oldest version that can be read

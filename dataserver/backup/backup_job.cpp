@@ -137,12 +137,10 @@ void BackupJob::begin_walk() {
   drop_pending();
   const bool has_more_databases = store_.figures({}).keys != store_.size();
   std::uint32_t version = has_more_databases ? kBackupVersionDatabases : options_.version;
-  static_assert(std::count_if(kValueTypeRows.begin(), kValueTypeRows.end(),
-                              [](const ValueTypeRow& row) { return row.backup_version != 0; }) == 1,
-                "the store has to say whether it has had values of the new type, as it does for streams");
-  static_assert(kValueTypeRows.back().backup_version <= kBackupVersion);
-  if (store_.has_streams()) version = type_row(ValueType::kStream).backup_version;
+  if (store_.values_level() >= kLevelOfStreams) version = kBackupVersionStreams;
   if (store_.timed_hashes() > 0) version = kBackupVersionFieldDeadlines;
+  if (store_.values_level() >= kLevelOfJson) version = kBackupVersionDocuments;
+  static_assert(kValueTypeRows.back().level == kLevelOfJson, "a new type needs a new version of backups");
   writer_.emplace(pending_, version);
   keys_ = set_aside_keys_ = 0;
   next_value_ = 1;

@@ -41,6 +41,8 @@ ItemReader::ItemReader(const Entry& entry, std::size_t& held, UnixMs now) : type
     case ValueType::kStream:
       reader_.emplace<StreamReader>(static_cast<StreamValue&>(*value), held);
       return;
+    case ValueType::kJson:  // it is never a Collection
+      return;
   }
 }
 
@@ -58,6 +60,7 @@ bool ItemReader::read(std::size_t bytes_max, const VisitItem& visit) {
     case ValueType::kSet:
     case ValueType::kZset:
     case ValueType::kHash:
+    case ValueType::kJson:
       break;
   }
   return std::get<MemberReader>(reader_).read(

@@ -113,8 +113,7 @@ std::string describe_backup(const std::string& path, const BackupSummary& summar
   for (std::size_t type = 0; type < kValueTypes; ++type) {
     if (summary.keys_of[type] == 0) continue;
     text += fmt::format("  {:<11} {}", kValueTypeRows[type].plural, summary.keys_of[type]);
-    if (type != static_cast<std::size_t>(ValueType::kString))
-      text += fmt::format(" with {} items", summary.items_of[type]);
+    if (!kValueTypeRows[type].is_text) text += fmt::format(" with {} items", summary.items_of[type]);
     text += '\n';
   }
   return text;

@@ -17,6 +17,8 @@ constexpr char kEntry = 'e';
 constexpr char kGroup = 'g';
 constexpr char kConsumer = 'c';
 constexpr char kPending = 'p';
+constexpr char kProducerMarks = 'm';
+constexpr char kProduced = 'i';
 
 // Writes one item.
 class ItemWriter {
@@ -27,6 +29,10 @@ class ItemWriter {
     return *this;
   }
   ItemWriter& id(const StreamId& id) { return number(id.ms).number(id.number); }
+  ItemWriter& bytes(std::string_view text) {
+    WireWriter(out_).bytes(text);
+    return *this;
+  }
   std::string end(std::string_view rest = {}) {
     out_.append(rest);
     return std::string(out_.view());
@@ -55,6 +61,12 @@ std::string encode_stream_item(const StreamItem& item) {
       return out.id(item.id).number(item.count).end(item.rest);
     case StreamItem::Kind::kConsumer:
       return out.number(item.consumer).number(time).end(item.rest);
+    case StreamItem::Kind::kProducerMarks: {
+      const auto [seconds, each_max, added, duplicates] = item.producer_marks;
+      return out.number(seconds).number(each_max).number(added).number(duplicates).end();
+    }
+    case StreamItem::Kind::kProduced:
+      return out.id(item.id).bytes(item.producer).end(item.rest);
     case StreamItem::Kind::kPending:
       break;
   }
@@ -64,17 +76,25 @@ std::string encode_stream_item(const StreamItem& item) {
 std::optional<StreamItem> decode_stream_item(std::string_view bytes) {
   WireReader in(bytes);
   const auto kind = static_cast<char>(in.u8());
-  if (std::string_view("hegcp").find(kind) == std::string_view::npos) return std::nullopt;
+  if (std::string_view("hegcpmi").find(kind) == std::string_view::npos) return std::nullopt;
   StreamItem item{.kind = static_cast<StreamItem::Kind>(kind)};
-  if (kind != kConsumer) item.id = read_id(in);
+  if (kind == kProducerMarks) item.producer_marks = {in.varint(), in.varint(), in.varint(), in.varint()};
+  if (kind != kConsumer && kind != kProducerMarks) item.id = read_id(in);
+  if (kind == kProduced) item.producer = in.bytes();
   if (kind == kHead) item.max_deleted = read_id(in);
   if (kind == kConsumer || kind == kPending) {
     item.consumer = static_cast<std::uint32_t>(in.varint());
     item.time = static_cast<UnixMs>(in.varint());
   }
-  if (kind != kEntry && kind != kConsumer) item.count = in.varint();
+  if (kind == kHead || kind == kGroup || kind == kPending) item.count = in.varint();
   item.rest = in.rest();
   return in.ok() ? std::optional(item) : std::nullopt;
+}
+
+bool is_of_redis88(std::string_view bytes) {
+  if (!bytes.starts_with(kPending)) return bytes.starts_with(kProducerMarks) || bytes.starts_with(kProduced);
+  const std::optional<StreamItem> item = decode_stream_item(bytes);
+  return item && item->consumer == PendingEntry::kReleased;
 }
 
 // --- out ---
@@ -94,6 +114,14 @@ StreamReader::StreamReader(StreamValue& stream, std::size_t& held) : SlowReader(
                                     .number(static_cast<std::uint64_t>(about.seen_at))
                                     .end(consumer);
     for (auto& [number, item] : consumers) heads.push_back(std::move(item));
+  }
+  if (const StreamProducers* producers = stream.producers()) {
+    std::vector<std::string>& heads = parts_.emplace_back().heads;
+    heads.push_back(
+        encode_stream_item({.kind = StreamItem::Kind::kProducerMarks, .producer_marks = producers->marks}));
+    producers->for_each([&heads](const ProducedEntry& entry) {
+      heads.push_back(ItemWriter(kProduced).id(entry.id).bytes(entry.producer).end(entry.name));
+    });
   }
   stream.readers().add(*this);
 }
@@ -182,11 +210,20 @@ class ItemTaker {
       case kPending:
         return take_pending(in);
       default:
-        return false;
+        return take_of_producers(item);
     }
   }
 
  private:
+  bool take_of_producers(std::string_view bytes) {
+    const std::optional<StreamItem> item = decode_stream_item(bytes);
+    if (!item) return false;
+    if (item->kind == StreamItem::Kind::kProduced)
+      return stream_.add_produced(heap_, {item->producer, item->rest, item->id});
+    stream_.set_producer_marks(heap_, item->producer_marks);
+    return true;
+  }
+
   bool take_head(WireReader& in) {
     StreamMarks& marks = stream_.marks;
     if (marks.added > 0 || stream_.size() > 0 || group_ != nullptr) return false;
@@ -224,9 +261,10 @@ class ItemTaker {
   bool take_pending(WireReader& in) {
     const StreamId id = read_id(in);
     const PendingEntry entry = StreamGroup::read_pending({id, in.rest()});
-    const bool fits = in.ok() && group_ != nullptr && group_->has_consumer(entry.consumer);
+    const bool fits =
+        in.ok() && group_ != nullptr && (entry.is_released() || group_->has_consumer(entry.consumer));
     if (!fits || group_->find_pending(id)) return false;
-    group_->put_pending(heap_, entry);
+    stream_.put_pending(heap_, *group_, entry);
     return true;
   }
 

@@ -5,6 +5,10 @@
 //   g  last ID given out | entries read up to there + 1, 0: not known | name      each group, by name
 //   c  number | seen at, ms | name                                          each of its consumers, by number
 //   p  ID | consumer's number | delivered at, ms | deliveries               each of its pending entries
+//   m  seconds | most of one producer | IDs ever added | duplicates         once, if it has producers
+//   i  ID | length of the producer's name | that name | idempotent ID       each entry that they have added
+//
+// From version 7 on there are `m` and `i`, and a released entry has the consumer 0.
 #pragma once
 
 #include <cstddef>
@@ -24,18 +28,31 @@ namespace ringhold {
 
 // One item, taken apart.
 struct StreamItem {
-  enum class Kind : char { kHead = 'h', kEntry = 'e', kGroup = 'g', kConsumer = 'c', kPending = 'p' };
+  enum class Kind : char {
+    kHead = 'h',
+    kEntry = 'e',
+    kGroup = 'g',
+    kConsumer = 'c',
+    kPending = 'p',
+    kProducerMarks = 'm',
+    kProduced = 'i'
+  };
   Kind kind = Kind::kHead;
-  StreamId id;                 // of all but a consumer
-  StreamId max_deleted;        // of the head
+  StreamId id = {};            // of all but a consumer and the marks of producers
+  StreamId max_deleted = {};   // of the head
   std::uint64_t count = 0;     // entries ever added; entries read + 1; deliveries
   std::uint32_t consumer = 0;  // its number
   UnixMs time = 0;             // seen at; delivered at
-  std::string_view rest;       // fields, or a name
+  std::string_view rest = {};  // fields, or a name
+  std::string_view producer = {};
+  ProducerMarks producer_marks = {};
 };
 std::string encode_stream_item(const StreamItem& item);
 // Nullopt if it is malformed. `rest` is a view into `bytes`.
 std::optional<StreamItem> decode_stream_item(std::string_view bytes);
+
+// Whether releases below kLevelOfRedis88 cannot read the item.
+bool is_of_redis88(std::string_view bytes);
 
 // Reads the items one after the other, as they were when the reader was created.
 class StreamReader final : public SlowReader {

@@ -1,11 +1,14 @@
 #include "dataserver/backup/value_items.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 
+#include "common/json/canonical.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/store/chunked_list.h"
+#include "dataserver/store/documents.h"
 #include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
@@ -148,7 +151,31 @@ Result<void> add_hash(Store& store, ItemForm form, std::string_view key,
   return {};
 }
 
+// Commands trust the text, so it is checked here.
+Result<void> add_document(Store& store, std::string_view key, const std::vector<std::string>& items,
+                          UnixMs now) {
+  if (items.empty()) return {};
+  documents::Document document(store, key, now, Use::kWrite);
+  if (document.exists() || items.size() > 1) return Error{"a document has more than one text"};
+  const Result<json::Canonical> text = json::Canonical::of(items.front());
+  if (!text) return Error{"a document is no JSON: " + text.error().message};
+  document.set(text->text());
+  return {};
+}
+
 }  // namespace
+
+ReleaseLevel level_of_items(ItemForm form, std::span<const std::string_view> items) {
+  if (form.has_field_deadlines) return kLevelOfFieldDeadlines;
+  const bool is_newer = form.type == ValueType::kStream && std::ranges::any_of(items, is_of_redis88);
+  return is_newer ? kLevelOfRedis88 : type_row(form.type).level;
+}
+
+ReleaseLevel level_of_value(const Entry& entry) {
+  if (entry.has_field_deadlines()) return kLevelOfFieldDeadlines;
+  if (entry.type() != ValueType::kStream) return type_row(entry.type()).level;
+  return static_cast<const StreamValue&>(*entry.collection()).level();
+}
 
 std::size_t count_members(ValueType type, const std::vector<std::string>& items) {
   switch (type) {
@@ -159,6 +186,7 @@ std::size_t count_members(ValueType type, const std::vector<std::string>& items)
     case ValueType::kSet:
     case ValueType::kZset:
     case ValueType::kHash:
+    case ValueType::kJson:
       break;
   }
   return type_row(type).has_pairs ? items.size() / 2 : items.size();
@@ -179,6 +207,8 @@ void visit_items(const Entry& entry, const VisitItem& visit, UnixMs now) {
       return visit_hash(entry, visit, now);
     case ValueType::kStream:
       return visit_stream(entry, visit);
+    case ValueType::kJson:
+      return visit(entry.packed());
   }
 }
 
@@ -199,6 +229,8 @@ Result<void> add_items(Store& store, ItemForm form, std::string_view key,
       return add_hash(store, form, key, items, now);
     case ValueType::kStream:
       return add_stream(store, key, items, now);
+    case ValueType::kJson:
+      return add_document(store, key, items, now);
   }
   return Error{"a value of an unknown type"};
 }

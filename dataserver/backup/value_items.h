@@ -1,11 +1,13 @@
 // Converts values of any type to a sequence of items, and back. Backups store values this way.
 //
-// A string is one item; of the others see backup_records.h. Large values have an ItemReader instead. Pure.
+// A string or a document is one item; of the others see backup_records.h. Large values have an ItemReader
+// instead. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,10 @@ ScoreItem score_item(double score);
 
 // The number of fields, members or entries, as clients count them.
 std::size_t count_members(ValueType type, const std::vector<std::string>& items);
+
+// Of the first release that can read these items.
+ReleaseLevel level_of_items(ItemForm form, std::span<const std::string_view> items);
+ReleaseLevel level_of_value(const Entry& entry);
 
 using VisitItem = std::function<void(std::string_view)>;
 

@@ -54,7 +54,8 @@ BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher
       shard_(shard),
       store_(shard.store()),
       dispatcher_(dispatcher),
-      claims_timer_(world.scheduler.make_timer([this] { end_old_claims(); })) {}
+      claims_timer_(world.scheduler.make_timer([this] { end_old_claims(); })),
+      idle_timer_(world.scheduler.make_timer([this] { wake_for_idle_entries(); })) {}
 
 BlockedClients::~BlockedClients() {
   store_.stop_observing(*this);
@@ -90,7 +91,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
     client.runs_as_sent = queues_.queues_of(id).empty() || follows_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
                           reads_history(id) || !why_not_waiting(id, row, command.args).empty();
-    if (client.runs_as_sent || may_be_retry(client.stamp)) {
+    if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_idle(id) == 0) {
       queues_.wake(id);
     } else {
       // The elements that are there may go to clients that came earlier.
@@ -137,6 +138,10 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
     // A stream may be named several times, with different IDs.
     client.after.resize(names.size(), kLastStreamId);
     client.after[index] = std::min(client.after[index], reads_after(read.ids[at - keys.front()]));
+  }
+  if (read.claims_idle_ms && row.is_write()) {
+    idle_times_[id] = *read.claims_idle_ms;
+    idle_timer_->start(std::chrono::milliseconds(1));
   }
   by_request_[{&handler, request}] = id;
   if (stamp.session != 0) by_session_[stamp.session] = id;
@@ -284,10 +289,39 @@ void BlockedClients::serve_readers(const QueueName& name) {
 // If the group or its stream is gone, all of its clients get an error.
 void BlockedClients::serve_group(const QueueName& name) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
-  const std::string_view error = group_backlog(store_, key, name.group, shard_.log_time()).error;
+  const GroupBacklog backlog = group_backlog(store_, key, name.group, shard_.log_time());
+  const std::string_view error = backlog.error;
+  if (backlog.has_released && !idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
   if (error.empty()) return serve_queue(name);
   while (!queues_.waiting(name).empty())
     finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
+}
+
+std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
+  const auto idle = idle_times_.find(id);
+  if (idle == idle_times_.end()) return std::nullopt;
+  std::optional<std::int64_t> soonest;
+  for (const QueueName& name : queues_.queues_of(id)) {
+    if (const auto left = ms_until_claim(store_, name, idle->second, shard_.log_time()))
+      soonest = std::min(*left, soonest.value_or(*left));
+  }
+  return soonest;
+}
+
+// Wakes one client of a group at a time: it may take all that is due.
+void BlockedClients::wake_for_idle_entries() {
+  if (idle_times_.empty()) return;
+  std::chrono::milliseconds next = limits::kIdleEntriesLookInterval;
+  std::set<QueueName> served;
+  for (const auto& [id, idle] : idle_times_) {
+    const auto left = shard_.is_paused() ? std::nullopt : ms_until_idle(id);
+    if (!left) continue;
+    next = std::min(next, std::chrono::milliseconds(std::max<std::int64_t>(*left, 1)));
+    if (*left == 0 && served.insert(queues_.queues_of(id).front()).second && !queues_.is_woken(id))
+      queues_.wake(id);
+  }
+  idle_timer_->start(next);
+  if (!shard_.is_paused()) run_wakeups();
 }
 
 void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
@@ -422,7 +456,7 @@ void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
   const QueueName& name = queues_.queues_of(id).front();
   // A command that does not block ignores claims. If the store is ahead of the log, only its take can tell.
   const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
-  if (may_find || reads_history(id)) return queues_.wake(id);
+  if (may_find || reads_history(id) || ms_until_idle(id) == 0) return queues_.wake(id);
   if (client.looks_once) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   serve_queue(name);
   if (queues_.is_woken(id)) return;
@@ -534,6 +568,7 @@ void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
   if (client.has_claim) end_claim(id);
   queues_.remove(id);
+  idle_times_.erase(id);
   if (client.handler != nullptr) {
     by_request_.erase({client.handler, client.request});
     outcomes_.push_back({client.handler, client.request, status, std::string(reply)});

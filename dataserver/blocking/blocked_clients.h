@@ -119,6 +119,9 @@ class BlockedClients final : public HeldRequests,
   void serve_newcomer(const QueueName& name);
   void serve_readers(const QueueName& name);
   void serve_group(const QueueName& name);
+  // For XREADGROUP with CLAIM, whose entries come due without any command. Nullopt: nothing is pending.
+  std::optional<std::int64_t> ms_until_idle(Id id);
+  void wake_for_idle_entries();
   void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
   void run_wakeups();
   // True if the woken client's slot is locked. Then it waits on, and is woken again when the slot is open.
@@ -158,6 +161,8 @@ class BlockedClients final : public HeldRequests,
   std::map<QueueName, Claims> claimed_;
   std::vector<Id> decided_;  // get their first answer when the ready keys have been served
   std::unique_ptr<Timer> claims_timer_;
+  std::map<Id, std::int64_t> idle_times_;  // of the clients that say CLAIM
+  std::unique_ptr<Timer> idle_timer_;
   bool is_running_ = false;
   bool is_serving_ = false;
   bool serves_soon_ = false;

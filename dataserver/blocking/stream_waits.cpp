@@ -1,11 +1,12 @@
 #include "dataserver/blocking/stream_waits.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "cluster/peer/messages.h"
 #include "common/command/offers.h"
 #include "common/command/stream_options.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/streams.h"
 
 namespace ringhold {
 
@@ -60,7 +61,21 @@ GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view 
   const StreamGroup* found = stream->group(group);
   if (found == nullptr)
     return {0, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"};
-  return {stream->size() - stream->entries().count_through(found->last), {}};
+  return {stream->size() - stream->entries().count_through(found->last), {}, found->released() > 0};
+}
+
+std::optional<std::int64_t> ms_until_claim(Store& store, const QueueName& group, std::int64_t idle_ms,
+                                           UnixMs now) {
+  const HashedKey key = store.hash(group.key.name, group.key.database);
+  const Place place = store.find(key, now, Use::kInspect);
+  if (!place || place.entry->type() != ValueType::kStream) return std::nullopt;
+  auto& stream = static_cast<StreamValue&>(*place.entry->collection());
+  StreamGroup* found = stream.group(group.group);
+  if (found == nullptr) return std::nullopt;
+  streams::prepare_claims(store, key, stream, *found);
+  const std::optional<PendingEntry> longest = stream.longest_idle(*found);
+  if (!longest) return std::nullopt;
+  return longest->is_idle_for(idle_ms, now) ? 0 : idle_ms - std::max<UnixMs>(now - longest->delivered_at, 0);
 }
 
 }  // namespace ringhold

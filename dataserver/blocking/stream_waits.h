@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +10,7 @@
 #include "common/base/database.h"
 #include "common/base/stream_id.h"
 #include "common/command/command_table.h"
+#include "dataserver/blocking/wait_queues.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -27,7 +29,13 @@ std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& af
 struct GroupBacklog {
   std::size_t entries = 0;
   std::string_view error;  // the reply for waiting clients if the group no longer exists
+  bool has_released = false;
 };
 GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now);
+
+// How many ms are left until an entry of the group has been idle for `idle_ms`, for XREADGROUP with CLAIM.
+// Nullopt if none is pending.
+std::optional<std::int64_t> ms_until_claim(Store& store, const QueueName& group, std::int64_t idle_ms,
+                                           UnixMs now);
 
 }  // namespace ringhold

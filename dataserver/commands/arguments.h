@@ -76,5 +76,9 @@ inline Place find(CommandContext& context, std::string_view key, Use use) {
 inline bool takes_newer_options(const CommandContext& context) {
   return context.store.level() >= kLevelOfRedis74;
 }
+// The same for those of kLevelOfRedis88.
+inline bool takes_newest_options(const CommandContext& context) {
+  return context.store.level() >= kLevelOfRedis88;
+}
 
 }  // namespace ringhold

@@ -24,6 +24,8 @@ KeyEventClass event_class_of(CommandGroup group) {
       return KeyEventClass::kZset;
     case CommandGroup::kStream:
       return KeyEventClass::kStream;
+    case CommandGroup::kJson:
+      return KeyEventClass::kModule;
     default:
       return KeyEventClass::kGeneric;
   }

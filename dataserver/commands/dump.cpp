@@ -9,10 +9,12 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/formats/dump_payload.h"
+#include "common/formats/rdb_document.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/dump_streams.h"
 #include "dataserver/commands/handler_tables.h"
+#include "dataserver/store/documents.h"
 #include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/hash_editor.h"
 #include "dataserver/store/hashes.h"
@@ -79,6 +81,9 @@ void write_items(CommandContext& context, std::string_view key, const Entry& ent
       return writer.text(entry.text(scratch));
     case ValueType::kStream:
       return dump_stream(static_cast<const StreamValue&>(*entry.collection()), writer);
+    case ValueType::kJson:
+      writer.form(rdb::Form::kModule);
+      return rdb::write_document(writer, entry.packed());
   }
 }
 
@@ -112,6 +117,11 @@ struct PayloadSize final : rdb::ValueVisitor {
     // DUMP has the same limit. It also holds without --max-memory, where repeated names could fill any
     // memory.
     return bytes <= limits::kBulkBytesMax || unfit(rdb::Unfit::kTooLarge, "the stream is too large");
+  }
+  bool document(std::string_view text) override {
+    bytes = text.size();
+    has_value = bytes <= field_bytes_max;
+    return has_value || unfit(rdb::Unfit::kTooLarge, "the document is too large");
   }
   bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
     refusal = fmt::format("ERR the value cannot be restored: {}", detail);
@@ -151,6 +161,10 @@ class Builder final : public rdb::ValueVisitor {
   }
   bool stream(const rdb::Stream& stream) override {
     restore_stream(stream, store_, key_, now_);
+    return true;
+  }
+  bool document(std::string_view text) override {
+    documents::Document(store_, key_, now_, Use::kWrite).set(text);
     return true;
   }
   bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
@@ -285,11 +299,12 @@ void restore(CommandContext& context) {
   const auto deadline = restored_deadline(context, options->is_absolute);
   if (!deadline) return;
   CommandRoom room(context);
-  const dumps::Reader payload(
-      context.args[3], {.text_bytes_max = context.store.options().value_bytes_max,
-                        .unpacked_bytes_max = limits::kBulkBytesMax,
-                        .room_bytes = room.left(),
-                        .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70});
+  const dumps::Reader payload(context.args[3],
+                              {.text_bytes_max = context.store.options().value_bytes_max,
+                               .unpacked_bytes_max = limits::kBulkBytesMax,
+                               .room_bytes = room.left(),
+                               .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70,
+                               .keeps_redis88 = takes_newest_options(context)});
   const std::optional<dumps::Type> type = checked_type(context, payload, room);
   if (!type) return;
 

@@ -26,8 +26,9 @@ rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
   }
   group.pending().walk(0, ListEnd::kBack, [&](const ItemById& item) {
     const PendingEntry entry = StreamGroup::read_pending(item);
-    dumped.pending.push_back(
-        {dumped_id(entry.id), indexes[entry.consumer], entry.delivered_at, entry.deliveries});
+    dumped.pending.push_back({dumped_id(entry.id),
+                              entry.is_released() ? rdb::Pending::kReleased : indexes[entry.consumer],
+                              entry.delivered_at, entry.deliveries});
     return true;
   });
   return dumped;
@@ -41,9 +42,25 @@ void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& str
   numbers.reserve(dumped.consumers.size());
   for (const rdb::Consumer& consumer : dumped.consumers)
     numbers.push_back(group.add_consumer(heap, consumer.name, consumer.seen_at).number);
-  for (const rdb::Pending& entry : dumped.pending)
-    group.put_pending(heap,
-                      {restored_id(entry.id), numbers[entry.consumer], entry.delivered_at, entry.deliveries});
+  for (const rdb::Pending& entry : dumped.pending) {
+    const std::uint32_t number = entry.is_released() ? PendingEntry::kReleased : numbers[entry.consumer];
+    stream.put_pending(heap, group, {restored_id(entry.id), number, entry.delivered_at, entry.deliveries});
+  }
+}
+
+rdb::Producers dumped_producers(const StreamProducers& producers) {
+  const ProducerMarks& marks = producers.marks;
+  rdb::Producers dumped{marks.seconds, marks.each_max, marks.added, marks.duplicates};
+  producers.for_each([&dumped](const ProducedEntry& entry) {
+    dumped.entries.push_back({std::string(entry.producer), std::string(entry.name), dumped_id(entry.id)});
+  });
+  return dumped;
+}
+
+void restore_producers(const rdb::Producers& dumped, CountedHeap& heap, StreamValue& stream) {
+  stream.set_producer_marks(heap, {dumped.seconds, dumped.each_max, dumped.added, dumped.duplicates});
+  for (const rdb::Produced& entry : dumped.entries)
+    stream.add_produced(heap, {entry.producer, entry.name, restored_id(entry.id)});
 }
 
 }  // namespace
@@ -63,7 +80,8 @@ void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
                          .added = stream.marks.added,
                          .groups = {}};
   for (const auto& [name, group] : stream.groups()) state.groups.push_back(dumped_group(name, *group));
-  writer.begin(dumps::Type::kStream, 0);
+  if (stream.producers() != nullptr) state.producers = dumped_producers(*stream.producers());
+  writer.form(state.form());
   nodes.finish(state, writer);
 }
 
@@ -86,6 +104,10 @@ std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, st
     bytes += kNamedBytes + group.name.size() + kPendingBytes * group.pending.size();
     for (const rdb::Consumer& consumer : group.consumers) bytes += kNamedBytes + consumer.name.size();
   }
+  if (stream.producers) {
+    for (const rdb::Produced& entry : stream.producers->entries)
+      bytes += 2 * (kNamedBytes + entry.producer.size()) + entry.name.size();
+  }
   return fits ? std::optional(bytes) : std::nullopt;
 }
 
@@ -104,6 +126,7 @@ void restore_stream(const rdb::Stream& stream, Store& store, std::string_view ke
       return true;
     });
     for (const rdb::Group& group : stream.groups) restore_group(group, heap, value);
+    if (stream.producers) restore_producers(*stream.producers, heap, value);
   });
   restored.tell_waiting();
 }

@@ -55,6 +55,11 @@ class FieldOptionParser {
       parsed_.must_exist = is("fxx");
       return true;
     }
+    if (sets && (is("nx") || is("xx")) && takes_newest_options(context_)) {
+      if (parsed_.key_must_exist == is("nx")) return fail(context_, errors::kSyntax);
+      parsed_.key_must_exist = is("xx");
+      return true;
+    }
     const bool has_time = is("ex") || is("px") || is("exat") || is("pxat");
     if (!has_time && !is(sets ? "keepttl" : "persist")) return fail_at(word);
     if (parsed_.deadline || parsed_.keeps_deadlines)

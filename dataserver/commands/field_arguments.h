@@ -17,6 +17,7 @@ struct FieldArguments {
   std::optional<UnixMs> deadline;            // kNoDeadline: PERSIST
   bool keeps_deadlines = false;              // KEEPTTL
   std::optional<bool> must_exist;            // FXX or FNX
+  std::optional<bool> key_must_exist;        // XX or NX of HSETEX
   ExpireRule rule;
 };
 

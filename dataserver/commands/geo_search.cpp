@@ -148,6 +148,9 @@ class SearchReader {
   }
 
   bool take_area() {
+    if (!search_.area.polygon.empty()) return false;
+    if (is("bypolygon", 1) && !search_.has_center && !search_.has_shape && takes_newest_options(context_))
+      return read_polygon();
     if (is("frommember", 1) && !has_place_) {
       has_member_ = true;
       return read_center(args_[++at_]);
@@ -166,6 +169,24 @@ class SearchReader {
       return read_box(args_[at_ - 2], args_[at_ - 1], args_[at_]);
     }
     return false;
+  }
+
+  bool read_polygon() {
+    const std::optional<std::int64_t> count = parse_int64(args_[++at_]);
+    if (!count) return fail("ERR invalid number of vertices");
+    const auto vertices = static_cast<std::size_t>(*count);
+    if (*count < 3 || vertices > (args_.size() - at_ - 1) / 2)
+      return fail("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+    if (vertices > limits::kPolygonVerticesMax)
+      return fail(
+          fmt::format("ERR GEOSEARCH BYPOLYGON may have at most {} vertices", limits::kPolygonVerticesMax));
+    geo::Area area;
+    for (; area.polygon.size() < vertices; at_ += 2) {
+      const auto corner = position_argument(context_, args_[at_ + 1], args_[at_ + 2]);
+      if (!corner) return fail();
+      area.polygon.push_back(*corner);
+    }
+    return keep(geo::center_of(area.polygon)) && set_shape(area);
   }
 
   bool read_box(std::string_view width_text, std::string_view height_text, std::string_view unit) {

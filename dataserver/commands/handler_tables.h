@@ -34,6 +34,11 @@ extern constinit const HandlerTable kHashExpiryHandlers;
 extern constinit const HandlerTable kHashListingHandlers;
 extern constinit const HandlerTable kHashesHandlers;
 extern constinit const HandlerTable kHyperloglogHandlers;
+extern constinit const HandlerTable kIncrexHandlers;
+extern constinit const HandlerTable kJsonEditsHandlers;
+extern constinit const HandlerTable kJsonGetHandlers;
+extern constinit const HandlerTable kJsonReadsHandlers;
+extern constinit const HandlerTable kJsonSetHandlers;
 extern constinit const HandlerTable kKeysHandlers;
 extern constinit const HandlerTable kKeyspaceHandlers;
 extern constinit const HandlerTable kLcsHandlers;
@@ -48,9 +53,11 @@ extern constinit const HandlerTable kSetPicksHandlers;
 extern constinit const HandlerTable kSetsHandlers;
 extern constinit const HandlerTable kSortHandlers;
 extern constinit const HandlerTable kStreamGroupsHandlers;
+extern constinit const HandlerTable kStreamIdempotenceHandlers;
 extern constinit const HandlerTable kStreamInfoHandlers;
 extern constinit const HandlerTable kStreamPendingHandlers;
 extern constinit const HandlerTable kStreamReadsHandlers;
+extern constinit const HandlerTable kStreamReleasesHandlers;
 extern constinit const HandlerTable kStreamRemovalsHandlers;
 extern constinit const HandlerTable kStreamsHandlers;
 extern constinit const HandlerTable kStringPartsHandlers;
@@ -63,16 +70,51 @@ extern constinit const HandlerTable kZsetTakesHandlers;
 extern constinit const HandlerTable kZsetsHandlers;
 
 inline constexpr std::array kHandlerTables = {
-    &kBitfieldHandlers,       &kBitmapsHandlers,    &kDumpHandlers,          &kExpiryHandlers,
-    &kFunctionsHandlers,      &kGeoHandlers,        &kGeoSearchHandlers,     &kHashExpiryHandlers,
-    &kHashListingHandlers,    &kHashesHandlers,     &kHyperloglogHandlers,   &kKeysHandlers,
-    &kKeyspaceHandlers,       &kLcsHandlers,        &kListMovesHandlers,     &kListsHandlers,
-    &kLposHandlers,           &kObjectHandlers,     &kRestHandlers,          &kScriptingHandlers,
-    &kSetAlgebraHandlers,     &kSetPicksHandlers,   &kSetsHandlers,          &kSortHandlers,
-    &kStreamGroupsHandlers,   &kStreamInfoHandlers, &kStreamPendingHandlers, &kStreamReadsHandlers,
-    &kStreamRemovalsHandlers, &kStreamsHandlers,    &kStringPartsHandlers,   &kStringsHandlers,
-    &kTransactionsHandlers,   &kWaitingHandlers,    &kZsetAlgebraHandlers,   &kZsetRangesHandlers,
-    &kZsetTakesHandlers,      &kZsetsHandlers,
+    &kBitfieldHandlers,
+    &kBitmapsHandlers,
+    &kDumpHandlers,
+    &kExpiryHandlers,
+    &kFunctionsHandlers,
+    &kGeoHandlers,
+    &kGeoSearchHandlers,
+    &kHashExpiryHandlers,
+    &kHashListingHandlers,
+    &kHashesHandlers,
+    &kHyperloglogHandlers,
+    &kIncrexHandlers,
+    &kJsonEditsHandlers,
+    &kJsonGetHandlers,
+    &kJsonReadsHandlers,
+    &kJsonSetHandlers,
+    &kKeysHandlers,
+    &kKeyspaceHandlers,
+    &kLcsHandlers,
+    &kListMovesHandlers,
+    &kListsHandlers,
+    &kLposHandlers,
+    &kObjectHandlers,
+    &kRestHandlers,
+    &kScriptingHandlers,
+    &kSetAlgebraHandlers,
+    &kSetPicksHandlers,
+    &kSetsHandlers,
+    &kSortHandlers,
+    &kStreamGroupsHandlers,
+    &kStreamIdempotenceHandlers,
+    &kStreamInfoHandlers,
+    &kStreamPendingHandlers,
+    &kStreamReadsHandlers,
+    &kStreamReleasesHandlers,
+    &kStreamRemovalsHandlers,
+    &kStreamsHandlers,
+    &kStringPartsHandlers,
+    &kStringsHandlers,
+    &kTransactionsHandlers,
+    &kWaitingHandlers,
+    &kZsetAlgebraHandlers,
+    &kZsetRangesHandlers,
+    &kZsetTakesHandlers,
+    &kZsetsHandlers,
 };
 
 }  // namespace ringhold::handlers

@@ -139,6 +139,7 @@ void hsetex(CommandContext& context) {
   if (!arguments) return;
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  if (arguments->key_must_exist == (hash.fields().size() == 0)) return context.reply.integer(0);
   const auto pairs = arguments->fields;
   for (std::size_t i = 0; arguments->must_exist && i < pairs.size(); i += 2) {
     if (hash.fields().find(pairs[i]).has_value() != arguments->must_exist) return context.reply.integer(0);

@@ -30,6 +30,8 @@ std::string_view encoding_name(const Entry& entry) {
       return entry.has_field_deadlines() ? "listpackex" : "listpack";
     case ValueType::kStream:
       return "stream";
+    case ValueType::kJson:
+      return "raw";
   }
   return {};
 }

@@ -58,7 +58,7 @@ struct Part {
 // What a condition is about: the value at a key.
 struct Subject {
   Place place;
-  std::string tag;  // of a string, if somebody asks for it
+  std::string tag;  // of a string or a document, if somebody asks for it
   std::optional<Part> part = std::nullopt;
 };
 
@@ -96,8 +96,12 @@ bool is_string(const Place& place) {
   return place && place.entry->type() == ValueType::kString;
 }
 
+bool is_document(const Place& place) {
+  return place && place.entry->type() == ValueType::kJson;
+}
+
 Subject subject_of(const Place& place, bool wants_tag) {
-  Subject subject{place, ""};
+  Subject subject{place, wants_tag && is_document(place) ? value_tag(place.entry->packed()) : ""};
   if (!wants_tag || !is_string(place)) return subject;
   IntText scratch;
   subject.tag = place.entry->is_large_string()
@@ -150,6 +154,7 @@ bool has_http_body(ValueType type) {
     case ValueType::kString:
     case ValueType::kList:
     case ValueType::kHash:
+    case ValueType::kJson:
       return true;
     case ValueType::kSet:
     case ValueType::kZset:
@@ -180,6 +185,9 @@ std::optional<Subject> reply_head(CommandContext& context, Takes takes) {
   }
   const bool unchanged = options->nomatch && matches(subject, *options->nomatch);
   subject.part = part_of(subject, *options);
+  // An older proxy takes a whole value of a type that it does not know for a list, but passes a part on.
+  if (type == ValueType::kJson && takes == Takes::kRange)
+    subject.part = Part{0, place.entry->packed().size()};
   context.reply.array(unchanged ? 3 : !subject.part ? 4 : subject.part->size == 0 ? 5 : 6);
   context.reply.bulk(type_row(type).name);
   subject.tag.empty() ? context.reply.null() : context.reply.bulk(subject.tag);
@@ -193,6 +201,11 @@ void rest_get(CommandContext& context) {
   const auto subject = reply_head(context, Takes::kRange);
   if (!subject) return;
   const Entry& entry = *subject->place.entry;
+  if (entry.type() == ValueType::kJson) {
+    context.reply.integer(static_cast<std::int64_t>(entry.packed().size()));
+    context.reply.integer(0);
+    return context.reply.bulk(entry.packed());
+  }
   if (entry.type() == ValueType::kHash) return reply_all(context, hashes::Fields(entry));
   if (entry.type() == ValueType::kList) {
     const lists::List list(context.store, context.args[1], context.now, Use::kLook);
@@ -216,6 +229,8 @@ void rest_head(CommandContext& context) {
   std::size_t size = 0;
   if (entry.type() == ValueType::kString) {
     size = entry.text_size();
+  } else if (entry.type() == ValueType::kJson) {
+    size = entry.packed().size();
   } else if (entry.type() == ValueType::kHash) {
     size = hashes::Fields(entry).size();
   } else {

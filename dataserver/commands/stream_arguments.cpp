@@ -72,6 +72,10 @@ void reply_id(CommandContext& context, const StreamId& id) {
 void reply_entry(CommandContext& context, const ItemById& entry) {
   context.reply.array(2);
   reply_id(context, entry.id);
+  reply_fields(context, entry);
+}
+
+void reply_fields(CommandContext& context, const ItemById& entry) {
   StreamFields::visit(
       entry.rest, [&context](std::size_t count) { context.reply.array(count); },
       [&context](std::string_view field) { context.reply.bulk(field); });

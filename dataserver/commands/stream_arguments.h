@@ -14,6 +14,11 @@ namespace ringhold {
 // What a pending entry takes in its group and at its consumer, at most.
 inline constexpr std::size_t kPendingEntryBytes = 80;
 
+// The count of deliveries behind one more. XNACK FATAL makes it the largest, and so it stays.
+inline std::uint64_t delivered_again(const CommandContext& context, std::uint64_t deliveries) {
+  return deliveries + (deliveries == INT64_MAX && takes_newest_options(context) ? 0 : 1);
+}
+
 // As parse_stream_id, but also - for the smallest possible ID and + for the largest.
 std::optional<StreamId> parse_stream_bound(std::string_view text, std::uint64_t number = 0);
 // Nullopt after replying that it is not an ID.
@@ -40,5 +45,6 @@ void reply_bad_subcommand(CommandContext& context, std::string_view container);
 void reply_id(CommandContext& context, const StreamId& id);
 // [ID, [field, value, ...]]
 void reply_entry(CommandContext& context, const ItemById& entry);
+void reply_fields(CommandContext& context, const ItemById& entry);
 
 }  // namespace ringhold

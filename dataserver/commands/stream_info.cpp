@@ -45,7 +45,20 @@ void reply_progress(CommandContext& context, const StreamValue& stream, const St
   lag ? context.reply.integer(static_cast<std::int64_t>(*lag)) : context.reply.null();
 }
 
-void reply_marks(CommandContext& context, const StreamValue& stream) {
+void reply_producers(CommandContext& context, const StreamProducers& producers) {
+  const auto [names, entries] = producers.count_remembered(context.now);
+  reply_field(context, "idmp-duration", producers.marks.seconds);
+  reply_field(context, "idmp-maxsize", producers.marks.each_max);
+  reply_field(context, "pids-tracked", names);
+  reply_field(context, "iids-tracked", entries);
+  reply_field(context, "iids-added", producers.marks.added);
+  reply_field(context, "iids-duplicates", producers.marks.duplicates);
+}
+
+// Begins a map that has `more` pairs behind these. Older clients reject fields that they do not know, so only
+// a stream that has producers shows theirs.
+void reply_marks(CommandContext& context, const StreamValue& stream, std::size_t more) {
+  context.reply.map(7 + (stream.producers() != nullptr ? 6 : 0) + more);
   reply_field(context, "length", stream.size());
   const std::size_t nodes = (stream.size() + 99) / 100;  // as Redis stores entries, a hundred to a node
   reply_field(context, "radix-tree-keys", nodes);
@@ -54,6 +67,7 @@ void reply_marks(CommandContext& context, const StreamValue& stream) {
   reply_field(context, "max-deleted-entry-id", stream.marks.max_deleted.text());
   reply_field(context, "entries-added", stream.marks.added);
   reply_field(context, "recorded-first-entry-id", stream.first_id().text());
+  if (stream.producers() != nullptr) reply_producers(context, *stream.producers());
 }
 
 // An array of the first ones; `limit` 0: of all.
@@ -69,17 +83,18 @@ void reply_some(CommandContext& context, const ItemsById& items, std::size_t lim
 
 void reply_whole_group(CommandContext& context, const StreamValue& stream, const std::string& name,
                        const StreamGroup& group, std::size_t limit) {
-  context.reply.map(7);
+  context.reply.map(group.released() > 0 ? 8 : 7);
   reply_field(context, "name", name);
   reply_progress(context, stream, group);
   reply_field(context, "pel-count", group.pending().size());
+  if (group.released() > 0) reply_field(context, "nacked-count", group.released());
   context.reply.bulk("pending");
   reply_some(context, group.pending(), limit, [&](const ItemById& item) {
     const PendingEntry entry = StreamGroup::read_pending(item);
     context.reply.array(4);
     reply_id(context, entry.id);
     context.reply.bulk(group.name_of(entry.consumer));
-    context.reply.integer(entry.delivered_at);
+    context.reply.integer(entry.idle_since());
     context.reply.integer(static_cast<std::int64_t>(entry.deliveries));
   });
   context.reply.bulk("consumers");
@@ -104,8 +119,7 @@ void reply_whole_group(CommandContext& context, const StreamValue& stream, const
 }
 
 void reply_whole_stream(CommandContext& context, const StreamValue& stream, std::size_t limit) {
-  context.reply.map(9);
-  reply_marks(context, stream);
+  reply_marks(context, stream, 2);
   context.reply.bulk("entries");
   reply_some(context, stream.entries(), limit,
              [&context](const ItemById& entry) { reply_entry(context, entry); });
@@ -172,8 +186,7 @@ void xinfo_stream(CommandContext& context) {
     if (!count) return;
     return reply_whole_stream(context, *value, static_cast<std::size_t>(*count < 0 ? kShown : *count));
   }
-  context.reply.map(10);
-  reply_marks(context, *value);
+  reply_marks(context, *value, 3);
   reply_field(context, "groups", value->groups().size());
   reply_end(context, *value, "first-entry", /*is_first=*/true);
   reply_end(context, *value, "last-entry", /*is_first=*/false);

@@ -35,7 +35,7 @@ StreamGroup* pending_group(CommandContext& context, const Stream& stream) {
 }
 
 std::int64_t idle_ms(const CommandContext& context, const PendingEntry& entry) {
-  return std::max<std::int64_t>(context.now - entry.delivered_at, 0);
+  return entry.is_released() ? -1 : std::max<std::int64_t>(context.now - entry.delivered_at, 0);
 }
 
 // --- XPENDING ---
@@ -109,7 +109,7 @@ std::deque<PendingEntry> select_pending(const CommandContext& context, const Str
     at += count;
     visit_items_among(group.pending(), ids, [&](std::size_t /*index*/, const ItemById& item) {
       const PendingEntry entry = StreamGroup::read_pending(item);
-      if (found.size() < wanted && idle_ms(context, entry) >= arguments.idle_min) found.push_back(entry);
+      if (found.size() < wanted && entry.is_idle_for(arguments.idle_min, context.now)) found.push_back(entry);
     });
   }
   return found;
@@ -146,7 +146,7 @@ class Claim {
   }
   // None: it has been with its consumer for too short a time. It is of `had`.
   bool take(const StreamId& id, const std::optional<PendingEntry>& had) {
-    if (had && idle_ms(context_, *had) < options_.idle_min) return false;
+    if (had && !had->is_idle_for(options_.idle_min, context_.now)) return false;
     const StreamConsumer* consumer = group_.consumer(context_.args[3]);
     if (consumer == nullptr) {
       consumer = &group_.add_consumer(heap_, context_.args[3], context_.now);
@@ -160,7 +160,7 @@ class Claim {
     if (options_.deliveries) {
       entry.deliveries = *options_.deliveries;
     } else if (!options_.is_brief) {
-      ++entry.deliveries;
+      entry.deliveries = delivered_again(context_, entry.deliveries);
     }
     group_.put_pending(heap_, entry);
     taken_.push_back(id);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <vector>
 
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
@@ -28,6 +29,7 @@ struct StreamPart {
   bool is_history = false;  // of what its consumer has got already
   std::size_t from = 0;     // the first item, of the entries or of what is pending
   std::size_t count = 0;
+  std::vector<StreamId> claimed = {};  // pending entries that come before the new ones
 
   // Selects the items behind `after`: up to `limit` of them, or all if that is 0.
   void select(const ItemsById& items, const StreamId& after, std::size_t limit) {
@@ -72,6 +74,25 @@ void reply_history(CommandContext& context, BoundedReply& bound, const StreamPar
   });
 }
 
+// With CLAIM, an entry also says for how long it has been idle, and how often it has been delivered.
+void reply_claims(CommandContext& context, BoundedReply& bound, const StreamPart& part) {
+  reply_key(context, part.key, part.claimed.size() + part.count);
+  const auto reply_one = [&](const ItemById& entry, const std::optional<PendingEntry>& pending) {
+    context.reply.array(4);
+    reply_id(context, entry.id);
+    reply_fields(context, entry);
+    context.reply.integer(pending ? std::max<UnixMs>(context.now - pending->idle_since(), 0) : 0);
+    context.reply.integer(pending ? static_cast<std::int64_t>(pending->deliveries) : 0);
+    return !bound.is_over();
+  };
+  const ItemsById& entries = part.stream.value().entries();
+  for (const StreamId& id : part.claimed) {
+    if (!reply_one(entries.at(entries.find(id).value()), part.group->find_pending(id))) return;
+  }
+  entries.walk(part.from, ListEnd::kBack, part.count,
+               [&](const ItemById& entry) { return reply_one(entry, {}); });
+}
+
 void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id) {
   if (group.read != StreamGroup::kNotKnown && !stream.has_gap_from(id)) {
     ++group.read;
@@ -91,16 +112,14 @@ void note_delivered(CommandContext& context, const StreamRead& arguments, Stream
       tell_key_event(context, "xgroup-createconsumer", KeyEventClass::kStream, part.key);
     }
     part.group->set_seen_at(consumer->number, context.now);
-    if (part.is_history) {
-      for (const StreamId& id : ids_of(consumer->pending, part.from, part.count)) {
-        if (!stream.entries().find(id)) continue;
-        PendingEntry entry = *part.group->find_pending(id);
-        entry.delivered_at = context.now;
-        ++entry.deliveries;
-        part.group->put_pending(heap, entry);
-      }
-      return;
+    for (const StreamId& id :
+         part.is_history ? ids_of(consumer->pending, part.from, part.count) : part.claimed) {
+      const std::optional<PendingEntry> had = part.group->find_pending(id);
+      if (had && stream.entries().find(id))
+        part.group->put_pending(
+            heap, {id, consumer->number, context.now, delivered_again(context, had->deliveries)});
     }
+    if (part.is_history) return;
     for (const StreamId& id : ids_of(stream.entries(), part.from, part.count)) {
       note_read(stream, *part.group, id);
       if (!arguments.acknowledges)
@@ -115,7 +134,7 @@ void reply_group(CommandContext& context, const StreamRead& arguments, std::dequ
   for (const StreamPart& part : parts) {
     const StreamConsumer* consumer = part.group->consumer(arguments.consumer);
     if (!part.is_history) {
-      reply_entries(context, bound, part);
+      arguments.claims_idle_ms ? reply_claims(context, bound, part) : reply_entries(context, bound, part);
     } else if (consumer == nullptr) {
       reply_key(context, part.key, 0);
     } else {
@@ -129,6 +148,20 @@ void reply_group(CommandContext& context, const StreamRead& arguments, std::dequ
 // The last new entry that the command has selected for each group. If it names a stream again, it reads on
 // from there.
 using LastSelected = std::map<const StreamGroup*, StreamId>;
+
+// If the command names a stream again, it claims the next ones.
+void select_claims(const CommandContext& context, const StreamRead& arguments,
+                   const std::deque<StreamPart>& earlier, StreamPart& part) {
+  std::size_t taken = 0;
+  for (const StreamPart& other : earlier) taken += other.group == part.group ? other.claimed.size() : 0;
+  const std::size_t pending = part.group->pending().size();
+  part.stream.prepare_claims(*part.group);
+  part.claimed = part.stream.value().claimable(
+      *part.group, arguments.claims_idle_ms.value_or(0), context.now,
+      arguments.limit > 0 ? taken + std::min(arguments.limit, pending) : pending);
+  part.claimed.erase(part.claimed.begin(), part.claimed.begin() + static_cast<std::ptrdiff_t>(taken));
+  if (arguments.limit > 0) part.count = std::min(part.count, arguments.limit - part.claimed.size());
+}
 
 // What `id` asks for. False after replying with an error.
 bool add_group_part(CommandContext& context, const StreamRead& arguments, std::string_view key,
@@ -149,9 +182,15 @@ bool add_group_part(CommandContext& context, const StreamRead& arguments, std::s
     const ItemsById& entries = part.stream.value().entries();
     const auto earlier = selected.find(part.group);
     part.select(entries, earlier == selected.end() ? part.group->last : earlier->second, arguments.limit);
-    if (part.count == 0) return true;
+    if (arguments.claims_idle_ms) {
+      const std::size_t indexed = part.group->has_idle_index() ? 0 : part.group->pending().size();
+      if (indexed > 0 && CommandRoom(context).refuses_value(indexed * StreamGroup::kIdleIndexBytes))
+        return false;
+      select_claims(context, arguments, parts, part);
+    }
+    if (part.count == 0 && part.claimed.empty()) return true;
     // A log of a lower level has delivered the same entries again.
-    if (arguments.keys.size() > 1 && context.store.level() >= kLevelOfRedis74)
+    if (part.count > 0 && arguments.keys.size() > 1 && context.store.level() >= kLevelOfRedis74)
       selected[part.group] = entries.at(part.from + part.count - 1).id;
     parts.push_back(part);
     return true;
@@ -202,6 +241,8 @@ std::uint64_t bytes_to_deliver(const StreamRead& arguments, const std::deque<Str
   for (const StreamPart& part : parts) {
     if (part.group->consumer(arguments.consumer) == nullptr) bytes += 2 * arguments.consumer.size();
     if (!part.is_history && !arguments.acknowledges) bytes += part.count * kPendingEntryBytes;
+    if (part.group->has_idle_index()) bytes += part.count * StreamGroup::kIdleIndexBytes;
+    bytes += part.claimed.size() * kPendingEntryBytes;
   }
   return bytes;
 }
@@ -209,6 +250,8 @@ std::uint64_t bytes_to_deliver(const StreamRead& arguments, const std::deque<Str
 void xreadgroup(CommandContext& context) {
   const auto arguments = parse_stream_read(context.args, ReadingAs::kConsumer);
   if (reply_if_invalid(context, arguments)) return;
+  if (arguments->claims_idle_ms && !takes_newest_options(context))
+    return context.reply.error(errors::kSyntax);
   std::deque<StreamPart> parts;
   LastSelected selected;
   for (std::size_t i = 0; i < arguments->keys.size(); ++i) {

@@ -8,6 +8,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
+#include "dataserver/commands/stream_idempotence.h"
 #include "dataserver/store/stream_references.h"
 
 namespace ringhold::handlers {
@@ -94,6 +95,14 @@ void xadd(CommandContext& context) {
   Stream stream(context.store, context.args[1], context.now, Use::kWrite);
   if (reply_if_wrong_type(context, stream)) return;
   if (!stream.exists() && !add->makes_stream) return context.reply.null();
+  std::optional<Idempotence> names = add->idempotence;
+  const std::string automatic = names && names->name.empty() ? automatic_name(add->fields) : std::string();
+  if (names) {
+    if (names->name.empty()) names->name = automatic;
+    if (const auto first = find_duplicate(stream, names->producer, names->name, context.now))
+      return reply_id(context, *first);
+    if (!can_remember(context, stream, names->producer)) return;
+  }
   const StreamId last = stream.exists() ? stream.value().marks.last : StreamId();
   if (last == kLastStreamId)
     return context.reply.error("ERR The stream has exhausted the last possible ID, unable to add more items");
@@ -103,7 +112,9 @@ void xadd(CommandContext& context) {
         "ERR The ID specified in XADD is equal or smaller than the target stream top item");
   if (!stream.exists()) stream.create();
   stream.add(*id, add->fields);
+  if (names) remember_produced(stream, {names->producer, names->name, *id}, context.now);
   reply_id(context, *id);
+  tell_key_event(context, "xadd", KeyEventClass::kStream, context.args[1]);
   if (cut_by(context, stream, add->trim) > 0)
     tell_key_event(context, "xtrim", KeyEventClass::kStream, context.args[1]);
 }

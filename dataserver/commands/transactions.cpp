@@ -91,6 +91,12 @@ class ReplyAllowance {
   std::size_t for_writes_;
 };
 
+// An older leader logs a transaction with a command that it does not know, and then refuses it. So must every
+// replica that knows the command. Releases have executed the commands of earlier levels all the same.
+bool is_known_at(ReleaseLevel log_level, const CommandRow* row) {
+  return row != nullptr && row->level <= std::max(log_level, kLevelOfLocks);
+}
+
 // Nothing is executed before all of it is understood. An error of one command is its reply, and the others
 // are executed.
 void transact(CommandContext& context) {
@@ -99,7 +105,7 @@ void transact(CommandContext& context) {
   bool makes_sense = true;
   for (Args args; arguments.next(args);) {
     commands.push_back({find_command(args).row, args});
-    makes_sense = makes_sense && commands.back().row != nullptr;
+    makes_sense = makes_sense && is_known_at(context.store.level(), commands.back().row);
   }
   if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
   if (has_changed(context, arguments.watched())) return context.reply.null_array();

@@ -69,13 +69,15 @@ bool take_weights(CommandContext& context, Request& request, std::span<const std
   return true;
 }
 
-bool take_aggregate(Request& request, std::string_view word) {
+bool take_aggregate(const CommandContext& context, Request& request, std::string_view word) {
   if (equals_ignore_case(word, "sum")) {
     request.aggregate = Aggregate::kSum;
   } else if (equals_ignore_case(word, "min")) {
     request.aggregate = Aggregate::kMin;
   } else if (equals_ignore_case(word, "max")) {
     request.aggregate = Aggregate::kMax;
+  } else if (equals_ignore_case(word, "count") && takes_newest_options(context)) {
+    request.aggregate = Aggregate::kCount;
   } else {
     return false;
   }
@@ -92,7 +94,7 @@ bool take_options(CommandContext& context, Request& request, std::span<const std
       if (!take_weights(context, request, options.subspan(1))) return false;
       taken += request.sources.size();
     } else if (request.combines_scores() && options.size() > 1 && equals_ignore_case(word, "aggregate")) {
-      if (!take_aggregate(request, options[1])) return fail(context, errors::kSyntax);
+      if (!take_aggregate(context, request, options[1])) return fail(context, errors::kSyntax);
       taken = 2;
     } else if (!request.stores && request.operation != ZsetOperation::kCount &&
                equals_ignore_case(word, "withscores")) {

@@ -124,11 +124,11 @@ void scan_packed(CommandContext& context, const PackedScores& packed, const Scan
   packed.walk(0, packed.size(), Direction::kForward, [&](std::string_view member, double) {
     if (options.matches(member)) ++found;
   });
-  reply_scan_head(context, 0, 2 * found);
+  reply_scan_head(context, 0, (options.has_values ? 2 : 1) * found);
   packed.walk(0, packed.size(), Direction::kForward, [&](std::string_view member, double score) {
     if (!options.matches(member)) return;
     context.reply.bulk(member);
-    reply_packed_score(context, score);
+    if (options.has_values) reply_packed_score(context, score);
   });
 }
 
@@ -159,7 +159,7 @@ void zscan(CommandContext& context) {
   if (!cursor) return;
   const auto view = zset_to_read(context, context.args[1], [&] { reply_scan_head(context, 0, 0); });
   if (!view) return;
-  const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kMembers);
+  const auto options = parse_scan_options(context.args.subspan(3), ScanOf::kScoredMembers);
   if (reply_if_invalid(context, options)) return;
   if (view->is_packed()) return scan_packed(context, view->packed(), *options);
   std::vector<const Element*> found;
@@ -167,10 +167,10 @@ void zscan(CommandContext& context) {
       scan_members(view->large().members(), *cursor, options->count, [&](const Element& element) {
         if (options->matches(element.name())) found.push_back(&element);
       });
-  reply_scan_head(context, next, 2 * found.size());
+  reply_scan_head(context, next, (options->has_values ? 2 : 1) * found.size());
   for (const Element* element : found) {
     context.reply.bulk(element->name());
-    context.reply.number_text(score_of(*element));
+    if (options->has_values) context.reply.number_text(score_of(*element));
   }
 }
 

@@ -290,7 +290,8 @@ Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, co
   StepRunner runner(job, left_out, served, context);
   for (StepOperation operation; step.next(operation);) {
     // Replicas of earlier releases cannot read it.
-    if (operation.about.has_field_deadlines && context.store.level() < kLevelOfFieldDeadlines)
+    if (context.store.level() < kOwnLevel &&
+        context.store.level() < level_of_items(operation.about.form(), operation.items))
       return Error{kMalformed};
     Result<void> done = runner.run(operation);
     if (done) continue;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "common/base/checksum.h"
+#include "common/json/compare.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
@@ -41,6 +42,9 @@ void ValueDigest::add(std::string_view item) {
       return;
     case ValueType::kStream:
       return add_stream_item(item);
+    case ValueType::kJson:
+      sum_ = json::digest_of(item);
+      return;
     case ValueType::kZset:
     case ValueType::kHash:
       break;
@@ -80,6 +84,9 @@ void ValueDigest::add_stream_item(std::string_view bytes) {
       return;
     case StreamItem::Kind::kPending:
       sum_ += checksum("pending", id ^ consumers_[item->consumer]);
+      return;
+    case StreamItem::Kind::kProducerMarks:
+    case StreamItem::Kind::kProduced:
       return;
   }
 }

@@ -2,7 +2,8 @@
 // value's items (backup/value_items.h). Pure.
 //
 // It leaves out what differs between a Redis and its replicas: of a HyperLogLog the encoding and the cached
-// count; of a stream the times, the counters, and consumers without pending entries.
+// count; of a stream the times, the counters, consumers without pending entries, and producers; of a
+// document the order of its members, which Redis changes when it deletes one.
 #pragma once
 
 #include <cstdint>

@@ -5,9 +5,10 @@
 
 namespace ringhold {
 
-// Changes of packed values are not described.
+// Changes of packed collections are not described.
 void FollowedValues::follow(const Entry& entry, Database database) {
-  if (entry.is_packed() || entry.bytes() <= limits::kMoveEditedBytesMin) return;
+  if ((entry.is_packed() && !type_row(entry.type()).is_text) || entry.bytes() <= limits::kMoveEditedBytesMin)
+    return;
   values_.try_emplace({database, std::string(entry.key())}, bytes_);
 }
 

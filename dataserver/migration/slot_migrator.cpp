@@ -307,6 +307,12 @@ void SlotMigrator::send_more() {
     give_up_attempt("the other shard does not know deadlines on hash fields yet: upgrade its servers");
     return end_step();
   }
+  if (attempt_.target_level < kLevelOfJson && shard_.store().values_level() >= kLevelOfJson &&
+      !attempt_.shipment->keys().is_done()) {
+    give_up_attempt(
+        "the other shard does not know JSON and the streams of Redis 8.8 yet: upgrade its servers");
+    return end_step();
+  }
   Shipment::Step step = attempt_.shipment->next(placement_.is_handing_over());
   if (attempt_.shipment->keys().is_walked() && !attempt_.walked_at)
     attempt_.walked_at = world_.clock.turn_time();

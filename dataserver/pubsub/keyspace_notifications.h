@@ -22,7 +22,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
   KeyspaceNotifications(const KeyspaceNotifications&) = delete;
   KeyspaceNotifications& operator=(const KeyspaceNotifications&) = delete;
 
-  // notify-keyspace-events: some of `AKEg$lshzxetmn`.
+  // notify-keyspace-events: some of `AKEg$lshzxetdmn`.
   const std::string& classes() const { return classes_; }
   void set_classes(std::string classes) { classes_ = std::move(classes); }
 

@@ -9,12 +9,13 @@ namespace ringhold {
 
 namespace {
 
-// A stream's reader copies all groups and consumers, and keeps destroyed groups from being freed.
+// A stream's reader copies all groups, consumers and producers, and keeps destroyed groups from being freed.
 bool suits_a_reader_per_batch(const Entry& entry) {
   constexpr std::size_t kNamesMax = 256;
   if (entry.type() != ValueType::kStream) return true;
   const auto& stream = static_cast<const StreamValue&>(*entry.collection());
-  std::size_t names = 0;
+  std::size_t names = stream.producers() != nullptr ? stream.producers()->size() : 0;
+  if (names > kNamesMax) return false;
   for (const auto& [name, group] : stream.groups()) {
     names += 1 + group->consumers().size();
     if (names > kNamesMax) return false;

@@ -105,6 +105,8 @@ std::uint64_t digest_of_key(const Entry& entry, std::uint64_t seed, UnixMs now) 
       return digest_of_items(entry, ZsetView(entry).size(), seed);
     case ValueType::kStream:
       return digest_of_stream(static_cast<const StreamValue&>(*entry.collection()), seed);
+    case ValueType::kJson:
+      return digest_of_text(entry.packed(), seed);
   }
   return seed;
 }

@@ -197,7 +197,7 @@ class Entry {
   // A string in pages of its own.
   bool is_large_string() const { return payload() == Payload::kTable && type() == ValueType::kString; }
 
-  // A list, hash, set or sorted set: its packed payload, or what hangs off it.
+  // A list, hash, set, sorted set or document: its packed payload, or what hangs off it.
   bool is_packed() const { return payload() != Payload::kTable && type() != ValueType::kString; }
   std::string_view packed() const {
     if (payload() == Payload::kHeap) return heap_ref().text();

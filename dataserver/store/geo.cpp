@@ -119,6 +119,11 @@ struct Bounds {
 };
 
 Bounds bounds_of(const Area& area) {
+  if (!area.polygon.empty()) {
+    const auto [west, east] = std::ranges::minmax(area.polygon, {}, &Position::longitude);
+    const auto [south, north] = std::ranges::minmax(area.polygon, {}, &Position::latitude);
+    return {{west.longitude, east.longitude}, {south.latitude, north.latitude}};
+  }
   const double half_height = area.is_box ? area.height / 2 : area.radius;
   const double half_width = area.is_box ? area.width / 2 : area.radius;
   const Position& center = area.center;
@@ -137,7 +142,46 @@ bool is_too_fine(const Square& middle, const Bounds& bounds) {
          middle.next(-1, 0).west() > bounds.longitudes.min;
 }
 
+// By how many sides a line from the position to the east crosses.
+bool is_within(const std::vector<Position>& polygon, const Position& position) {
+  bool is_inside = false;
+  const Position* from = &polygon.back();
+  for (const Position& to : polygon) {
+    const bool spans = (to.latitude > position.latitude) != (from->latitude > position.latitude);
+    if (spans && position.longitude < (from->longitude - to.longitude) * (position.latitude - to.latitude) /
+                                              (from->latitude - to.latitude) +
+                                          to.longitude)
+      is_inside = !is_inside;
+    from = &to;
+  }
+  return is_inside;
+}
+
+// From the center to the farthest corner.
+double reach_of(const Area& area, const Bounds& bounds) {
+  if (area.is_box) return std::sqrt(area.width / 2 * (area.width / 2) + area.height / 2 * (area.height / 2));
+  if (area.polygon.empty()) return area.radius;
+  double farthest = 0;
+  for (const double longitude : {bounds.longitudes.min, bounds.longitudes.max}) {
+    for (const double latitude : {bounds.latitudes.min, bounds.latitudes.max})
+      farthest = std::max(farthest, distance(area.center, {longitude, latitude}));
+  }
+  return farthest;
+}
+
 }  // namespace
+
+Position center_of(const std::vector<Position>& polygon) {
+  double x = 0;
+  double y = 0;
+  double z = 0;
+  for (const Position& corner : polygon) {
+    x += std::cos(radians(corner.latitude)) * std::cos(radians(corner.longitude));
+    y += std::cos(radians(corner.latitude)) * std::sin(radians(corner.longitude));
+    z += std::sin(radians(corner.latitude));
+  }
+  return {degrees(std::atan2(y, x)), degrees(std::atan2(z, std::sqrt(x * x + y * y)))};
+}
 
 bool is_on_map(const Position& position) {
   return std::fabs(position.longitude) <= kLongitudeMax && std::fabs(position.latitude) <= kLatitudeMax;
@@ -177,6 +221,8 @@ double distance(const Position& from, const Position& to) {
 }
 
 std::optional<double> Area::reach(const Position& position) const {
+  if (!polygon.empty())
+    return is_within(polygon, position) ? std::optional(distance(center, position)) : std::nullopt;
   if (is_box) {
     if (latitude_distance(position.latitude, center.latitude) > height / 2) return std::nullopt;
     const Position beside{center.longitude, position.latitude};
@@ -189,10 +235,7 @@ std::optional<double> Area::reach(const Position& position) const {
 
 std::vector<ScoreRange> scores_near(const Area& area) {
   const Bounds bounds = bounds_of(area);
-  const double reach =
-      area.is_box ? std::sqrt(area.width / 2 * (area.width / 2) + area.height / 2 * (area.height / 2))
-                  : area.radius;
-  int steps = steps_for(reach, area.center.latitude);
+  int steps = steps_for(reach_of(area, bounds), area.center.latitude);
   Square middle = Square::around(area.center, steps);
   if (steps > 1 && is_too_fine(middle, bounds)) middle = Square::around(area.center, --steps);
   // Whether the area reaches beyond the middle. Of a grid this coarse, all squares are looked at.

@@ -31,17 +31,22 @@ std::string name_of(const Position& position);
 // In metres, on a sphere.
 double distance(const Position& from, const Position& to);
 
-// What a search covers: a circle, or a box whose sides run north and east. Lengths are in metres.
+// What a search covers: a circle, a box whose sides run north and east, or a polygon whose sides are straight
+// on the map of longitudes and latitudes. Lengths are in metres.
 struct Area {
   Position center;
   bool is_box = false;
   double radius = 0;
   double width = 0;
   double height = 0;
+  std::vector<Position> polygon = {};  // empty: it is none
 
   // The distance from the center; none if the position is outside.
   std::optional<double> reach(const Position& position) const;
 };
+
+// The direction of the corners' average from the middle of the earth.
+Position center_of(const std::vector<Position>& polygon);
 
 // The scores that members in the area may have, nearest squares first.
 std::vector<ScoreRange> scores_near(const Area& area);

@@ -40,6 +40,7 @@ enum class KeyEventClass : char {
   kExpired = 'x',
   kEvicted = 'e',
   kStream = 't',
+  kModule = 'd',  // JSON
   kNew = 'n',
   kMiss = 'm',
 };

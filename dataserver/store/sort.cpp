@@ -74,6 +74,7 @@ std::vector<StringValue> read_elements(Store& store, std::string_view key, const
     case ValueType::kString:
     case ValueType::kHash:
     case ValueType::kStream:
+    case ValueType::kJson:
       break;
   }
   return elements;
@@ -90,6 +91,7 @@ std::size_t size_of(Store& store, std::string_view key, const Place& place, Unix
     case ValueType::kString:
     case ValueType::kHash:
     case ValueType::kStream:
+    case ValueType::kJson:
       break;
   }
   return 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "dataserver/store/large_string.h"
 
@@ -130,11 +131,20 @@ void Store::set_large_string(const HashedKey& key, Place& place, LargeBytes byte
 
 char* Store::create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size, UnixMs now) {
   INVARIANT(!place);
-  has_streams_ = has_streams_ || type == ValueType::kStream;
+  raise_values_level(type_row(type).level);
   const SlotGrowth bytes(*this, key.slot);
   const Entry::Head head{key.bytes, key.order, kNoDeadline, static_cast<std::uint32_t>(now)};
   place.entry = Entry::create_packed(heap_, head, type, size);
   insert(key, place);
+  return place.entry->mutable_packed();
+}
+
+char* Store::splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice,
+                           std::string_view added) {
+  if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true);
+      edits != nullptr && !broken(Bug::kSpliceNotSent))
+    edits->add({ValueEdit::kSplice, {splice.at, splice.removed, place.entry->packed().size()}, {}, added});
+  if (splice.added != splice.removed) resize_packed(key.slot, place, splice);
   return place.entry->mutable_packed();
 }
 

@@ -140,8 +140,8 @@ class Store {
   // Of the selected database.
   TenantId tenant() const { return tenants_.id_of(database_); }
 
-  HashedKey hash(std::string_view key) const { return hash(key, database_); }
-  HashedKey hash(std::string_view key, Database database) const {
+  [[gnu::always_inline]] HashedKey hash(std::string_view key) const { return hash(key, database_); }
+  [[gnu::always_inline]] HashedKey hash(std::string_view key, Database database) const {
     const HashedKey* known = ahead_.find(key, database);
     return known != nullptr ? *known : hash_anew(key, database);
   }
@@ -213,7 +213,7 @@ class Store {
   };
   // Nothing outside that part may be written.
   char* resize_string(const HashedKey& key, Place& place, std::size_t size, const TextPart& part, UnixMs now);
-  // A list, hash, set or sorted set with a packed payload of `size` bytes, which the caller fills.
+  // A value that is no string, with a packed payload of `size` bytes, which the caller fills.
   // Precondition: the key is absent.
   [[gnu::noinline]] char* create_packed(const HashedKey& key, Place& place, ValueType type, std::size_t size,
                                         UnixMs now);
@@ -224,6 +224,9 @@ class Store {
     if (splice.added != splice.removed) resize_packed(key.slot, place, splice);
     return place.entry->mutable_packed();
   }
+  // The same for a document, with the bytes that the caller will add: a KeyObserver may want to know them.
+  char* splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice,
+                      std::string_view added);
   // Makes a collection of the packed value: `make(heap)` returns it, whose owner is the entry from then on.
   template <typename Make>
   void unpack(const HashedKey& key, Place& place, Make&& make);
@@ -233,6 +236,12 @@ class Store {
   // The same, and `describe(ValueEdits&)` says beforehand all that it does, if a KeyObserver wants to know.
   template <typename Describe, typename Edit>
   auto edit(const HashedKey& key, Describe&& describe, Edit&& edit);
+  // For `rearrange(heap)`, which changes a collection's layout and none of its contents. Nobody is told.
+  template <typename Rearrange>
+  void rearrange(const HashedKey& key, Rearrange&& rearrange) {
+    const SlotGrowth bytes(*this, key.slot);
+    rearrange(heap_);
+  }
   // Frees what an edit has cut off the key's collection, in slices if it is much.
   void discard(const HashedKey& key, Collection* part);
   void set_deadline(const HashedKey& key, Place& place, UnixMs deadline);  // kNoDeadline removes it
@@ -256,8 +265,10 @@ class Store {
   std::vector<DatabaseFigures> whole_figures() const;
   // No slot from this one on has ever had a key.
   std::uint32_t slots_in_use() const { return static_cast<std::uint32_t>(slots_.size()); }
-  // Some stream has been made.
-  bool has_streams() const { return has_streams_; }
+  // The lowest level of a release that can hold all values that the store has ever had, but for the
+  // deadlines of fields.
+  ReleaseLevel values_level() const { return values_level_; }
+  void raise_values_level(ReleaseLevel level) { values_level_ = std::max(values_level_, level); }
   // Up to `count_max` keys, views valid until the store changes.
   std::vector<std::string_view> keys_in_slot(Slot slot, std::size_t count_max) const;
   // Whether the key's time is over at `now`, but was not at `before`; or it still has a field that is due.
@@ -567,7 +578,7 @@ class Store {
   std::vector<Subscription> subscriptions_;
   KeyObserver::Topics observed_ = 0;  // the topics of all subscriptions, and kBackupTopic
   KeyEventQueue* event_queue_ = nullptr;
-  bool has_streams_ = false;
+  ReleaseLevel values_level_ = kFirstLevel;
   Walk walk_;
   std::uint64_t changes_ = 0;
   UnixMs kept_after_ = kNever;

@@ -161,7 +161,7 @@ void Store::take_slot(Slot slot, Store& from) {
   SlotKeys& source = from.slots_[slot.value];
   SlotKeys& keys = slots_[slot.value];
   if (source.table.empty()) return;
-  has_streams_ = has_streams_ || from.has_streams_;
+  raise_values_level(from.values_level_);
   ++changes_;
   // The same memory, in another store's account.
   from.heap_.leave(source.bytes);

@@ -1,12 +1,13 @@
 #include "dataserver/store/stream_group.h"
 
+#include "common/base/check.h"
 #include "common/wire/codec.h"
 #include "dataserver/store/stream_recorder.h"
 
 namespace ringhold {
 
 StreamGroup::StreamGroup(CountedHeap& heap, const StreamGroup& from)
-    : last(from.last), read(from.read), pending_(from.pending_.clone(heap)) {
+    : last(from.last), read(from.read), pending_(from.pending_.clone(heap)), released_(from.released_) {
   for (const auto& [name, consumer] : from.consumers_) {
     heap.enter(bytes_of(name));
     const auto added =
@@ -18,6 +19,11 @@ StreamGroup::StreamGroup(CountedHeap& heap, const StreamGroup& from)
 }
 
 bool StreamGroup::free_some(CountedHeap& heap, std::size_t& steps) {
+  for (; by_idle_ && !by_idle_->empty(); --steps) {
+    if (steps == 0) return false;
+    by_idle_->erase(by_idle_->begin());
+    heap.leave(kIdleIndexBytes);
+  }
   while (!consumers_.empty()) {
     const auto consumer = consumers_.begin();
     if (!consumer->second.pending.free_some(heap, steps)) return false;
@@ -40,7 +46,7 @@ std::size_t StreamGroup::bytes_of(std::string_view name) {
 }
 
 std::size_t StreamGroup::recount_bytes() const {
-  std::size_t bytes = pending_.recount_bytes();
+  std::size_t bytes = pending_.recount_bytes() + (by_idle_ ? by_idle_->size() * kIdleIndexBytes : 0);
   for (const auto& [name, consumer] : consumers_) bytes += bytes_of(name) + consumer.pending.recount_bytes();
   return bytes;
 }
@@ -62,7 +68,8 @@ const StreamConsumer& StreamGroup::add_consumer(CountedHeap& heap, std::string_v
 
 const StreamConsumer* StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
                                                 std::uint32_t number) {
-  if (consumers_.contains(name) || (!by_number_.empty() && by_number_.rbegin()->first >= number))
+  if (consumers_.contains(name) ||
+      number <= (by_number_.empty() ? PendingEntry::kReleased : by_number_.rbegin()->first))
     return nullptr;
   heap.enter(bytes_of(name));
   const auto added =
@@ -82,6 +89,7 @@ void StreamGroup::remove_consumer(CountedHeap& heap, std::string_view name) {
   const auto found = consumers_.find(name);
   StreamConsumer& consumer = found->second;
   consumer.pending.walk(0, ListEnd::kBack, [&](const ItemById& item) {
+    if (by_idle_) unindex(heap, find_pending(item.id).value());
     pending_.remove(heap, item.id);
     return true;
   });
@@ -108,13 +116,20 @@ std::optional<PendingEntry> StreamGroup::find_pending(const StreamId& id) const 
 }
 
 void StreamGroup::put_pending(CountedHeap& heap, const PendingEntry& entry) {
+  INVARIANT(!entry.is_released());
+  put_any_pending(heap, entry);
+}
+
+void StreamGroup::put_any_pending(CountedHeap& heap, const PendingEntry& entry) {
   record({ValueEdit::kPutPending,
           {entry.id.ms, entry.id.number, entry.consumer, static_cast<std::uint64_t>(entry.delivered_at),
            entry.deliveries}});
   const auto had = find_pending(entry.id);
-  if (had && had->consumer != entry.consumer)
+  if (had) unindex(heap, *had);
+  index(heap, entry);
+  if (had && had->consumer != entry.consumer && !had->is_released())
     by_number_.at(had->consumer)->second.pending.remove(heap, entry.id);
-  if (!had || had->consumer != entry.consumer)
+  if ((!had || had->consumer != entry.consumer) && !entry.is_released())
     by_number_.at(entry.consumer)->second.pending.put(heap, {entry.id, {}});
   ByteBuffer bytes;
   WireWriter out(bytes);
@@ -128,8 +143,42 @@ bool StreamGroup::remove_pending(CountedHeap& heap, const StreamId& id) {
   const auto had = find_pending(id);
   if (!had) return false;
   record({ValueEdit::kRemovePending, {id.ms, id.number}});
-  by_number_.at(had->consumer)->second.pending.remove(heap, id);
+  unindex(heap, *had);
+  if (!had->is_released()) by_number_.at(had->consumer)->second.pending.remove(heap, id);
   return pending_.remove(heap, id);
+}
+
+// --- the order of claims ---
+
+void StreamGroup::index(CountedHeap& heap, const PendingEntry& entry) {
+  released_ += entry.is_released() ? 1U : 0U;
+  if (by_idle_ && by_idle_->insert(idle_order(entry)).second) heap.enter(kIdleIndexBytes);
+}
+
+void StreamGroup::unindex(CountedHeap& heap, const PendingEntry& entry) {
+  released_ -= entry.is_released() ? 1U : 0U;
+  if (by_idle_ && by_idle_->erase(idle_order(entry)) > 0) heap.leave(kIdleIndexBytes);
+}
+
+void StreamGroup::make_idle_index(CountedHeap& heap) {
+  if (by_idle_) return;
+  std::set<IdleOrder>& order = by_idle_.emplace();
+  pending_.walk(0, ListEnd::kBack, [&order](const ItemById& item) {
+    order.insert(order.end(), idle_order(read_pending(item)));
+    return true;
+  });
+  heap.enter(order.size() * kIdleIndexBytes);
+}
+
+void StreamGroup::drop_idle_index(CountedHeap& heap) {
+  if (by_idle_) heap.leave(by_idle_->size() * kIdleIndexBytes);
+  by_idle_.reset();
+}
+
+void StreamGroup::walk_longest_idle(const std::function<bool(const PendingEntry&)>& visit) const {
+  for (const auto& [has_consumer, time, id] : by_idle_.value()) {
+    if (!visit({id, has_consumer ? 1 : PendingEntry::kReleased, time})) return;
+  }
 }
 
 }  // namespace ringhold

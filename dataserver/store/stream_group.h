@@ -2,13 +2,16 @@
 // what has not been acknowledged yet.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "common/base/ids.h"
 #include "dataserver/store/items_by_id.h"
@@ -20,10 +23,19 @@ class StreamRecorder;
 
 // An entry that a consumer has got, and has not acknowledged.
 struct PendingEntry {
+  static constexpr std::uint32_t kReleased = 0;
+
   StreamId id;
-  std::uint32_t consumer = 0;  // StreamConsumer::number
-  UnixMs delivered_at = 0;     // last
+  std::uint32_t consumer = kReleased;  // StreamConsumer::number, unless XNACK has taken it from there
+  UnixMs delivered_at = 0;             // last; of a released entry, when that was released
   std::uint64_t deliveries = 1;
+
+  bool is_released() const { return consumer == kReleased; }
+  // As clients see it: a released entry has been idle since 1970.
+  UnixMs idle_since() const { return is_released() ? 0 : delivered_at; }
+  bool is_idle_for(std::int64_t ms, UnixMs now) const {
+    return is_released() || std::max<std::int64_t>(now - delivered_at, 0) >= ms;
+  }
 };
 
 struct StreamConsumer {
@@ -50,10 +62,12 @@ class StreamGroup {
 
   const Consumers& consumers() const { return consumers_; }
   const StreamConsumer* consumer(std::string_view name) const;
-  const std::string& name_of(std::uint32_t consumer) const { return by_number_.at(consumer)->first; }
+  std::string_view name_of(std::uint32_t consumer) const {
+    return consumer == PendingEntry::kReleased ? std::string_view() : by_number_.at(consumer)->first;
+  }
   // Precondition: there is none of that name.
   const StreamConsumer& add_consumer(CountedHeap& heap, std::string_view name, UnixMs now);
-  // The same with its number, which has to be larger than that of any other; null: it is not.
+  // The same with its number, which has to be larger than 0 and that of any other; null: it is not.
   const StreamConsumer* add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
                                      std::uint32_t number);
   // Precondition: has_consumer(consumer)
@@ -66,12 +80,32 @@ class StreamGroup {
   const ItemsById& pending() const { return pending_; }
   static PendingEntry read_pending(const ItemById& item);
   std::optional<PendingEntry> find_pending(const StreamId& id) const;
-  // Replaces any pending entry with the same ID, whichever consumer had it.
+  // Replaces any pending entry with the same ID, whichever consumer had it. Precondition: it is not released;
+  // for those, see StreamValue::put_pending.
   void put_pending(CountedHeap& heap, const PendingEntry& entry);
   bool remove_pending(CountedHeap& heap, const StreamId& id);
+  std::size_t released() const { return released_; }
+
+  // The order in which XREADGROUP claims pending entries: released ones first, then the longest idle. Only
+  // groups that are read with CLAIM pay for this index, which is part of the layout.
+  static constexpr std::size_t kIdleIndexBytes = 64;  // for each entry
+  bool has_idle_index() const { return by_idle_.has_value(); }
+  // Until `visit` says false. The entries have neither their consumer's number nor their deliveries.
+  // Precondition: has_idle_index()
+  void walk_longest_idle(const std::function<bool(const PendingEntry&)>& visit) const;
 
  private:
   friend class StreamRecorder;
+  friend class StreamValue;
+  using IdleOrder = std::tuple<bool, UnixMs, StreamId>;
+  static IdleOrder idle_order(const PendingEntry& entry) {
+    return {!entry.is_released(), entry.delivered_at, entry.id};
+  }
+  void put_any_pending(CountedHeap& heap, const PendingEntry& entry);
+  void index(CountedHeap& heap, const PendingEntry& entry);
+  void unindex(CountedHeap& heap, const PendingEntry& entry);
+  void make_idle_index(CountedHeap& heap);
+  void drop_idle_index(CountedHeap& heap);
   void record(const ValueEdit& edit) const;
   // The size of a consumer, without its pending entries.
   static std::size_t bytes_of(std::string_view name);
@@ -79,6 +113,8 @@ class StreamGroup {
   ItemsById pending_;
   Consumers consumers_;
   std::map<std::uint32_t, Consumers::iterator> by_number_;
+  std::size_t released_ = 0;
+  std::optional<std::set<IdleOrder>> by_idle_;
   StreamRecorder* recorder_ = nullptr;  // during a change that is recorded
 };
 

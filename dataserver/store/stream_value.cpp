@@ -12,7 +12,8 @@ std::size_t StreamValue::recount_bytes() const {
   std::size_t bytes = size_class(sizeof(StreamValue)) + entries_.recount_bytes();
   for (const auto& [name, group] : groups_) bytes += bytes_of(name) + group->recount_bytes();
   for (const auto& [name, group] : removed_) bytes += bytes_of(name) + group->recount_bytes();
-  return bytes;
+  return bytes +
+         (producers_ != nullptr ? malloc_class(sizeof(StreamProducers)) + producers_->recount_bytes() : 0);
 }
 
 Collection* StreamValue::clone(CountedHeap& heap) const {
@@ -24,13 +25,22 @@ Collection* StreamValue::clone(CountedHeap& heap) const {
       heap.enter(bytes_of(name));
       copy->groups_.emplace(name, std::make_unique<StreamGroup>(heap, *group));
     }
+    if (producers_ == nullptr) return;
+    copy->set_producer_marks(heap, producers_->marks);
+    producers_->for_each([&](const ProducedEntry& entry) { copy->add_produced(heap, entry); });
   });
+  copy->level_ = level_;
   copy->marks = marks;
   return copy;
 }
 
 bool StreamValue::free_some(CountedHeap& heap, std::size_t& steps) {
   const GrowthCount bytes(heap, bytes_);
+  if (producers_ != nullptr) {
+    if (!producers_->free_some(heap, steps)) return false;
+    producers_.reset();
+    heap.leave(malloc_class(sizeof(StreamProducers)));
+  }
   for (auto& [name, group] : groups_) removed_.emplace_back(name, std::move(group));
   groups_.clear();
   while (!removed_.empty()) {
@@ -58,6 +68,10 @@ void StreamValue::add(CountedHeap& heap, const ItemById& entry) {
   if (recorder_ != nullptr)
     recorder_->add({ValueEdit::kAddEntry, {entry.id.ms, entry.id.number}, {}, entry.rest});
   entries_.put(heap, entry);
+  // Behind XSETID an ID can come again, and what is claimed must not depend on the layout.
+  if (entry.id > last_unindexed_) return;
+  for (const auto& [name, group] : groups_) group->drop_idle_index(heap);
+  last_unindexed_ = {};
 }
 
 bool StreamValue::remove(CountedHeap& heap, const StreamId& id) {
@@ -113,6 +127,79 @@ bool StreamValue::remove_group(CountedHeap& heap, std::string_view name) {
   groups_.erase(found);
   if (!is_being_read()) free_removed(heap);
   return true;
+}
+
+void StreamValue::put_pending(CountedHeap& heap, StreamGroup& group, const PendingEntry& entry) {
+  if (entry.is_released()) level_ = kLevelOfRedis88;
+  group.put_any_pending(heap, entry);
+}
+
+void StreamValue::prepare_claims(CountedHeap& heap, StreamGroup& group) {
+  group.make_idle_index(heap);
+  for (auto& order = group.by_idle_.value(); !order.empty(); order.erase(order.begin())) {
+    const StreamId& id = std::get<StreamId>(*order.begin());
+    if (entries_.find(id)) return;
+    last_unindexed_ = std::max(last_unindexed_, id);
+    heap.leave(StreamGroup::kIdleIndexBytes);
+  }
+}
+
+std::vector<StreamId> StreamValue::claimable(const StreamGroup& group, std::int64_t idle_ms, UnixMs now,
+                                             std::size_t count) const {
+  std::vector<StreamId> ids;
+  group.walk_longest_idle([&](const PendingEntry& entry) {
+    if (ids.size() == count || !entry.is_idle_for(idle_ms, now)) return false;
+    if (entries_.find(entry.id)) ids.push_back(entry.id);
+    return true;
+  });
+  return ids;
+}
+
+std::optional<PendingEntry> StreamValue::longest_idle(const StreamGroup& group) const {
+  std::optional<PendingEntry> longest;
+  group.walk_longest_idle([&](const PendingEntry& entry) {
+    if (entries_.find(entry.id)) longest = entry;
+    return !longest;
+  });
+  return longest;
+}
+
+// --- producers ---
+
+StreamProducers& StreamValue::made_producers(CountedHeap& heap) {
+  if (producers_ == nullptr) {
+    producers_ = std::make_unique<StreamProducers>();
+    heap.enter(malloc_class(sizeof(StreamProducers)));
+    level_ = kLevelOfRedis88;
+  }
+  return *producers_;
+}
+
+void StreamValue::set_producer_marks(CountedHeap& heap, const ProducerMarks& producer_marks) {
+  const auto [seconds, each_max, added, duplicates] = producer_marks;
+  if (recorder_ != nullptr)
+    recorder_->add({ValueEdit::kProducerMarks, {seconds, each_max, added, duplicates}});
+  made_producers(heap).marks = producer_marks;
+}
+
+bool StreamValue::add_produced(CountedHeap& heap, const ProducedEntry& entry) {
+  if (!made_producers(heap).add(heap, entry)) return false;
+  if (recorder_ != nullptr)
+    recorder_->add({ValueEdit::kAddProduced, {entry.id.ms, entry.id.number}, entry.producer, entry.name});
+  return true;
+}
+
+// The names may be views into what goes, so the edit comes first.
+bool StreamValue::remove_produced(CountedHeap& heap, std::string_view producer, std::string_view name) {
+  if (producers_ == nullptr || !producers_->find(producer, name)) return false;
+  if (recorder_ != nullptr) recorder_->add({ValueEdit::kRemoveProduced, {}, producer, name});
+  return producers_->remove(heap, producer, name);
+}
+
+void StreamValue::clear_produced(CountedHeap& heap) {
+  if (recorder_ != nullptr) recorder_->add({ValueEdit::kClearProduced});
+  std::size_t steps = std::numeric_limits<std::size_t>::max();
+  made_producers(heap).free_some(heap, steps);
 }
 
 // --- fields ---

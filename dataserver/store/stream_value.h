@@ -14,9 +14,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/release_level.h"
 #include "common/wire/codec.h"
 #include "dataserver/store/collection.h"
 #include "dataserver/store/stream_group.h"
+#include "dataserver/store/stream_producers.h"
 
 namespace ringhold {
 
@@ -58,6 +60,16 @@ class StreamValue final : public Collection {
   StreamGroup* group(std::string_view name) const;
   // They are freed by the next change that finds no reader.
   bool has_removed_groups() const { return !removed_.empty(); }
+  // The IDs of up to `count` pending entries that have been idle for so long and are still in the stream, in
+  // the order of claims. Precondition of both: the group has_idle_index().
+  std::vector<StreamId> claimable(const StreamGroup& group, std::int64_t idle_ms, UnixMs now,
+                                  std::size_t count) const;
+  std::optional<PendingEntry> longest_idle(const StreamGroup& group) const;
+
+  // Null until an entry has been added with IDMP, or XCFGSET has been used.
+  const StreamProducers* producers() const { return producers_.get(); }
+  // Of the first release that can hold all that the stream has ever had.
+  ReleaseLevel level() const { return level_; }
 
   // Changes: all of them, those of groups too, within change(heap, [&] { ... }).
   template <typename Change>
@@ -74,14 +86,28 @@ class StreamValue final : public Collection {
   // Null: there is one of that name.
   StreamGroup* add_group(CountedHeap& heap, std::string_view name);
   bool remove_group(CountedHeap& heap, std::string_view name);
+  // As StreamGroup::put_pending, but the entry may be released.
+  void put_pending(CountedHeap& heap, StreamGroup& group, const PendingEntry& entry);
+  // Makes the group's idle index, and takes entries that have left the stream off its front. They stay
+  // pending for ever, and every claim would have to pass them.
+  void prepare_claims(CountedHeap& heap, StreamGroup& group);
+  void set_producer_marks(CountedHeap& heap, const ProducerMarks& producer_marks);
+  // See StreamProducers.
+  bool add_produced(CountedHeap& heap, const ProducedEntry& entry);
+  bool remove_produced(CountedHeap& heap, std::string_view producer, std::string_view name);
+  void clear_produced(CountedHeap& heap);
 
  private:
   friend class StreamRecorder;
   static std::size_t bytes_of(std::string_view name);
   void free_removed(CountedHeap& heap);
+  StreamProducers& made_producers(CountedHeap& heap);
 
   ItemsById entries_;
   Groups groups_;
+  std::unique_ptr<StreamProducers> producers_;
+  ReleaseLevel level_ = kLevelOfStreams;
+  StreamId last_unindexed_;  // the greatest ID that prepare_claims has taken off
   std::size_t bytes_ = size_class(sizeof(StreamValue)) + entries_.recount_bytes();
   ReaderList readers_;
   StreamRecorder* recorder_ = nullptr;  // during a change that is recorded

@@ -2,6 +2,11 @@
 
 namespace ringhold::streams {
 
+void prepare_claims(Store& store, const HashedKey& key, StreamValue& stream, StreamGroup& group) {
+  store.rearrange(
+      key, [&](CountedHeap& heap) { stream.change(heap, [&] { stream.prepare_claims(heap, group); }); });
+}
+
 void Stream::create() {
   store_.create_packed(key_, place_, ValueType::kStream, 0, now_);
   store_.unpack(key_, place_, [](CountedHeap& heap) { return make_counted<StreamValue>(heap, heap); });

@@ -13,6 +13,9 @@
 
 namespace ringhold::streams {
 
+// For XREADGROUP with CLAIM. It is no change of the value.
+void prepare_claims(Store& store, const HashedKey& key, StreamValue& stream, StreamGroup& group);
+
 class Stream {
  public:
   Stream(Store& store, std::string_view key, UnixMs now, Use use)
@@ -30,6 +33,7 @@ class Stream {
   template <typename Change>
   auto edit(Change&& change) {
     auto& value = static_cast<StreamValue&>(*place_.entry->collection());
+    const LevelReport report{store_, value};
     std::optional<StreamRecorder> recorder;
     return store_.edit(
         key_, [&](ValueEdits& edits) { recorder.emplace(value, edits); },
@@ -39,10 +43,20 @@ class Stream {
   void add(const StreamId& id, std::span<const std::string_view> fields);
   // Takes the first entries away.
   void cut(std::size_t count);
+  void prepare_claims(StreamGroup& group) {
+    streams::prepare_claims(store_, key_, static_cast<StreamValue&>(*place_.entry->collection()), group);
+  }
   // Those who wait for entries may have to hear of it.
   void tell_waiting() { store_.notify_ready(key_); }
 
  private:
+  // Tells the store, at the end of a change, what the stream has come to need.
+  struct LevelReport {
+    Store& store;
+    const StreamValue& value;
+    ~LevelReport() { store.raise_values_level(value.level()); }
+  };
+
   Store& store_;
   HashedKey key_;
   UnixMs now_;

@@ -54,6 +54,13 @@ struct ValueEdit {
     kRemovePending = 21,   // ID
     // Hashes, from kLevelOfFieldDeadlines on. kPutMember keeps a deadline.
     kFieldDeadline = 22,  // deadline, or kNoDeadline; field
+    // Streams, from kLevelOfRedis88 on. kPutPending has the consumer 0 for a released entry.
+    kProducerMarks = 23,   // seconds, most of one producer, added, duplicates
+    kAddProduced = 24,     // ID; producer; idempotent ID
+    kRemoveProduced = 25,  // ; producer; idempotent ID
+    kClearProduced = 26,
+    // Documents. One edit has all that a command does, so the text is valid between any two.
+    kSplice = 27,  // first byte, bytes removed, size before; ; bytes added
   };
 
   Kind kind = kDeadline;

@@ -9,16 +9,19 @@
 #include <cstdint>
 #include <string_view>
 
+#include "common/base/release_level.h"
+
 namespace ringhold {
 
 // The numbers stand in backups.
-enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream };
+enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream, kJson };
 
 struct ValueTypeRow {
   std::string_view name;    // Redis's, as TYPE and SCAN use it
   std::string_view plural;  // in messages
-  // The oldest format that backups with such values are written in; 0: any.
-  std::uint32_t backup_version = 0;
+  // Of the first release that has it. That decides the version of backups, and where such values may go.
+  ReleaseLevel level = kFirstLevel;
+  bool is_text = false;    // it is one run of bytes, rather than a collection
   bool has_pairs = false;  // of items: a field with its value, a member with its score
   // The order of its items depends on the layout in memory, and so differs between replicas.
   bool is_unordered = false;
@@ -31,7 +34,7 @@ struct ValueTypeRow {
 constexpr ValueTypeRow make_type_row(ValueType type) {
   switch (type) {
     case ValueType::kString:
-      return {.name = "string", .plural = "strings"};
+      return {.name = "string", .plural = "strings", .is_text = true};
     case ValueType::kList:
       return {.name = "list", .plural = "lists", .can_be_sorted = true};
     case ValueType::kSet:
@@ -45,7 +48,9 @@ constexpr ValueTypeRow make_type_row(ValueType type) {
     case ValueType::kHash:
       return {.name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true};
     case ValueType::kStream:
-      return {.name = "stream", .plural = "streams", .backup_version = 5, .wakes_on_removal = true};
+      return {.name = "stream", .plural = "streams", .level = kLevelOfStreams, .wakes_on_removal = true};
+    case ValueType::kJson:
+      return {.name = "ReJSON-RL", .plural = "documents", .level = kLevelOfJson, .is_text = true};
   }
   return {};
 }

@@ -24,9 +24,14 @@ double combine(double a, double b, Aggregate aggregate) {
     case Aggregate::kMax:
       return b > a ? b : a;
     case Aggregate::kSum:
+    case Aggregate::kCount:
       break;
   }
   return or_zero(a + b);
+}
+
+double weighted(double score, const Source& source, Aggregate aggregate) {
+  return aggregate == Aggregate::kCount ? source.weight : source.weight * score;
 }
 
 void sort_by_size(std::vector<Source>& sources) {
@@ -38,11 +43,11 @@ void sort_by_size(std::vector<Source>& sources) {
 template <typename Visit>
 void visit_common(const std::vector<Source>& sources, Aggregate aggregate, Visit&& visit) {
   sources[0].for_each([&](std::string_view member, double score) {
-    double combined = or_zero(sources[0].weight * score);
+    double combined = or_zero(weighted(score, sources[0], aggregate));
     for (std::size_t i = 1; i < sources.size(); ++i) {
       const auto other = sources[i].score(member);
       if (!other) return;
-      combined = combine(combined, *other * sources[i].weight, aggregate);
+      combined = combine(combined, weighted(*other, sources[i], aggregate), aggregate);
     }
     visit(member, combined);
   });
@@ -97,10 +102,10 @@ std::vector<Member> unite(std::vector<Source> sources, Aggregate aggregate, Scra
   for (const Source& source : sources) {
     source.for_each([&](std::string_view member, double score) {
       if (scratch.is_spent()) return;
-      const double weighted = or_zero(source.weight * score);
-      const auto [at, added] = scores.try_emplace(std::string(member), weighted);
+      const double own = or_zero(weighted(score, source, aggregate));
+      const auto [at, added] = scores.try_emplace(std::string(member), own);
       if (added) scratch.take(kNamedNodeBytes + sizeof(Member) + member.size());
-      if (!added) at->second = combine(at->second, weighted, aggregate);
+      if (!added) at->second = combine(at->second, own, aggregate);
     });
   }
   if (scratch.is_spent()) return {};

@@ -15,7 +15,7 @@
 
 namespace ringhold::zsets {
 
-enum class Aggregate : std::uint8_t { kSum, kMin, kMax };
+enum class Aggregate : std::uint8_t { kSum, kMin, kMax, kCount };  // kCount: every score counts as 1
 
 // One of the sets that are combined. Valid until the store changes.
 class Source {

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
 #include "common/command/effects.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
 #include "dataserver/backup/key_pieces.h"
+#include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/memory_bound.h"
@@ -133,18 +135,19 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
     has_one_key && !has_picked_ ? writes_of(args[keys.front()]).add_command(args)
                                 : record(row, args, reply, has_one_key);
   }
+  // However a value gets to its shard, that must be able to hold it.
+  for (const auto& [key, bytes_before] : changed_) {
+    const Entry* entry = store_.peek(store_.hash(key));
+    if (entry != nullptr && !broken(Bug::kValueAboveLevel))
+      writes_of(key).needs.raise_level(level_of_value(*entry));
+  }
   check_bounds(reply);
 }
 
 void CopyRun::record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key) {
   if (has_one_key || reply.starts_with('-')) return record_values(row, args);
   if (row.routing == Routing::kSplit) {
-    const auto stride = static_cast<std::size_t>(row.keys.step);
-    for (std::size_t at = 1; at < args.size(); at += stride) {
-      std::vector<std::string_view> one = {args.front()};
-      std::ranges::copy(args.subspan(at, stride), std::back_inserter(one));
-      writes_of(args[at]).add_command(one);
-    }
+    for (const auto& one : split_by_key(row, args)) writes_of(one[1]).add_command(one);
     return;
   }
   if (pops_from_one_of_several(row) && changed_.size() == 1) {

@@ -61,7 +61,8 @@ Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_ho
 Result<void> check_needs(const TransactionPlan& plan, const ShareNeeds& needs, const StepAnswer& grant) {
   if (needs.level > grant.level)
     return Error{
-        "ERR not all replicas of a shard know these commands or options yet: upgrade the others first"};
+        "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
+        "first"};
   if ((needs.needs_room && grant.is_full) || needs.bytes > grant.room_bytes)
     return Error{std::string(no_room_error(*plan.row))};
   return {};

@@ -124,12 +124,11 @@ class Planner {
       const CommandRow& row = *command.row;
       const bool is_whole = is_in_one_slot(keys_[i]);
       std::vector<std::size_t> parts;
-      if (is_whole) parts.push_back(add_to_part(row, command.args, keys_[i].front()));
-      const auto stride = static_cast<std::size_t>(row.keys.step);
-      for (std::size_t at = 1; !is_whole && at < command.args.size(); at += stride) {
-        std::vector<std::string_view> one = {command.args.front()};
-        std::ranges::copy(command.args.subspan(at, stride), std::back_inserter(one));
-        parts.push_back(add_to_part(row, one, command.args[at]));
+      if (is_whole) {
+        parts.push_back(add_to_part(row, command.args, keys_[i].front()));
+      } else {
+        for (const auto& one : split_by_key(row, command.args))
+          parts.push_back(add_to_part(row, one, one[1]));
       }
       add_replies_to_shape(command.reply_shape, is_whole ? Gather::kNone : row.gather, parts);
     }
@@ -170,11 +169,14 @@ class Planner {
 
 void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
   const Effects effects = effects_of(row, args);
-  level = std::max(level, effects.level);
+  raise_level(effects.level);
   needs_room = needs_room || effects.needs_room;
   if (!effects.growth.adds) return;
-  // Every write to a collection might unpack it, but few do.
-  if (effects.growth.extra_bytes > limits::kUnpackedBytesMax) bytes += effects.growth.extra_bytes;
+  // Every write might unpack a collection, or take a large value into its next size class. Few do, so only
+  // one is counted.
+  const std::uint64_t extra = effects.growth.extra_bytes;
+  if (extra > std::max(limits::kUnpackedBytesMax, largest_extra))
+    bytes += extra - std::exchange(largest_extra, extra);
   for (const std::string_view argument : args) bytes += argument.size();
 }
 

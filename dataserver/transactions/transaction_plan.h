@@ -2,6 +2,7 @@
 // function of the command and the topology.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,10 @@ namespace ringhold {
 struct ShareNeeds {
   ReleaseLevel level = kFirstLevel;
   bool needs_room = false;
-  std::uint64_t bytes = 0;  // that they may add
+  std::uint64_t bytes = 0;          // that they may add
+  std::uint64_t largest_extra = 0;  // of Growth::extra_bytes; it is among `bytes`
 
+  void raise_level(ReleaseLevel needed) { level = std::max(level, needed); }
   void add(const CommandRow& row, CommandArguments args);
 };
 

@@ -8,6 +8,7 @@
 
 #include "common/base/check.h"
 #include "common/formats/dump_payload.h"
+#include "common/formats/rdb_document.h"
 
 namespace {
 
@@ -23,7 +24,7 @@ struct OwnItem {
   bool operator==(const OwnItem&) const = default;
 };
 
-// A stream is written again at once, and that payload is its only item.
+// A stream or a document is written again at once, and that payload is its only item.
 struct OwnItems final : rdb::ValueVisitor {
   bool string_piece(std::string_view piece, bool /*is_last*/) override { return item({piece}); }
   bool item(const dumps::Item& item) override {
@@ -39,10 +40,17 @@ struct OwnItems final : rdb::ValueVisitor {
           return true;
         }));
     dumps::Writer writer;
-    writer.begin(dumps::Type::kStream, 0);
+    writer.form(stream.form());
     nodes.finish(stream, writer);
     items.push_back({std::move(writer).finish(), {}, 0});
     return true;
+  }
+  bool document(std::string_view text) override {
+    dumps::Writer writer;
+    writer.form(rdb::Form::kModule);
+    rdb::write_document(writer, text);
+    items.push_back({std::move(writer).finish(), {}, 0});
+    return text.size() <= kItemBytesMax;
   }
   bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
 
@@ -56,7 +64,7 @@ std::optional<std::vector<OwnItem>> read_items(std::string_view payload) {
 }
 
 std::string write_items(dumps::Type type, const std::vector<OwnItem>& items) {
-  if (type == dumps::Type::kStream) return items.front().name;
+  if (type == dumps::Type::kStream || type == dumps::Type::kOther) return items.front().name;
   dumps::Writer writer;
   writer.begin(type, items.size());
   for (const OwnItem& item : items) {

@@ -31,7 +31,7 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 }
 
 Result<void> AofCommands::translate(CommandWords words) {
-  switch (rewrite_redis_write(words, now_, rewritten_)) {
+  switch (rewrite_redis_write(words, now_, rewritten_, flavour_)) {
     case WriteKind::kWrite:
     case WriteKind::kFieldDeadlines:
       break;
@@ -43,12 +43,19 @@ Result<void> AofCommands::translate(CommandWords words) {
     case WriteKind::kUnknown:
       return take_unknown(words);
   }
+  const std::vector<std::vector<std::string>> further = further_writes(words);
   // A file that another program has written may have an MSETNX that fails.
   if (!rewritten_.empty() && !equals_ignore_case(words[0], "msetnx")) {
     views_.assign(rewritten_.begin(), rewritten_.end());
     words = views_;
   }
-  return equals_ignore_case(words[0], "msetex") ? split_msetex(words) : sink_.take_command(database_, words);
+  Result<void> taken =
+      equals_ignore_case(words[0], "msetex") ? split_msetex(words) : sink_.take_command(database_, words);
+  for (std::size_t i = 0; i < further.size() && taken; ++i) {
+    views_.assign(further[i].begin(), further[i].end());
+    taken = sink_.take_command(database_, views_);
+  }
+  return taken;
 }
 
 // So that its keys need not be in one partition.
@@ -65,7 +72,7 @@ Result<void> AofCommands::split_msetex(CommandWords words) {
 }
 
 Result<void> AofCommands::take_unknown(CommandWords words) {
-  if (const auto write = find_module_write(words)) return take_module_write(words[0], *write);
+  if (const auto write = find_module_write(words)) return take_module_write(*write);
   std::string shown = to_upper(printable(words[0]));
   for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))
     shown.append(" ").append(printable(word, 32));
@@ -75,16 +82,11 @@ Result<void> AofCommands::take_unknown(CommandWords words) {
                   shown)};
 }
 
-Result<void> AofCommands::take_module_write(std::string_view name, const ModuleWrite& write) {
+Result<void> AofCommands::take_module_write(const ModuleWrite& write) {
   if (write.keys.empty()) warnings_.emplace(kSearchIndexesLeftOut);
-  if (write.deletes) {
-    const std::string_view del[] = {"DEL", write.keys.front()};
-    return sink_.take_command(database_, del);
-  }
-  const std::string detail =
-      fmt::format("it was written by {}, whose type Ringhold does not have", to_upper(printable(name)));
   for (const std::string_view key : write.keys) {
-    if (Result<void> taken = sink_.take_misfit(database_, key, Misfit::kModule, detail); !taken) return taken;
+    if (Result<void> taken = sink_.take_misfit(database_, key, Misfit::kModule, write.misfit); !taken)
+      return taken;
   }
   return {};
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/formats/aof_reader.h"
+#include "transfer/base/json_flavour.h"
 #include "transfer/files/aof_commands.h"
 #include "transfer/files/aof_log.h"
 #include "transfer/files/find_files.h"
@@ -59,6 +60,7 @@ class AofFiles final : public AofLog {
   std::optional<std::uint64_t> end_;  // in the last file: the MULTI that has no EXEC
   bool has_new_end_ = false;
   std::set<std::string> warnings_;
+  JsonFlavour flavour_ = JsonFlavour::kRedisStack;  // as the RDB at the beginning says
 };
 
 }  // namespace ringhold::transfer

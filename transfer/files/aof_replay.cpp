@@ -250,6 +250,11 @@ bool AofReplay::spreads_misfit(const Call& call) {
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
   if (mentions(reply, "WRONGTYPE") && spreads_misfit(call)) return {};
+  // The modules log only what has succeeded, so going on would lose this write.
+  if (to_upper(call.words[0]).starts_with("JSON."))
+    return Error{fmt::format(
+        "{} {} cannot be replayed ({}); let the source load the file and SAVE, and import that RDB",
+        to_upper(call.words[0]), printable(call.words[1]), printable(reply, 200))};
   if (failed_.count++ > 0) return {};
   failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
                                 call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));

@@ -9,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "common/formats/crc64.h"
+#include "common/formats/rdb_document.h"
 #include "common/formats/rdb_writer.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
@@ -31,6 +32,8 @@ rdb::Type exported_type(ValueType type) {
       return rdb::Type::kHash;
     case ValueType::kStream:
       return rdb::Type::kStream;
+    case ValueType::kJson:
+      return rdb::Type::kOther;
     case ValueType::kString:
       break;
   }
@@ -54,6 +57,8 @@ bool export_items(const Record& record, rdb::Writer& out) {
     if (is_score && item.size() != sizeof(double)) return false;
     if (is_score || record.type == ValueType::kString) {
       out.raw(item);
+    } else if (record.type == ValueType::kJson) {
+      rdb::write_document(out, item);
     } else {
       out.text(item);
     }
@@ -86,8 +91,16 @@ class ExportedStream {
         if (state_.groups.empty()) return false;
         state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
         return consumers_.emplace(item->consumer, consumers_.size()).second;
+      case StreamItem::Kind::kProducerMarks:
+      case StreamItem::Kind::kProduced:
+        has_losses_ = true;
+        return true;
       case StreamItem::Kind::kPending:
         break;
+    }
+    if (item->consumer == PendingEntry::kReleased && !state_.groups.empty()) {
+      state_.groups.back().pending.push_back({id, rdb::Pending::kReleased, 0, item->count});
+      return true;
     }
     const auto consumer = consumers_.find(item->consumer);
     if (consumer == consumers_.end()) return false;
@@ -95,7 +108,12 @@ class ExportedStream {
     return true;
   }
 
-  void finish(rdb::Writer& out) { writer_.finish(state_, out); }
+  // In the form of Redis 7.0, which has neither producers nor released entries.
+  void finish(rdb::Writer& out) {
+    for (rdb::Group& group : state_.groups) has_losses_ = group.give_released_to_nameless() || has_losses_;
+    writer_.finish(state_, out);
+  }
+  bool has_losses() const { return has_losses_; }
   bool has_unportable_field() const { return writer_.has_unportable_field(); }
 
  private:
@@ -114,6 +132,7 @@ class ExportedStream {
   rdb::EntryId top_;
   std::map<std::uint32_t, std::size_t> consumers_;  // of the last group: their indexes, by number
   std::vector<std::string_view> fields_;
+  bool has_losses_ = false;
 };
 
 // A value whose last part has not come yet.
@@ -207,16 +226,29 @@ class RdbFileExport final : public RdbExport {
   }
 
   std::string warning() const override {
-    if (!first_timed_hash_) return stream_warning();
-    return fmt::format(
-        "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; for Valkey, say "
-        "--format valkey, and for older releases --no-field-deadlines{}{}",
-        *first_timed_hash_, unportable_streams_ > 0 ? ". Also, " : "", stream_warning());
+    std::string all;
+    const auto add = [&all](const std::string& text) {
+      all.append(all.empty() ? "" : ". Also, ").append(text);
+    };
+    if (first_timed_hash_)
+      add(fmt::format(
+          "fields of the hash \"{}\" have deadlines, so the file needs Redis 7.4 or later; for Valkey, say "
+          "--format valkey, and for older releases --no-field-deadlines",
+          *first_timed_hash_));
+    if (unportable_streams_ > 0) add(stream_warning());
+    if (first_document_)
+      add(fmt::format("the key \"{}\" is a JSON document, so the file needs a server with the JSON module",
+                      *first_document_));
+    if (first_lossy_stream_)
+      add(fmt::format(
+          "streams such as \"{}\" lose their idempotent IDs, and entries that XNACK has released go to a "
+          "consumer with an empty name",
+          *first_lossy_stream_));
+    return all;
   }
 
  private:
   std::string stream_warning() const {
-    if (unportable_streams_ == 0) return {};
     return fmt::format(
         "the stream \"{}\"{} has a field of exactly 16378, 2097146 or 268435450 bytes. Redis 7.0 reads it, "
         "but "
@@ -236,6 +268,7 @@ class RdbFileExport final : public RdbExport {
     if (drops_field_deadlines_ && value.earliest != kNoDeadline) value.drop_field_deadlines(created_at_);
     if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
       first_unportable_ = printable(record.key);
+    if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = printable(record.key);
     if (!begin_key(record, value.count, value.earliest)) return {};
     if (record.has_field_deadlines) return write_fields(value);
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
@@ -279,7 +312,8 @@ class RdbFileExport final : public RdbExport {
     if (earliest_field == kNoDeadline) {
       out_.type(exported_type(record.type));
       out_.text(record.key);
-      if (record.type != ValueType::kStream) out_.length(count);
+      if (record.type != ValueType::kStream && record.type != ValueType::kJson) out_.length(count);
+      if (record.type == ValueType::kJson && !first_document_) first_document_ = printable(record.key);
     } else if (is_for_valkey_) {
       out_.form(rdb::Form::kValkeyTimedHash);
       out_.text(record.key);
@@ -310,6 +344,8 @@ class RdbFileExport final : public RdbExport {
   std::uint64_t unportable_streams_ = 0;
   std::string first_unportable_;
   std::optional<std::string> first_timed_hash_;
+  std::optional<std::string> first_document_;
+  std::optional<std::string> first_lossy_stream_;
 };
 
 }  // namespace

@@ -36,7 +36,7 @@ ValueType record_type_of(rdb::Type type) {
     case rdb::Type::kStream:
       return ValueType::kStream;
     case rdb::Type::kString:
-    case rdb::Type::kOther:  // which yields no record
+    case rdb::Type::kOther:  // a document sets its type itself
       break;
   }
   return ValueType::kString;
@@ -53,6 +53,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   const std::optional<Error>& sink_error() const { return sink_error_; }
   SourceDatabase stream_database() const { return stream_database_; }
+  JsonFlavour flavour() const { return json_flavour_of(redis_version_, valkey_version_); }
 
   void begin_record(const Record& key, rdb::Type type) {
     record_ = key;
@@ -99,7 +100,13 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     };
     return add(head) && stream.visit_entries(add_entry) &&
            std::all_of(stream.groups.begin(), stream.groups.end(),
-                       [this](const rdb::Group& group) { return add(group); });
+                       [this](const rdb::Group& group) { return add(group); }) &&
+           (!stream.producers || add(*stream.producers));
+  }
+
+  bool document(std::string_view text) override {
+    record_.type = ValueType::kJson;
+    return give({&text, 1}, /*is_last=*/true);
   }
 
   bool unfit(rdb::Unfit reason, std::string_view detail) override {
@@ -111,6 +118,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   void field(std::string_view name, std::string_view value) override {
     if (name == "lua") skipped("the cache of Lua scripts");
+    if (name == "redis-ver") redis_version_ = value;
+    if (name == "valkey-ver") valkey_version_ = value;
     if (name != "repl-stream-db") return;
     const std::int64_t number = parse_int64(value).value_or(0);
     if (number >= 0 && number < kOneRedisSource) stream_database_ = static_cast<SourceDatabase>(number);
@@ -141,9 +150,6 @@ class RdbRecordMaker final : public rdb::FileVisitor {
       warn("streams lose the times when their consumers were last active (inactive in XINFO)");
     if (losses.wrong_length)
       warn("streams whose length (XLEN) was wrong at the source get the number of their entries");
-    if (losses.producers) warn("streams lose the IDs of their idempotent producers (XADD with IDMP)");
-    if (losses.released_entries)
-      warn("stream entries that XNACK has released stay pending, for a consumer with an empty name");
   }
 
   bool give(std::span<const std::string_view> items, bool is_last) {
@@ -198,12 +204,24 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     }
     for (const rdb::Pending& pending : group.pending) {
       item = item_of(StreamItem::Kind::kPending, pending.id);
-      item.consumer = static_cast<std::uint32_t>(pending.consumer + 1);
+      item.consumer =
+          pending.is_released() ? PendingEntry::kReleased : static_cast<std::uint32_t>(pending.consumer + 1);
       item.time = pending.delivered_at;
       item.count = pending.deliveries;
       if (!add(item)) return false;
     }
     return true;
+  }
+
+  bool add(const rdb::Producers& producers) {
+    const ProducerMarks marks{producers.seconds, producers.each_max, producers.added, producers.duplicates};
+    return add(StreamItem{.kind = StreamItem::Kind::kProducerMarks, .producer_marks = marks}) &&
+           std::ranges::all_of(producers.entries, [this](const rdb::Produced& entry) {
+             return add(StreamItem{.kind = StreamItem::Kind::kProduced,
+                                   .id = stream_id_of(entry.id),
+                                   .rest = entry.name,
+                                   .producer = entry.producer});
+           });
   }
 
   RecordSink& sink_;
@@ -214,6 +232,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   std::set<std::string, std::less<>> warnings_;
   std::optional<Error> sink_error_;
   SourceDatabase stream_database_ = 0;
+  std::string redis_version_;
+  std::string valkey_version_;
 };
 
 }  // namespace
@@ -233,7 +253,8 @@ Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink) {
   return RdbSummary{.bytes = in.offset(),
                     .checksum = *checksum,
                     .rest = std::string(in.rest()),
-                    .stream_database = maker.stream_database()};
+                    .stream_database = maker.stream_database(),
+                    .flavour = maker.flavour()};
 }
 
 Result<void> read_dump(std::string_view payload, const Record& key, RecordSink& sink) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/base/result.h"
+#include "transfer/base/json_flavour.h"
 #include "transfer/base/records.h"
 
 namespace ringhold::transfer {
@@ -21,6 +22,7 @@ struct RdbSummary {
   // The database that a replication stream behind it begins with (the field repl-stream-db); 0 if it does not
   // say.
   SourceDatabase stream_database = 0;
+  JsonFlavour flavour = JsonFlavour::kRedisStack;
 };
 
 // Errors of the file begin with "at byte N: ", and the caller adds its name; those of the sink are unchanged.

@@ -7,6 +7,8 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/command_table.h"
+#include "common/command/foreign_types.h"
+#include "common/command/stream_options.h"
 
 namespace ringhold::transfer {
 
@@ -18,6 +20,7 @@ struct Rewriting {
   Words words;
   UnixMs now;
   std::vector<std::string>& out;
+  JsonFlavour flavour;
 
   void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
   // Makes it `name`, the key, and `rest`.
@@ -136,7 +139,7 @@ WriteKind check_aggregate(const Rewriting& command) {
   const auto keys = parse_uint64(words[2]);
   if (!keys || *keys > words.size() - 3) return WriteKind::kUnknown;
   for (std::size_t i = 3 + *keys; i + 1 < words.size(); ++i) {
-    if (equals_ignore_case(words[i], "aggregate") && !is_any_of(words[i + 1], {"sum", "min", "max"}))
+    if (equals_ignore_case(words[i], "aggregate") && !is_any_of(words[i + 1], {"sum", "min", "max", "count"}))
       return WriteKind::kUnknown;
   }
   return WriteKind::kWrite;
@@ -261,6 +264,60 @@ WriteKind rewrite_xdelex(const Rewriting& command) {
   return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
 }
 
+// The producer, the idempotent ID and the entry's ID, as XIDMPRECORD takes them. Empty if the XADD has none.
+std::vector<std::string> record_of_xadd(Words words) {
+  // Ringhold's parser takes IDMP only before `*`.
+  std::vector<std::string_view> asked(words.begin(), words.end());
+  std::size_t at = 2;
+  while (at < words.size() && !parse_stream_id(words[at])) {
+    const bool is_trim = is_any_of(words[at], {"maxlen", "minid"}) && at + 1 < words.size();
+    const bool has_sign = is_trim && (words[at + 1] == "=" || words[at + 1] == "~");
+    const bool is_limit = equals_ignore_case(words[at], "limit");
+    if (is_limit) asked[at] = "nomkstream";
+    if (is_limit && at + 1 < words.size()) asked[at + 1] = "nomkstream";
+    at += has_sign || equals_ignore_case(words[at], "idmp")        ? 3U
+          : is_trim || is_any_of(words[at], {"idmpauto", "limit"}) ? 2U
+                                                                   : 1U;
+  }
+  if (at >= words.size()) return {};
+  asked[at] = "*";
+  const Result<StreamAdd> add = parse_stream_add(asked, /*is_add=*/true, kOwnLevel);
+  if (!add || !add->idempotence) return {};
+  const auto& [producer, name] = *add->idempotence;
+  return {"XIDMPRECORD", std::string(words[1]), std::string(producer),
+          name.empty() ? automatic_name(add->fields) : std::string(name), std::string(words[at])};
+}
+
+// --- documents ---
+
+// Redis passes over an assignment that has no place, where Ringhold refuses the whole command.
+WriteKind rewrite_json_mset(const Rewriting& command) {
+  return command.words.size() % 3 == 1 ? command.become("JSON.SET", command.words.subspan(2, 2))
+                                       : WriteKind::kUnknown;
+}
+
+// Redis 8 deletes a key whose document has become empty. Valkey also clears strings and booleans.
+template <JsonFlavour Flavour>
+WriteKind add_json_option(const Rewriting& command) {
+  if (command.flavour != Flavour) return WriteKind::kWrite;
+  const std::string_view rest[] = {command.words.size() > 2 ? command.words[2] : ".",
+                                   Flavour == JsonFlavour::kRedis8 ? "PRUNE" : "SCALARS"};
+  return command.become(command.words[0], rest);
+}
+
+// Valkey does not count from the end: a negative start is 0, and a negative stop leaves nothing.
+WriteKind rewrite_json_arrtrim(const Rewriting& command) {
+  if (command.flavour != JsonFlavour::kValkey) return WriteKind::kWrite;
+  const Words words = command.words;
+  const bool keeps_nothing = words[4].starts_with('-');
+  const std::string_view rest[] = {words[2],
+                                   keeps_nothing               ? "1"
+                                   : words[3].starts_with('-') ? "0"
+                                                               : words[3],
+                                   keeps_nothing ? "0" : words[4]};
+  return command.become(words[0], rest);
+}
+
 // --- by name ---
 
 template <WriteKind Kind>
@@ -309,9 +366,11 @@ constexpr RewriteRule kRewriteRules[] = {
     {"xadd", 5, rewrite_stream_options},
     {"xtrim", 4, rewrite_stream_options},
     {"xdelex", 5, rewrite_xdelex},
-    // What a stream remembers of its producers.
-    {"xcfgset", 2, always<WriteKind::kIgnored>},
-    {"xidmprecord", 2, always<WriteKind::kIgnored>},
+    {"json.mset", 4, rewrite_json_mset},
+    {"json.del", 2, add_json_option<JsonFlavour::kRedis8>},
+    {"json.forget", 2, add_json_option<JsonFlavour::kRedis8>},
+    {"json.clear", 2, add_json_option<JsonFlavour::kValkey>},
+    {"json.arrtrim", 5, rewrite_json_arrtrim},
     // It changes only the value's form.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
     {"publish", 3, always<WriteKind::kIgnored>},
@@ -330,26 +389,44 @@ WriteKind kind_by_row(Words words) {
 }  // namespace
 
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
-                              std::vector<std::string>& rewritten) {
+                              std::vector<std::string>& rewritten, JsonFlavour flavour) {
   rewritten.clear();
   for (const RewriteRule& rule : kRewriteRules) {
     if (rule.name.size() != words[0].size() || !equals_ignore_case(rule.name, words[0])) continue;
-    return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten});
+    return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten, flavour});
   }
   return kind_by_row(words);
 }
 
+std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words) {
+  std::vector<std::vector<std::string>> writes;
+  if (equals_ignore_case(words[0], "json.mset")) {
+    for (std::size_t at = 4; at + 2 < words.size(); at += 3)
+      writes.push_back(
+          {"JSON.SET", std::string(words[at]), std::string(words[at + 1]), std::string(words[at + 2])});
+  } else if (equals_ignore_case(words[0], "xadd") && std::ranges::any_of(words, [](std::string_view word) {
+               return is_any_of(word, {"idmp", "idmpauto"});
+             })) {
+    if (std::vector<std::string> record = record_of_xadd(words); !record.empty())
+      writes.push_back(std::move(record));
+  }
+  return writes;
+}
+
 std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words) {
   const std::string name = to_upper(words[0]);
-  // Redis 8's vector sets and arrays. The commands of other foreign types have a dot in their names.
-  const bool is_built_in = is_any_of(name, {"vadd", "vrem", "vsetattr", "arset", "armset", "arinsert",
-                                            "ardel", "ardelrange", "arring", "arseek"});
-  if (words.size() < 2 || (!is_built_in && name.find('.') == std::string::npos)) return std::nullopt;
-  if ((name.starts_with("FT.") || name.starts_with("_FT.")) && name != "FT.SUGADD" && name != "FT.SUGDEL")
-    return ModuleWrite();
-  const bool is_root = words.size() == 2 || words[2] == "$" || words[2] == ".";
-  ModuleWrite write{.deletes = (name == "JSON.DEL" || name == "JSON.FORGET") && is_root};
-  const std::size_t step = name == "JSON.MSET" || name == "TS.MADD" ? 3 : words.size();
+  const ForeignType* type = foreign_type_of_command(name);
+  // The commands of other modules have a dot in their names. One that changes a document must not be passed
+  // over.
+  if (words.size() < 2 || name.starts_with("JSON.") ||
+      (type == nullptr && name.find('.') == std::string::npos))
+    return std::nullopt;
+  if (type == &search_indexes()) return ModuleWrite();
+  ModuleWrite write{.keys = {},
+                    .misfit = type != nullptr ? type->misfit()
+                                              : "it was written by " + printable(name) +
+                                                    ", whose type Ringhold does not have"};
+  const std::size_t step = name == "TS.MADD" ? 3 : words.size();
   for (std::size_t i = 1; i < words.size(); i += step) write.keys.push_back(words[i]);
   return write;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "transfer/base/json_flavour.h"
 
 namespace ringhold::transfer {
 
@@ -22,19 +23,23 @@ enum class WriteKind : std::uint8_t {
   kWrite,
   kIgnored,         // it changes nothing that Ringhold keeps
   kFieldDeadlines,  // it is a write, to the hash words[1], that needs kLevelOfFieldDeadlines
-  // No single command of Ringhold has its effect: commands of modules, XNACK, AGGREGATE COUNT, and whatever
-  // is malformed.
+  // No single command of Ringhold has its effect: commands of modules, and whatever is malformed.
   kUnknown,
 };
 
 // `rewritten` is cleared, and stays empty if the words can be used as they are. Relative deadlines count from
 // `now`, except that of RESTORE. Precondition: `words` is not empty.
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
-                              std::vector<std::string>& rewritten);
+                              std::vector<std::string>& rewritten,
+                              JsonFlavour flavour = JsonFlavour::kRedisStack);
+
+// The commands that a write needs beside that one, which must be executed behind it: XIDMPRECORD for an XADD
+// with IDMP, and all assignments of a JSON.MSET but the first. Precondition: its kind is kWrite.
+std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words);
 
 struct ModuleWrite {
   std::vector<std::string_view> keys;  // none if it is about a search index, whose name is no key
-  bool deletes = false;
+  std::string misfit;                  // completes the sentence "the key does not fit: ..."
 };
 inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CREATE) are left out";
 

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "common/base/text.h"
+#include "common/command/foreign_types.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/stream_items.h"
@@ -143,6 +144,10 @@ void FitCheck::advance(std::uint64_t done, std::uint64_t total) {
 void FitCheck::add_misfit(SourceDatabase database, std::string_view key, Misfit reason,
                           std::string_view detail) {
   ++contents_.misfits[reason];
+  if (reason == Misfit::kModule) {
+    const ForeignType* type = foreign_type_of_misfit(detail);
+    ++contents_.foreign_keys[type != nullptr ? type->many : "values of other modules"];
+  }
   if (contents_.named.size() < limits::kMisfitsNamedMax || contents_.misfits[reason] == 1)
     contents_.named.push_back({database, std::string(key), reason, std::string(detail)});
   if (reason == Misfit::kFunction || reason == Misfit::kDatabase) return;
@@ -193,6 +198,11 @@ Result<void> FitCheck::take(const Record& record) {
       add_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
     return {};
   }
+  if (info.level < kOwnLevel && level_of_items(record.form(), record.items) > info.level)
+    return Error{
+        fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
+                    "yet: upgrade all its servers",
+                    printable(record.key))};
   // A part has its key twice: also in the temporary name.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
   const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
@@ -282,7 +292,14 @@ Result<void> judge_fit(const Contents& contents, const Selection& selection, con
     if (!selection.skips(reason)) unskipped.append(unskipped.empty() ? "" : ",").append(misfit_name(reason));
   }
   if (all > named.size()) report.lines.push_back(fmt::format("and {} more", all - named.size()));
-  report.fields.number("misfit_count", all).list("misfits", named);
+  std::vector<JsonObject> types;
+  std::string counts;
+  for (const auto& [type, count] : contents.foreign_keys) {
+    types.push_back(JsonObject().text("type", type).number("keys", count));
+    counts += fmt::format("{}{}: {}", counts.empty() ? "" : ", ", type, count);
+  }
+  if (!counts.empty()) report.lines.push_back("keys of types that Ringhold does not have: " + counts);
+  report.fields.number("misfit_count", all).list("misfits", named).list("misfit_types", types);
   if (unskipped.empty()) return verdict;
   const auto first =
       std::find_if(contents.named.begin(), contents.named.end(),

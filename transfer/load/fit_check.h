@@ -41,8 +41,9 @@ struct Contents {
   std::array<std::uint64_t, kWholeDatabases + 1> least_by_database{};
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
-  std::vector<NamedMisfit> named;  // the first limits::kMisfitsNamedMax
-  std::set<SourceKey> left_out;    // keys that are too large, and up to limits::kMisfitsKeptMax other misfits
+  std::map<std::string_view, std::uint64_t> foreign_keys;  // those of Misfit::kModule, by ForeignType::many
+  std::vector<NamedMisfit> named;                          // the first limits::kMisfitsNamedMax
+  std::set<SourceKey> left_out;  // keys that are too large, and up to limits::kMisfitsKeptMax other misfits
   bool has_all_left_out = true;
 };
 

@@ -66,7 +66,7 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
   master.translator.emplace(
       WriteTranslator::Options{&following_.selection, &run_.target(), &following_.progress,
                                run_.spec().databases, following_.source.slots(index),
-                               run_.spec().has_functions && index == 0},
+                               run_.spec().has_functions && index == 0, &following_.source.flavour()},
       at.database, std::move(skipped));
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "transfer/base/json_flavour.h"
 #include "transfer/redis/node_replies.h"
 #include "transfer/redis/redis_commands.h"
 
@@ -72,6 +73,9 @@ class RedisSource {
   }
   // Whether it has others than database 0. Of clusters, only those of Valkey 9 can.
   bool has_databases() const { return !shape_.is_cluster || cluster_has_databases_; }
+  // Known before the first write of a stream arrives.
+  const JsonFlavour& flavour() const { return flavour_; }
+  void set_flavour(JsonFlavour flavour) { flavour_ = flavour; }
   // The databases of the target that this source fills.
   DatabaseSet targets(const Selection& selection) const;
 
@@ -105,6 +109,7 @@ class RedisSource {
   std::size_t next_guide_ = 0;
   bool is_locked_out_ = false;
   bool cluster_has_databases_ = false;
+  JsonFlavour flavour_ = JsonFlavour::kRedisStack;
   std::optional<Error> resharding_;
   std::map<std::size_t, std::string> delete_statistics_;  // by master
 };

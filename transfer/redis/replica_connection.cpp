@@ -33,6 +33,7 @@ Result<ReplicaConnection::Answer> ReplicaConnection::open(const std::optional<St
   node_.emplace(std::move(*node));
   const Result<RedisInfo> info = node_->info();
   if (!info) return info.error();
+  source_.set_flavour(json_flavour_of(info->text("redis_version"), info->text("valkey_version")));
   // A master that lacks these abilities, or the command, still sends a copy.
   if (const auto told = node_->try_call({"REPLCONF", "capa", "eof", "capa", "psync2"}); !told)
     return told.error();

@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "common/base/text.h"
+#include "common/command/effects.h"
 #include "common/command/scatter_traits.h"
+#include "dataserver/backup/value_items.h"
 #include "dataserver/load/step_runner.h"
 #include "transfer/files/rdb_records.h"
 #include "transfer/files/redis_writes.h"
@@ -17,6 +19,8 @@
 namespace ringhold::transfer {
 
 namespace {
+
+constexpr std::string_view kNeedsUpgrade = "its shard does not know yet: upgrade all its servers";
 
 // The value of RESTORE, whole.
 struct RestoredValue final : RecordSink {
@@ -115,7 +119,8 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
     return take_across_databases(words, words[1], words[2]);
   if (words.size() == 3 && equals_ignore_case(name, "move"))
     return take_across_databases(words, std::to_string(database_), words[2]);
-  switch (rewrite_redis_write(words, now, rewritten_)) {
+  const JsonFlavour flavour = options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack;
+  switch (rewrite_redis_write(words, now, rewritten_, flavour)) {
     case WriteKind::kIgnored:
       return {};
     case WriteKind::kFieldDeadlines:
@@ -128,7 +133,12 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
       break;
   }
   views_.assign(rewritten_.begin(), rewritten_.end());
-  return take_write(views_.empty() ? words : Words(views_), now);
+  Result<void> taken = take_write(views_.empty() ? words : Words(views_), now);
+  for (const std::vector<std::string>& further : further_writes(words)) {
+    views_.assign(further.begin(), further.end());
+    if (taken) taken = take_write(views_, now);
+  }
+  return taken;
 }
 
 Result<void> WriteTranslator::take_write(Words words, UnixMs now) {
@@ -170,10 +180,8 @@ Result<void> WriteTranslator::take_unknown(Words words) {
   if (!write) return cannot_follow(words, "Ringhold does not have in this form: change the application");
   if (write->keys.empty() && !std::exchange(has_seen_index_, true))
     options_.progress->warn(kSearchIndexesLeftOut);
-  const std::string detail = fmt::format("a module writes it ({})", printable(words.front()));
   for (const std::string_view key : write->keys) {
-    if (Result<void> left = leave_out(key, Misfit::kModule, detail); !left) return left;
-    if (write->deletes) stop_skipping(key);
+    if (Result<void> left = leave_out(key, Misfit::kModule, write->misfit); !left) return left;
   }
   return {};
 }
@@ -213,18 +221,23 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   if (value.misfit) return leave_out(key, *value.misfit, value.detail);
   if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
     return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+  const std::vector<std::string_view> items(value.items.begin(), value.items.end());
+  if (level_of_items(value.form, items) > options_.target->shards[owner(key)].info.level)
+    return cannot_follow(words, kNeedsUpgrade);
   has_written_ = true;
   if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
   batch_.add_key(
       owner(key),
       {value.form.type, ttl == 0 ? kNoDeadline : base + ttl, 0, *target_, value.form.has_field_deadlines},
       key);
-  batch_.add_words(std::vector<std::string_view>(value.items.begin(), value.items.end()));
+  batch_.add_words(items);
   return {};
 }
 
 Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
-  const bool replaces = row.routing == Routing::kSplit || row.id == CommandId::kSet;
+  const bool sets_document = row.id == CommandId::kJsonSet && (words[2] == "$" || words[2] == ".");
+  const bool replaces =
+      row.routing == Routing::kSplit || row.id == CommandId::kSet || (sets_document && words.size() == 4);
   std::size_t wanted = 0;
   for (const std::uint32_t at : keys_) {
     if (options_.slots != nullptr && !(*options_.slots)[slot_of(words[at]).value]) return resharding_error();
@@ -310,6 +323,10 @@ Result<void> WriteTranslator::add(Words words, std::string_view key) {
                                      "--skip database",
                                      database_));
   const std::size_t shard = owner(key);
+  const CommandRow* row = find_command_row(words);
+  if (row != nullptr && needs_level_above(options_.target->shards[shard].info.level, *row, words) &&
+      effects_of(*row, words).level >= kLevelOfRedis88)
+    return cannot_follow(words, kNeedsUpgrade);
   const std::uint64_t bytes_max = options_.target->shards[shard].info.value_bytes_max;
   if (std::any_of(words.begin(), words.end(),
                   [bytes_max](std::string_view word) { return word.size() > bytes_max; }))

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/command/command_table.h"
+#include "transfer/base/json_flavour.h"
 #include "transfer/load/fit_check.h"
 #include "transfer/redis/write_batch.h"
 
@@ -21,9 +22,10 @@ class WriteTranslator {
     const Selection* selection = nullptr;
     const Target* target = nullptr;
     Progress* progress = nullptr;
-    DatabaseSet databases;           // of the job
-    const SlotSet* slots = nullptr;  // of this master; null: it has all keys
-    bool has_functions = false;      // its libraries are the target's
+    DatabaseSet databases;                 // of the job
+    const SlotSet* slots = nullptr;        // of this master; null: it has all keys
+    bool has_functions = false;            // its libraries are the target's
+    const JsonFlavour* flavour = nullptr;  // null: Ringhold's own
   };
   WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped);
 

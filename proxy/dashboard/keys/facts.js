@@ -14,6 +14,7 @@ export const KEY_TYPES = {
   set: {label: 'Set', length: 'SCARD', units: ['member', 'members']},
   zset: {label: 'Sorted set', length: 'ZCARD', units: ['member', 'members']},
   stream: {label: 'Stream', length: 'XLEN', units: ['entry', 'entries']},
+  'ReJSON-RL': {label: 'Document', length: 'JSON.DEBUG MEMORY', units: ['byte', 'bytes']},
 };
 
 export const numberOrNull = reply => reply === null ? null : Number(reply);
@@ -25,7 +26,7 @@ export async function readFacts(db, key) {
 // The same with `length`, which is null if the key has just changed its type.
 export async function readFactsAndLength(db, key) {
   const facts = await readFacts(db, key), command = KEY_TYPES[facts.type]?.length;
-  const length = command ? await call(db, command, key).catch(error => { if (error instanceof ReplyError) return null; throw error; }) : null;
+  const length = command ? await call(db, ...command.split(' '), key).catch(error => { if (error instanceof ReplyError) return null; throw error; }) : null;
   return {...facts, length};
 }
 // How many items of a key to read at a time, so that a reply has about a megabyte.

@@ -6,7 +6,7 @@ import {el, notice, put, quiet} from '../lib/dom.js';
 import {call, ifAllowed} from '../net/databases.js';
 import {KEY_TYPES, lengthText, nameNode} from './facts.js';
 import {valueEditor} from './value.js';
-import {ADDITIONS, addItem, createKey, hasPresentDigest, hasValue, isAnyString, replaceString, setDeadline} from './writes.js';
+import {ADDITIONS, addItem, createKey, hasPresentDigest, hasValue, isAnyString, replaceString, setDeadline, setDocument} from './writes.js';
 
 // Returns {node, read}.
 export function fieldEditor(label, data = '') {
@@ -56,6 +56,13 @@ export async function askForString(db, key, old) {
   const warning = old === null ? notice('warn', 'This value is too long to be edited here. What you save replaces all of it.') : null;
   return openDialog({title: old === null ? 'Replace the value' : 'Edit the value', confirm: old === null ? 'Replace' : 'Save', isBroad: true, submit,
     body: [keyLine(db, key), warning, editor.node, el('p', {class: 'quiet'}, 'The key keeps its time to live.')]});
+}
+
+// `old`: the document as the server has sent it; `shown`: the same in lines.
+export function askForDocument(db, key, old, shown) {
+  const editor = valueEditor('JSON', shown, 18);
+  return openDialog({title: 'Edit the document', confirm: 'Save', isBroad: true, submit: async () => { await setDocument(db, key, old, editor.read()); },
+    body: [keyLine(db, key), editor.node, el('p', {class: 'quiet'}, 'The key keeps its time to live.')]});
 }
 
 export async function askForDeadline(db, key) {

@@ -8,6 +8,7 @@ import {Poller} from '../lib/poller.js';
 import {isWaitFor, readBlocked} from '../queues/blocked.js';
 import {StreamWatch, verdictNotice, watchOf} from '../queues/watch.js';
 import {collectionView} from './collection.js';
+import {documentView} from './document.js';
 import {KEY_TYPES, lengthText, nameNode, readFactsAndLength, ttlText, typeBadge} from './facts.js';
 import {askForDeadline, askToDelete} from './forms.js';
 import {groupsView} from './groups.js';
@@ -95,7 +96,7 @@ export class OpenKey {
 
   showType(before) {
     const {type} = this.facts;
-    this.view = type === 'string' ? stringView(this) : ITEM_TYPES[type] ? collectionView(this) : null;
+    this.view = type === 'string' ? stringView(this) : type === 'ReJSON-RL' ? documentView(this) : ITEM_TYPES[type] ? collectionView(this) : null;
     this.groups = type === 'stream' ? groupsView(this) : null;
     this.mustLoad = true;
     if (type !== 'none') this.wasDeleted = false;

@@ -58,6 +58,10 @@ export function setScore(db, key, {name, score: old}, score) {
   const check = async connection => expectUnchanged(await connection.call('ZSCORE', key, name).then(text => text && scoreText(text)), old);
   return changeChecked(db, key, check, [['ZADD', key, 'XX', score, name]]);
 }
+export function setDocument(db, key, old, text) {
+  const check = async connection => expectUnchanged(await connection.call('JSON.GET', key), old);
+  return changeChecked(db, key, check, [['JSON.SET', key, '$', text, 'XX']]);
+}
 export const removalBy = command => async (db, key, {name}) => expect(await call(db, command, key, name), GONE);
 
 // For each type: what a new item consists of, the command that adds it or creates the key, and why that may add nothing.
@@ -70,6 +74,7 @@ export const ADDITIONS = {
   zset: {fields: ['Score', 'Member'], command: (key, score, name) => ['ZADD', key, 'NX', score, name], refusal: 'This member exists already.'},
   stream: {fields: ['Field', 'Value'], command: (key, name, value) => ['XADD', key, '*', name, value],
     toExisting: (key, name, value) => ['XADD', key, 'NOMKSTREAM', '*', name, value]},
+  'ReJSON-RL': {fields: ['JSON'], command: (key, text) => ['JSON.SET', key, '$', text, 'NX'], refusal: 'This key exists already.'},
 };
 
 export async function createKey(db, key, type, values) {

@@ -99,6 +99,7 @@ TEST_CASE("users: a rule for a command that only others have is kept, in a form 
   CHECK(user.text().ends_with(
       "+@all -hotkeys +hotkeys|get -@array (resetchannels -@all +json.get -cluster|slot-stats)"));
   CHECK(user.caller_text().starts_with("a resetchannels +@all +metrics|-hotkeys +metrics|+hotkeys/get"));
+  CHECK(user.caller_text().find("+metrics|+json.get") != std::string::npos);
   CHECK(UserSet::decode(set.encode()).find("a")->user->text() == user.text());
   // As a release that has gained the command reads it, and one that has never heard of the name.
   const UserSet later = UserSet::decode("change 1\n0 0 user a ~* +@all +metrics|-get +metrics|-unheard\n");

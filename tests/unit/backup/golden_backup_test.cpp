@@ -126,6 +126,20 @@ TEST_CASE("golden backups: version 6 has deadlines of fields") {
     CHECK_FALSE(add_items(store, {ValueType::kHash, true}, "bad", {field, "value"}, 0).ok());
 }
 
+TEST_CASE("golden backups: version 7 has documents, producers and released entries") {
+  MemoryDisk disk;
+  disk.files["dump.rh"] = bytes_of(GOLDEN_BACKUPS "/version-7.rh");
+  Store store({});
+  REQUIRE(restore_backup(disk, "dump.rh", store, 1800000000000, {}).ok());
+  CHECK(contents(store)["document"] == R"([{"a":[1,2.5,18446744073709551615],"b":"\n"}])");
+  const streams::Stream stream(store, "stream", 1800000000000, Use::kRead);
+  REQUIRE(stream.exists());
+  CHECK(stream.value().producers()->marks.each_max == 7);
+  CHECK(stream.value().producers()->find("producer", "first") == StreamId{1, 0});
+  CHECK(stream.value().group("g")->find_pending({1, 0})->is_released());
+  CHECK_FALSE(add_items(store, {ValueType::kJson}, "bad", {"[1,"}, 0).ok());
+}
+
 TEST_CASE("restore: streams whose items do not fit together are refused") {
   const auto restored = [](const std::vector<std::string>& items) {
     Store store({});

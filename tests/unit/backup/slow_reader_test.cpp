@@ -122,6 +122,8 @@ class SlowReaderTest {
         return change_zset();
       case ValueType::kStream:
         return change_stream();
+      case ValueType::kJson:  // it is read in one piece
+        return;
     }
   }
 

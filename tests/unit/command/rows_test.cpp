@@ -94,7 +94,7 @@ TEST_CASE("subcommands follow their container, in alphabetical order, with HELP 
     for (std::size_t i = 1; i < subcommands.size(); ++i) CHECK(subcommands[i - 1].name < subcommands[i].name);
     for (const CommandRow& subcommand : subcommands) CHECK(container_of(subcommand) == row.name);
   }
-  CHECK(subcommands_of(command_row(CommandId::kClient)).size() == 19);
+  CHECK(subcommands_of(command_row(CommandId::kClient)).size() == 20);
   CHECK(subcommands_of(command_row(CommandId::kGet)).empty());
   CHECK(subcommands_of(command_row(CommandId::kClientId)).empty());
 }
@@ -108,7 +108,9 @@ TEST_CASE("keys, routing and gathering agree") {
     CHECK(on_keys == (row.keys.first > 0 || row.keys.numkeys_at > 0 || row.keys.streams_from > 0));
     CHECK((row.routing == Routing::kSplit || row.routing == Routing::kScatter) ==
           (row.gather != Gather::kNone));
-    if (row.routing == Routing::kSplit) CHECK(row.keys.last == (row.is_short_form() ? 1 : -1));
+    // JSON.MGET has its path behind the keys.
+    const int last = row.is_short_form() ? 1 : row.id == CommandId::kJsonMget ? -2 : -1;
+    if (row.routing == Routing::kSplit) CHECK(row.keys.last == last);
     // What touches keys must say whether it writes: unknown means write. WATCH is neither, as in Redis.
     if ((on_keys || row.routing == Routing::kScatter) && row.id != CommandId::kWatch)
       CHECK((row.has(kWrite) || row.is_read_only() || is_script(row)));

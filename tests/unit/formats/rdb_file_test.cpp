@@ -46,13 +46,18 @@ struct Listing final : rdb::FileVisitor {
     for (const rdb::Group& group : stream.groups) {
       add(fmt::format(" {}:{}/{}", group.name, id_text(group.last), group.read));
       for (const rdb::Pending& one : group.pending) {
-        const rdb::Consumer& owner = group.consumers[one.consumer];
+        const rdb::Consumer owner =
+            one.is_released() ? rdb::Consumer{"released"} : group.consumers[one.consumer];
         add(fmt::format(" {}>{}@{},{},{}", id_text(one.id), owner.name, owner.seen_at, one.delivered_at,
                         one.deliveries));
       }
     }
+    const rdb::Producers producers = stream.producers.value_or(rdb::Producers());
+    for (const rdb::Produced& one : producers.entries)
+      add(fmt::format(" {}/{}={}", one.producer, one.name, id_text(one.id)));
     return true;
   }
+  bool document(std::string_view canonical) override { return add(std::string(canonical)); }
   bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
     return add(fmt::format(" ({})", detail));
   }
@@ -113,7 +118,7 @@ skipped the metadata that modules attach to keys
 0 zset1: a@1.5 b@-inf
 0 hash: a=b
 0 zset2: a@1.5
-0 module: (it is a value of the module type vectorset)
+0 module: (it is a vector set, a type that Ringhold does not have)
 20 zipmap: a=b
 20 zl: a 7
 20 intset: -1 2
@@ -132,12 +137,38 @@ skipped the metadata that modules attach to keys
 20 s15: 7-0 0-0 2 5-1:a=x 7-0:b=z g:7-0/2 5-1>c@12,10,1 7-0>c@12,11,2
 20 s19: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>c@12,11,2
 20 s21: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>c@12,11,2
-20 s26: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>c@12,11,2
-20 s27: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>@0,11,2
+20 s26: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>c@12,11,2 p/i=7-0
+20 s27: 7-0 6-1 3 5-1:a=x 7-0:b=z g:7-0/3 5-1>c@12,10,1 7-0>released@0,0,2 p/i=7-0
 )";
   const std::string file = file_with_all_forms();
   for (std::size_t chunk_max = 1; chunk_max < 100; ++chunk_max)
     REQUIRE(listing_of(file, chunk_max, chunk_max % 20).text == expected);
+}
+
+TEST_CASE("rdb file: documents in each encoding of their module") {
+  const auto document = [](int encoding, const std::string& stored, const std::string& more = "") {
+    const std::string type = hex("81 45e25238df912c") + static_cast<char>(encoding);
+    return listing_of(rdb_file(rdb_key(7, "d", type + hex("05") + rdb_string(stored) + more + hex("00"))))
+        .text;
+  };
+  CHECK(document(3, R"({"a": [1.50, "\u00e9"]})") == "0 d:{\"a\":[1.5,\"\u00e9\"]}\n");
+  CHECK(document(2, "[1]", hex("02 01  05 0169")) == "0 d:[1]\n");
+  // {"a": [1, -2, 1.5], "b": two int16, "c": a bfloat16, "d": a float32}
+  CHECK(document(4, hex("a4 6161 83 01 21 f93e00  6162 d84d 44 0100ffff  6163 da00010000 42 c03f  6164 d855 "
+                        "44 cdcccc3d")) == "0 d:{\"a\":[1,-2,1.5],\"b\":[1,-1],\"c\":[1.5],\"d\":[0.1]}\n");
+  CHECK(document(5, "1").find("encoding 5 of its module") != std::string::npos);
+  CHECK(document(3, std::string(129, '[') + std::string(129, ']')).find("(a document may have") !=
+        std::string::npos);
+  CHECK(document(3, "[1,").find("a JSON document is damaged") != std::string::npos);
+  CHECK(document(4, hex("82 01")).find("a JSON document is damaged") != std::string::npos);
+}
+
+TEST_CASE("rdb file: the search indexes of Redis are counted") {
+  const auto with_indexes = [](const char* count) {
+    return listing_of(rdb_file(hex("f7 81 7edfe29dd7b1d015  02 01  02") + hex(count) + hex("00"))).text;
+  };
+  CHECK(with_indexes("00").empty());
+  CHECK(with_indexes("03") == "skipped the definition of 3 search indexes\n");
 }
 
 TEST_CASE("rdb file: the header's dialect decides what a type byte means, and the version does not") {

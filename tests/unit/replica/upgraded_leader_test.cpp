@@ -29,4 +29,12 @@ TEST_CASE("an EXEC that an upgraded leader has aborted is aborted by its followe
   CHECK(shard.agree());
 }
 
+TEST_CASE("a transaction that an older leader has not understood is not executed by later releases") {
+  TwoReplicas shard(kLevelOfLocks);
+  shard.apply_one({"SET", "k", "acknowledged"});
+  for (const Words& newer : {Words{"INCREX", "k"}, Words{"JSON.GET", "k"}})
+    CHECK(shard.apply_one(transaction({{"DEL", "k"}, newer})) == "-ERR malformed transaction\r\n");
+  CHECK(shard.follower->get("k") == "acknowledged");
+}
+
 }  // namespace ringhold::testing

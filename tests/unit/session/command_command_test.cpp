@@ -98,7 +98,7 @@ TEST_CASE("COMMAND lists every command once, with its subcommands inside") {
       REQUIRE(command.elements.size() == 10);
       CHECK(names.insert(command.elements[0].text).second);
       if (command.elements[0].text == "client") {
-        CHECK(command.elements[9].elements.size() == 19);
+        CHECK(command.elements[9].elements.size() == 20);
         CHECK(command.elements[9].elements[0].elements[0].text == "client|caching");
       }
     }

@@ -42,10 +42,23 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: an error reply is counted, and an unkno
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: a key that does not fit is followed until it is gone") {
-  CHECK(replay("JSON.SET h $ 1; HSET h g 1; RENAME h i; COPY i j DB 1") == "0:i=<module> 1:j=<module>");
+  CHECK(replay("BF.ADD h 1; HSET h g 1; RENAME h i; COPY i j DB 1") == "0:i=<module> 1:j=<module>");
   CHECK(seen.warnings.empty());
-  CHECK(replay("JSON.MSET a $ 1 b $ 1 c $ 1 d $ 1; SET a 1; DEL b; JSON.DEL c $; XADD d 5-0 f v") ==
-        "0:a=1 0:d=<module>");
+  CHECK(replay("TS.MADD a 1 1 b 1 1 c 1 1 d 1 1; SET a 1; DEL b c; XADD d 5-0 f v") == "0:a=1 0:d=<module>");
+}
+
+TEST_CASE_FIXTURE(FilesFixture, "replay: documents") {
+  CHECK(replay("JSON.SET a $ [1]; JSON.ARRAPPEND a $ 2; JSON.SET b . 1; JSON.DEL b $; RENAME a c") ==
+        "0:c=[1,2]");
+  // Redis has applied the assignments that have a place.
+  CHECK(replay("JSON.MSET a $ {} b $ {}; JSON.MSET a $.x.y 1 b $.x 2") == "0:a={} 0:b={\"x\":2}");
+  CHECK_MENTIONS(replay("JSON.SET a $ [1]; JSON.DEL a $[?(@=~1)]"), "JSON.DEL a cannot be replayed");
+  CHECK_MENTIONS(replay("JSON.SET a $ 2; JSON.NUMPOWBY a $ 2"), "does not know the command `JSON.NUMPOWBY");
+}
+
+TEST_CASE_FIXTURE(FilesFixture, "replay: idempotent IDs and released entries") {
+  CHECK(replay("XADD s IDMP p i 5-0 f v; XADD s IDMP p i * f v; XGROUP CREATE s g 5; XNACK s g FAIL IDS 1 5 "
+               "FORCE") == "0:s=h5,e5,g5,p5,m0,i5");
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: functions and scripts") {

@@ -59,14 +59,14 @@ TEST_CASE("Redis's writes: the others stay, are ignored, or are named as not fit
   for (const char* line :
        {"SET k v PXAT 5", "LPUSH l a", "XADD s MAXLEN ~ 5 LIMIT 1 1-0 a 1", "SELECT 99", "MULTI", "EXEC",
         "SWAPDB 0 1", "MOVE k 1", "FLUSHALL ASYNC", "EVAL x 0", "FUNCTION FLUSH", "XACKDEL s g IDS 1 1-0",
-        "XTRIM s MAXLEN 1 ACKED", "BITOP DIFF d a b", "XDELEX s DELREF IDS 1 1-0", "HPERSIST h FIELDS 1 f"})
+        "XTRIM s MAXLEN 1 ACKED", "BITOP DIFF d a b", "XDELEX s DELREF IDS 1 1-0", "HPERSIST h FIELDS 1 f",
+        "JSON.SET k $ 1", "ZUNIONSTORE d 1 a AGGREGATE COUNT", "XNACK s g FAIL IDS 1 1-0"})
     CHECK_MESSAGE(rewritten(line) == "same", line);
   for (const char* line :
        {"PING", "REPLCONF GETACK *", "PUBLISH a b", "SPUBLISH a b", "SCRIPT LOAD x", "GET k"})
     CHECK_MESSAGE(rewritten(line) == "ignored", line);
-  for (const char* line :
-       {"JSON.SET k $ 1", "BITOP NAND d a b", "ZUNIONSTORE d 1 a AGGREGATE COUNT", "SHUTDOWN", "LPUSH l",
-        "HSETEX h FIELDS 9 f v", "MSETEX 9 a 1", "XTRIM s MAXLEN ="})
+  for (const char* line : {"BF.ADD k 1", "BITOP NAND d a b", "ZUNIONSTORE d 1 a AGGREGATE MEAN", "SHUTDOWN",
+                           "LPUSH l", "HSETEX h FIELDS 9 f v", "MSETEX 9 a 1", "XTRIM s MAXLEN ="})
     CHECK_MESSAGE(rewritten(line) == "unknown", line);
 }
 

@@ -113,13 +113,13 @@ TEST_CASE("rdb records: keys, misfits, libraries and warnings of a file") {
         WholeValue{20, ValueType::kZset, kNoDeadline, 0, {"a", std::string(score_item(7).view())}});
   CHECK(all.values["h23"].items == Items{encode_field_item({"a", 9}), "b"});
   CHECK(all.values["h25"].items == Items{"a", "b"});
-  CHECK(all.values["s27"].items.size() == 8);
+  CHECK(all.values["s27"].items.size() == 9);
   CHECK(all.misfits == std::map<std::string, Misfit>{{"array", Misfit::kModule},
 
                                                      {"module", Misfit::kModule}});
   for (const char* absent : {"empty", "module"}) CHECK(!all.values.contains(absent));
   CHECK(all.libraries.size() == 2);
-  CHECK(all.warnings.size() == 5);  // two of modules, and three of streams, each of them once
+  CHECK(all.warnings.size() == 3);  // two of modules, and one of streams, each of them once
 }
 
 TEST_CASE("rdb records: a deadline before 1970 is over, not absent") {
@@ -168,6 +168,9 @@ TEST_CASE("rdb records: a DUMP payload") {
 TEST_CASE("rdb export: it reads back as the same values, whole or in parts") {
   Collected original;
   REQUIRE(read_at_once(file_with_all_forms(), original).ok());
+  // The streams of Redis 8 have a case of their own.
+  for (const char* key : {"s26", "s27"}) original.values.erase(key);
+  original.values["document"] = {.type = ValueType::kJson, .items = {"[1]"}};
   for (const bool is_split : {false, true}) {
     ExportedFile file;
     for (const auto& [key, value] : original.values) {
@@ -187,6 +190,20 @@ TEST_CASE("rdb export: it reads back as the same values, whole or in parts") {
     CHECK(copy.values == original.values);
     CHECK(copy.libraries == Items{"code"});
   }
+}
+
+TEST_CASE("rdb export: a stream loses its producers, and a released entry stays pending") {
+  Collected original;
+  REQUIRE(read_at_once(file_with_all_forms(), original).ok());
+  ExportedFile file;
+  REQUIRE(file.take("s", original.values["s27"], true, true).ok());
+  REQUIRE(file.sink->finish().ok());
+  CHECK(file.sink->warning().find("lose their idempotent IDs") != std::string::npos);
+  Collected copy;
+  REQUIRE(read_at_once(file.bytes, copy).ok());
+  std::string kinds;
+  for (const std::string& item : copy.values["s"].items) kinds += item.front();
+  CHECK(kinds == "heegccpp");
 }
 
 TEST_CASE("rdb export: the parts of large values may be interleaved") {

@@ -71,7 +71,8 @@ TEST_CASE_FIXTURE(TranslatorFixture, "commands that cannot be followed stop the 
   CHECK(stops("SWAPDB 0 1", "SWAPDB 0, which takes"));
   CHECK(stops("EVAL x 0", "is a script"));
   CHECK(stops("XNACK s g", "does not have"));
-  CHECK(stops("JSON.SET a $ 1", "--skip module"));
+  CHECK(stops("BF.ADD a 1", "--skip module"));
+  CHECK(stops("JSON.SET a $ 1", "upgrade all its servers"));
   CHECK(stops("HPEXPIREAT h 5 FIELDS 1 f", "--skip field-deadlines"));
   CHECK(stops("SET a 123456789012345678901", "--skip too-large"));
   CHECK(stops("SELECT 20; SET a 1", "--database 20=5"));
@@ -89,10 +90,20 @@ TEST_CASE_FIXTURE(TranslatorFixture, "the keys of modules are left out, and no o
   CHECK(stops("VADD v VALUES 1 1 a", "--skip module"));
   REQUIRE(selection.add_skipped("module").ok());
   CHECK(translate("VADD v VALUES 1 1 a; VREM v a; ARSET r 0 x") == "0: DEL v; 0: DEL r");
-  CHECK(translate("JSON.MSET a $ 1 b $ 2; EXPIRE b 5; JSON.DEL a $; INCR a") ==
-        "0: DEL a; 0: DEL b; 0: INCR a");
+  CHECK(translate("TS.MADD a 1 1 b 1 2; EXPIRE b 5; DEL a; INCR a") ==
+        "0: DEL a; 0: DEL b; 0: DEL a; 0: INCR a");
   CHECK(translate("FT.CREATE users SCHEMA n TEXT; SADD users 1") == "0: SADD users 1");
   CHECK(warnings.find("search indexes") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "the writes of Redis 8.8 reach a shard that knows them") {
+  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfRedis88;
+  CHECK(translate("JSON.MSET a $ 1 b $.x 2; JSON.DEL a $") ==
+        "0: JSON.SET a $ 1; 0: JSON.SET b $.x 2; 0: JSON.DEL a $");
+  CHECK(translate("XADD s MAXLEN ~ 5 LIMIT 9 IDMP p i 1-0 f v") ==
+        "0: XADD s MAXLEN ~ 5 LIMIT 9 1-0 f v; 0: XIDMPRECORD s p i 1-0");
+  REQUIRE(selection.add_skipped("module").ok());
+  CHECK(stops("JSON.NUMPOWBY a $ 2", "does not have"));
 }
 
 TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {

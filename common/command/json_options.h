@@ -1,0 +1,18 @@
+// What the paths of JSON commands say about their effects.
+#pragma once
+
+#include <span>
+#include <string_view>
+
+#include "common/command/effects.h"
+
+namespace ringhold {
+
+// False only if the path has at most one match. It is not parsed, so a name such as ["a:b"] gives true.
+inline bool may_match_several(std::string_view path) {
+  return path.find_first_of("*?,:") != std::string_view::npos || path.find("..") != std::string_view::npos;
+}
+
+void json_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold

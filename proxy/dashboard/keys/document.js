@@ -1,0 +1,85 @@
+// A JSON document as a tree. A branch is made when it is opened, and a long one a page at a time.
+
+import {fromText, percentEncoded, toText} from '../lib/bytes.js';
+import {action, el, notice, put, quiet} from '../lib/dom.js';
+import {bytes, whole} from '../lib/format.js';
+import {call} from '../net/databases.js';
+import {askForDocument} from './forms.js';
+import {EDITED_BYTES_MAX, choiceButtons, indentedJson} from './value.js';
+
+const PAGE = 200, SHOWN_CHARACTERS = 2000, OPEN_AT_FIRST = 100;
+
+// The [name, text] of each child in compact text; an element has no name. JSON.parse would round integers of 64 bits.
+export function childrenOf(text) {
+  const children = [];
+  let depth = 0, start = 1, name = null;
+  for (let at = 1; at < text.length; ++at) {
+    const letter = text[at];
+    if (letter === '"') for (++at; at < text.length && text[at] !== '"';) at += text[at] === '\\' ? 2 : 1;
+    else if (letter === '{' || letter === '[') ++depth;
+    else if (depth > 0) depth -= letter === '}' || letter === ']' ? 1 : 0;
+    else if (letter === ':') [name, start] = [text.slice(start, at), at + 1];
+    else if (',]}'.includes(letter) && at > start) { children.push([name, text.slice(start, at)]); start = at + 1; }
+  }
+  return children;
+}
+
+const kindOf = text => ({'{': 'object', '[': 'array', '"': 'string', t: 'word', f: 'word', n: 'word'})[text[0]] ?? 'number';
+const shortened = text => text.length > SHOWN_CHARACTERS ? text.slice(0, SHOWN_CHARACTERS) + ' …' : text;
+
+// `room`: {lines} that may still be opened without a click.
+function nodeOf(label, text, room) {
+  const kind = kindOf(text), name = label === null ? null : el('span', {class: 'name'}, shortened(label) + ': ');
+  if ((kind !== 'object' && kind !== 'array') || text.length === 2) return el('div', {class: 'leaf'}, name, el('span', {'data-kind': kind}, shortened(text)));
+  const children = childrenOf(text), list = el('div', {class: 'branch'}), unit = kind === 'array' ? 'element' : 'member';
+  const size = whole.format(children.length) + ' ' + unit + (children.length === 1 ? '' : 's');
+  const details = el('details', {}, el('summary', {}, name, kind === 'array' ? '[…] ' : '{…} ', quiet(size)), list);
+  const showFrom = (first, budget) => {
+    list.append(...children.slice(first, first + PAGE).map(([member, value], i) => nodeOf(member ?? String(first + i), value, budget)));
+    if (first + PAGE >= children.length) return;
+    const more = action('Show ' + Math.min(PAGE, children.length - first - PAGE) + ' more', () => { more.remove(); showFrom(first + PAGE, {lines: 0}); });
+    list.append(more);
+  };
+  details.addEventListener('toggle', () => { if (!list.firstChild) showFrom(0, {lines: 0}); });
+  if (label === null || children.length <= room.lines) {
+    room.lines -= children.length;
+    showFrom(0, room);
+    details.setAttribute('open', '');
+  }
+  return details;
+}
+
+// `opened`: see OpenKey. Returns {node, load}.
+export function documentView(opened) {
+  const {db, key} = opened, formats = el('span'), content = el('div'), address = '/key/' + percentEncoded(key) + '?db=' + db;
+  // Browsers take "." and ".." for folders, and a request's head is limited.
+  const hasAddress = key !== '.' && key !== '..' && key.length <= 8192;
+  let format = 'Tree';
+  // A reply to a command is cut at a megabyte.
+  const read = async () => {
+    const reply = await call(db, 'JSON.GET', key);
+    if (typeof reply === 'string') return toText(reply);
+    const response = reply !== null && hasAddress ? await fetch(location.origin + address, {cache: 'no-store'}) : null;
+    return response?.ok ? response.text() : null;
+  };
+  const load = async () => {
+    const text = await read();
+    if (text === null) return put(content, notice('info', 'This document cannot be shown here. The console can read its parts.'));
+    const views = {
+      Tree: () => el('div', {class: 'tree', tabindex: '0'}, nodeOf(null, text, {lines: OPEN_AT_FIRST})),
+      Text: () => text.length > EDITED_BYTES_MAX ? notice('info', 'Only documents of up to ' + bytes(EDITED_BYTES_MAX) + ' are shown as text.')
+        : el('pre', {class: 'value', tabindex: '0'}, indentedJson(text) ?? text),
+    };
+    const show = name => put(content, views[format = name]());
+    put(formats, choiceButtons('Format', Object.keys(views), format, show));
+    show(format);
+  };
+  const edit = async () => {
+    const old = await call(db, 'JSON.GET', key);
+    if (typeof old !== 'string') throw new Error(old === null ? 'The key is no longer there.' : 'This document is too large to be edited here.');
+    return askForDocument(db, key, old, fromText(indentedJson(toText(old)) ?? toText(old)));
+  };
+  const download = hasAddress ? el('a', {href: address, download: (key.replace(/[^\w.-]/g, '_').slice(0, 100) || 'value') + '.json', class: 'small'}, 'Download') : null;
+  const tools = el('div', {class: 'row spread tools'}, formats, el('span', {class: 'row'}, download, action('Edit', () => opened.change(edit))));
+  return {load, node: el('div', {}, tools, content)};
+}
