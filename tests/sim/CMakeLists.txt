@@ -27,7 +27,7 @@ ringhold_library(rh_sim_everything
   SOURCES
     everything/call.cpp everything/call_draw.cpp everything/caller.cpp everything/command_draw.cpp everything/key_lender.cpp everything/knobs.cpp
     everything/memory_meter.cpp everything/mixed_client.cpp everything/oracle.cpp everything/plain_store.cpp everything/reply_match.cpp
-    everything/vocabulary.cpp
+    everything/json_words.cpp everything/vocabulary.cpp
   LINKS rh_sim_load rh_sim_raft rh_backup rh_commands rh_migration rh_replica rh_upstream)
 
 ringhold_library(rh_sim_scenario

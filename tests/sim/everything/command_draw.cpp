@@ -114,11 +114,14 @@ void CommandDraw::add_repeated(const SyntaxNode& node) {
     each = words_.size() - before;
   }
   if (are_counted) keys_ = count;
+  // Two of a polygon's vertices stand before those that are repeated.
+  if (numkeys_at_ && words_[*numkeys_at_ - 1] == "BYPOLYGON") count += 2;
   if (numkeys_at_) words_[*std::exchange(numkeys_at_, std::nullopt)] = std::to_string(count);
 }
 
 void CommandDraw::add_value(const SyntaxNode& node) {
-  if (node.name == "numkeys" || node.name == "numfields" || node.name == "numids")
+  if (node.name == "numkeys" || node.name == "numfields" || node.name == "numids" ||
+      node.name == "num-vertices")
     numkeys_at_ = words_.size();
   if (names_a_key(node.name)) {
     const KeyGroup& group = row_->routing == Routing::kSplit ? rng_.pick(wish_.groups) : wish_.groups.front();

@@ -78,6 +78,7 @@ void MixedClient::begin() {
   if (stamped_) return send_stamped();
   if (loan_ || load_.is_over) return;
   if (!borrow()) return first_.rest_for(2'000);
+  cuts_at_begin_ = loop_.sim().fabric().cuts();
   // A stamped or a waiting command would end the transaction for which keys are watched.
   const bool is_free = first_.watched() == nullptr && !loan_->is_exclusive;
   if (is_free && rng_.one_in(200)) {
@@ -132,7 +133,10 @@ void MixedClient::end(bool is_settled) {
 bool MixedClient::report(std::span<const Call> calls, const std::optional<Replies>& replies, Caller& caller) {
   bool is_settled = true;
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    if (!replies) {
+    // A cache may have taken an element whose reply was lost (docs/guarantees.md).
+    const bool may_be_repeated = load_.has_caches && calls[i].may_wait() && calls[i].writes() &&
+                                 loop_.sim().fabric().cuts() != cuts_at_begin_;
+    if (!replies || may_be_repeated) {
       load_.oracle.doubt(calls[i]);
       is_settled = is_settled && !calls[i].writes();
       continue;

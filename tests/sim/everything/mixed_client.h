@@ -30,6 +30,7 @@ struct MixedLoad {
   std::int64_t think_us_max = 0;
   bool must_be_available = false;  // nothing goes wrong: a client of a proxy gets no CLUSTERDOWN or UNCERTAIN
   bool has_older_servers = false;  // they refuse tracked reads all the same
+  bool has_caches = false;         // a proxy sends a waiting command to them again if its connection breaks
   bool is_over = false;            // clients begin nothing more
 };
 
@@ -78,6 +79,7 @@ class MixedClient {
   Caller second_;
   std::optional<KeyLender::Loan> loan_;
   int exclusive_attempts_ = 0;  // that are left
+  std::uint64_t cuts_at_begin_ = 0;
   std::uint64_t session_;
   std::uint64_t sequence_ = 0;
   std::optional<Call> stamped_;  // until it has a reply

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "common/command/stream_options.h"
 #include "tests/sim/everything/reply_match.h"
 
 namespace ringhold::sim {
@@ -187,10 +188,68 @@ ReplyValue Oracle::expected_reply(const Call& call, const ReplyValue& reply,
                                   const PlainStore::Setting& setting) {
   const bool has_result = !reply.is_error() && !reply.is_null();
   if (call.row->id == CommandId::kSpop && has_result) return pop_members(call, reply, setting);
+  if (call.row->id == CommandId::kXadd && has_result) return add_entry(call, reply, setting);
+  if (call.row->id == CommandId::kXreadgroup && has_result && call.has_word("CLAIM"))
+    return claim_entries(call, reply, setting);
+  ReplyValue expected = store_.execute(call.words, call.group.database, setting);
+  // The oracle runs the same handlers. Only a read shows whether they have changed every match that they
+  // report.
+  if (call.row->id == CommandId::kJsonStrappend && !expected.elements.empty() &&
+      call.words[2].find('?') == std::string::npos)
+    return store_.execute({"json.strlen", call.words[1], call.words[2]}, call.group.database, setting);
+  return expected;
+}
+
+ReplyValue Oracle::add_entry(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting) {
+  const Database database = call.group.database;
+  const std::vector<std::string_view> args = views_of(call.words);
+  const Result<StreamAdd> add = parse_stream_add(args, /*is_add=*/true, kOwnLevel);
   Words words = call.words;
-  if (call.row->id == CommandId::kXadd && has_result)
-    std::replace(words.begin(), words.end(), std::string("*"), reply.text);
-  return store_.execute(words, call.group.database, setting);
+  std::replace(words.begin(), words.end(), std::string("*"), reply.text);
+  if (!add || !add->idempotence) return store_.execute(words, database, setting);
+  const auto& [producer, name] = *add->idempotence;
+  const auto option =
+      std::ranges::find_if(words, [](const std::string& word) { return word.starts_with("IDMP"); });
+  words.erase(option, option + (name.empty() ? 2 : 3));
+  ReplyValue added = store_.execute(words, database, setting);
+  // Its ID is no new one, so the oracle must know the entry, too.
+  if (added.is_error()) return store_.execute(call.words, database, setting);
+  store_.execute({"xidmprecord", words[1], std::string(producer),
+                  name.empty() ? automatic_name(add->fields) : std::string(name), reply.text},
+                 database, setting);
+  return added;
+}
+
+// Which entries have been idle longest depends on the clock. Returns the reply if each could be claimed, or
+// was new.
+ReplyValue Oracle::claim_entries(const Call& call, const ReplyValue& reply,
+                                 const PlainStore::Setting& setting) {
+  const std::vector<std::string_view> args = views_of(call.words);
+  const Result<StreamRead> read = parse_stream_read(args, ReadingAs::kConsumer);
+  if (!read) return store_.execute(call.words, call.group.database, setting);
+  const std::string group(read->group.value_or(""));
+  const std::string consumer(read->consumer);
+  const bool is_map = reply.elements.front().elements.empty();
+  for (std::size_t i = 0; i < reply.elements.size(); i += is_map ? 2 : 1) {
+    const ReplyValue* pair = is_map ? &reply.elements[i] : reply.elements[i].elements.data();
+    for (const ReplyValue& entry : pair[1].elements) {
+      const bool is_new = entry.elements.at(2).integer == 0 && entry.elements.at(3).integer == 0;
+      Words words = {"xclaim",
+                     pair->text,
+                     group,
+                     consumer,
+                     std::to_string(read->claims_idle_ms.value_or(0)),
+                     entry.elements[0].text};
+      if (is_new) words = {"xreadgroup", "GROUP", group, consumer, "COUNT", "1", "STREAMS", pair->text, ">"};
+      if (is_new && read->acknowledges) words.insert(words.begin() + 4, "NOACK");
+      ReplyValue got = store_.execute(words, call.group.database, {setting.now});
+      const ReplyValue* own = got.elements.empty() ? nullptr
+                              : is_new             ? &got.elements[0].elements[1].elements[0]
+                                                   : &got.elements[0];
+      if (own == nullptr || own->elements[0].text != entry.elements[0].text) return got;
+    }
+  }
+  return reply;
 }
 
 // Returns the reply if the set had these members, and as many as SPOP takes.

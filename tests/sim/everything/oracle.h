@@ -80,6 +80,8 @@ class Oracle {
   void check_watched(const Call& call, const Connection& connection);
   ReplyValue expected_reply(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
   ReplyValue pop_members(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
+  ReplyValue add_entry(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
+  ReplyValue claim_entries(const Call& call, const ReplyValue& reply, const PlainStore::Setting& setting);
   ReplyValue certain_keys_in(ReplyValue reply, const KeyGroup& group) const;
 
   bool is_certain(const NamedKey& key) const;

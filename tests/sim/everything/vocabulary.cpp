@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "common/formats/dump_payload.h"
+#include "common/formats/rdb_document.h"
 #include "dataserver/store/value_tag.h"
 #include "dataserver/store/value_type.h"
+#include "tests/sim/everything/json_words.h"
 
 namespace ringhold::sim {
 
@@ -60,7 +62,7 @@ std::string stream_payload(std::string_view value) {
 
 void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
   now_ = now;
-  has_near_date_ = false;
+  has_near_date_ = claims_ = sets_root_ = false;
   has_integers_ = rng_.one_in(3);
   const auto is_named = [&row](std::string_view part) { return row.name.find(part) != std::string::npos; };
   if (row.group == CommandGroup::kStream) {
@@ -76,7 +78,12 @@ void Vocabulary::begin_command(const CommandRow& row, UnixMs now) {
 
 std::string Vocabulary::draw(const Spot& spot) {
   const std::string_view name = spot.name;
+  claims_ = claims_ || spot.previous == "CLAIM";
   const bool is_bits = spot.row.group == CommandGroup::kBitmap;
+  if (spot.row.group == CommandGroup::kJson) return json_word(spot);
+  if (name == "pid" || name == "iid") return number_between(rng_, 0, name == "pid" ? 1 : 5).insert(0, name);
+  // The oracle has another clock, so nothing may be forgotten by age.
+  if (name == "idmp-duration") return number_between(rng_, 86399, 86400);
   if (name == "bit" || (name == "value" && spot.row.id == CommandId::kSetbit))
     return number_between(rng_, 0, 1);
   if (is_one_of(name, {"value", "comparison-value", "message"}))
@@ -94,7 +101,7 @@ std::string Vocabulary::draw(const Spot& spot) {
   if (name == "encoding") return any_of_these(rng_, {"u1", "u8", "i5", "i16", "u63", "i64"});
   if (name.ends_with("seconds") || is_one_of(name, {"ttl", "timeout", "ms", "min-idle-time"}))
     return time(spot);
-  if (name == "id" && spot.row.id == CommandId::kXreadgroup && !rng_.one_in(4)) return ">";
+  if (name == "id" && spot.row.id == CommandId::kXreadgroup && (claims_ || !rng_.one_in(4))) return ">";
   if (name == "id" && spot.row.id == CommandId::kXread && rng_.one_in(8))
     return any_of_these(rng_, {"$", "+"});
   if (name == "id" || name.ends_with("-id")) return stream_id();
@@ -115,6 +122,24 @@ std::string Vocabulary::draw(const Spot& spot) {
   if (name == "bytes") return any_of_these(rng_, {"0-9", "5-", "-3"});
   if (name.starts_with("command")) return std::string(rng_.pick(command_names()));
   return number_between(rng_, 0, 9);
+}
+
+std::string Vocabulary::json_word(const Spot& spot) {
+  if (spot.name == "path") {
+    std::string path = draw_json_path(rng_, spot.row);
+    sets_root_ = path.size() == 1;
+    return path;
+  }
+  if (spot.name == "json") return sets_root_ ? document() : draw_json_value(rng_);
+  if (spot.name == "json-string") return '"' + value() + '"';
+  if (spot.name == "number") return any_of_these(rng_, {"1", "-2", "3", "0.5", "9223372036854775807"});
+  if (is_one_of(spot.name, {"indent", "newline", "space"})) return " ";
+  return number_between(rng_, -2, 2);
+}
+
+// Some are so large that their changes follow them when they move.
+std::string Vocabulary::document() {
+  return draw_document(rng_, rng_.percent(20 + options_.long_percent) ? 2 * limits::kMoveEditedBytesMin : 0);
 }
 
 std::string Vocabulary::channel() {
@@ -187,6 +212,12 @@ std::string Vocabulary::pattern(const Spot& spot) {
 
 std::string Vocabulary::payload(std::string_view type) {
   if (type == "stream") return stream_payload(value());
+  if (type == "json") {
+    dumps::Writer writer;
+    writer.form(rdb::Form::kModule);
+    rdb::write_document(writer, document());
+    return std::move(writer).finish();
+  }
   const dumps::Type kind = type == "list"         ? dumps::Type::kList
                            : type == "set"        ? dumps::Type::kSet
                            : type == "hash"       ? dumps::Type::kHash

@@ -45,6 +45,8 @@ class Vocabulary {
   enum class Range : std::uint8_t { kRank, kScore, kLex, kId };
 
   bool is_extreme() { return options_.extreme_percent > 0 && rng_.percent(options_.extreme_percent); }
+  std::string json_word(const Spot& spot);
+  std::string document();
   std::string member();
   std::string value();
   std::string count();
@@ -63,6 +65,8 @@ class Vocabulary {
   Range range_ = Range::kRank;
   bool has_integers_ = false;  // as members
   bool has_near_date_ = false;
+  bool claims_ = false;     // the command has said CLAIM
+  bool sets_root_ = false;  // its last path was the root
   std::uint64_t far_times_ = 0;
 };
 

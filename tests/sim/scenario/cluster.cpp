@@ -57,7 +57,8 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
     server.shard = plan.short_form ? server.address.text() : server.name;
     if (plan.replicas > 0) server.shard = fmt::format("s{}", i / of_each);
     server.machine = fmt::format("m{}", i % of_each);
-    server.level = plan.first_level;
+    // Transactions across shards are to meet shards of two levels.
+    server.level = plan.is_untagged && i >= of_each ? kOwnLevel : plan.first_level;
     server.process = &world.add_process(node(server.name, server.address.host, rng));
     server.process->files().faults().slow = plan.disk_time_max;
     servers_.push_back(std::move(server));

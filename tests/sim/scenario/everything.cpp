@@ -55,6 +55,7 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
             oracle_, first_complaint_to(world)) {
   books_.complain = first_complaint_to(world);
   if (plan.replicas == 0) load_.stamp_percent = 0;
+  load_.has_caches = plan.replicas == 0;
   load_.has_older_servers = plan.first_level < kLevelOfTracking;
   load_.must_be_available = (plan.faults.total() == 0 || plan.has_only_failovers) && !plan.faults.at_edits &&
                             plan.large_bytes == 0 && !LongCommands::are_drawn(plan);

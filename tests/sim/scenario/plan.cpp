@@ -350,7 +350,8 @@ Plan make_everything_plan(std::uint64_t seed) {
 Plan make_across_plan(std::uint64_t seed) {
   Plan plan = make_everything_plan(seed);
   plan.is_untagged = true;
-  plan.first_level = kOwnLevel;
+  const bool has_older_shards = seed % 8 == 3 && plan.replicas > 0;
+  plan.first_level = has_older_shards ? kLevelOfLocks : kOwnLevel;
   plan.servers = std::max(plan.servers, 2U);
   plan.races = seed % 2 == 0;
   if (!plan.races) return plan;

@@ -126,6 +126,9 @@ Audit audit_replica(SimServer& server, const Plan& plan) {
   const DataServer::ReplicaView view = server.program ? server.program->replica() : DataServer::ReplicaView{};
   if (view.core == nullptr || view.state->is_ahead() || view.state->is_busy() || view.state->is_lost())
     return {};
+  // A simulated server of an earlier release can read what the real one cannot.
+  if (view.store->values_level() > view.store->level())
+    return {true, fmt::format("{} has had a value that the level of its log does not have", server.name)};
   const World world = server.process->loops().front()->world();
   const auto identity = raft_io::read_identity(world.disk, kRaftDirectory);
   const raft::LogIndex applied = view.core->applied();

@@ -91,6 +91,7 @@ std::size_t Fabric::cut(const SimProcess& a, const SimProcess& b, std::uint64_t 
     if (!link->between(a, b) || !link->rng().percent(percent)) continue;
     if (link->cut()) ++cuts;
   }
+  cuts_ += cuts;
   return cuts;
 }
 

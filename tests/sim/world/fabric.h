@@ -63,6 +63,7 @@ class Fabric {
   void refuse(const SimProcess& process, bool on);
   // Resets each connection between the two with the given probability; returns how many.
   std::size_t cut(const SimProcess& a, const SimProcess& b, std::uint64_t percent);
+  std::uint64_t cuts() const { return cuts_; }  // so far
   // What TCP's keepalive does in the end: connections whose other end has silently gone are reset.
   void reset_half_dead();
   // Connections of which one end is open and the other has gone long since, as text, for the leak check.
@@ -94,6 +95,7 @@ class Fabric {
   std::vector<std::shared_ptr<ListenerState>> listeners_;
   std::vector<std::shared_ptr<Link>> links_;  // in order of creation
   std::uint64_t next_link_ = 1;
+  std::uint64_t cuts_ = 0;
   std::uint16_t next_port_ = 20000;
 };
 
