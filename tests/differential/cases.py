@@ -4,7 +4,7 @@ import contextlib
 
 from comparison import SEED, compare_fixed_scripts, compare_golden_scripts, compare_sequences, compare_several_clients, store_commands
 from harness.case import FULL, SANITIZED, Skip, case, note
-from sequences import NEWER_TYPES, TYPES
+from sequences import TYPES, TYPES_OF
 from servers import NoRedis, session
 
 COMMANDS_PER_CASE = 30_000 * (10 if FULL else 1) // (10 if SANITIZED else 1)
@@ -12,7 +12,7 @@ COMMANDS_PER_CASE = 30_000 * (10 if FULL else 1) // (10 if SANITIZED else 1)
 TIMEOUT = 300 if FULL else 150
 MODES = {"direct": "direct", "proxy": "proxy"}
 EACH_TYPE = {name: name for name in TYPES}
-EACH_NEWER_TYPE = {f"{mode}_{name}": (mode, name) for mode in MODES for name in NEWER_TYPES}
+EACH_NEWER_TYPE = {f"{mode}_{name}": (mode, name) for mode in MODES for name in TYPES_OF["redis8"]}
 
 _answered = {}  # (mode, type) → names of commands
 _known = {}  # mode → names of the store's commands
@@ -68,7 +68,15 @@ def redis8_fixed(mode):
 def redis8(mode_and_type):
     mode, of_type = mode_and_type
     with connected(mode, "redis8") as pair:
-        compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE, SEED)
+        compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE // 2, SEED)
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants=MODES)
+def valkey9(mode):
+    with connected(mode, "valkey9") as pair:
+        for of_type in TYPES_OF["valkey9"]:
+            compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE // 2, SEED)
         note(f"{pair.seen.commands} commands")
 
 

@@ -11,7 +11,7 @@ from random_hyperloglog import HyperLogLogCommands
 from random_lists import ListCommands
 from random_members import HashCommands, SetCommands
 from random_mistakes import mistaken
-from random_newer import NEWER_COMMANDS
+from random_newer import NEWER_COMMANDS, VALKEY_TYPES
 from random_scripts import ScriptCommands
 from random_sorts import SortCommands
 from random_streams import StreamCommands
@@ -20,8 +20,8 @@ from random_zsets import ZsetCommands
 
 LENGTH = 500
 TYPES = ("string", "list", "hash", "set", "zset", "geo", "sort", "bitmap", "hyperloglog", "stream", "dumps", "mixed", "mistakes", "transactions", "scripts")
-# These are compared with Redis 8.
-NEWER_TYPES = tuple(NEWER_COMMANDS)
+# By the release that they are compared with.
+TYPES_OF = {"redis7": TYPES, "redis8": tuple(name for name in NEWER_COMMANDS if name not in VALKEY_TYPES), "valkey9": VALKEY_TYPES}
 MANY_TYPES = ("mixed", "mistakes")
 
 _NAMES = [b"a", b"b", b"c", b"d", b"{t}1", b"{t}2", b"", b"ab-]\xe0"]

@@ -13,7 +13,7 @@ from harness.wait import eventually
 from session import Session
 from side import Side
 
-VERSIONS = {"redis7": "7.0.", "redis8": "8."}
+VERSIONS = {"redis7": "7.0.", "redis8": "8.", "valkey9": "9."}
 # To data servers that jump ahead in time every command of a proxy looks late, and so does what they send themselves: SUBSCRIBE,
 # a script's messages.
 _PATIENCE = ("--deadline", "10000h")

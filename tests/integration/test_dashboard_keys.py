@@ -261,3 +261,25 @@ def each_type_has_its_pages_and_edits():
           return [String(all[0][0]), all[0][1].start, all[0][1].length, all[0][2].length, all[0][2].omitted, all[0].omitted, all[1]]; }}"""
         assert page.evaluate(f"[1, 2, 5, 99].map({read})") == [["9223372036854775807", "ab\r\n", 6, 1, 1, 1, ""]] * 4
         check_clean(page, url_of(cluster.proxy.port))
+
+
+@case(timeout=120)
+def a_document_is_a_tree():
+    with Cluster(1) as cluster, dashboard(cluster) as page, cluster.proxy.connect() as client:
+        client.command("JSON.SET", "order", "$", json.dumps({"id": 2**64 - 1, MARKUP: MARKUP, "lines": [{"n": n} for n in range(300)], "to": {"city": "Köln"}}))
+        client.command("JSON.SET", "large", "$", json.dumps({"pad": ["x" * 1000] * 2000, "last": True}))
+        open_key(page, "order", "Document", str(2**64 - 1), MARKUP, "300 elements", "Köln")
+        assert "n: 0" not in page.text("#key")
+        page.evaluate("[...document.querySelectorAll('.tree summary')].find(node => node.textContent.includes('lines')).click()")
+        click(page, "Show 100 more", "#key")
+        shows(page, ".tree", "299:")
+        check_looks(page)
+        click(page, "Edit", "#key")
+        enter(page, "dialog textarea", '{"id": 1,}')
+        refused(page, "Save", "at line 1 column 10")
+        click(page, "Edit", "#key")
+        enter(page, "dialog textarea", '{"id": 18446744073709551614}')
+        confirm(page, "Save")
+        assert client.command("JSON.GET", "order") == b'{"id":18446744073709551614}'
+        open_key(page, "large", "2,000 elements", "true")
+        check_clean(page, url_of(cluster.proxy.port))

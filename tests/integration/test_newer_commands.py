@@ -1,9 +1,11 @@
 """What Redis 7.0 lacks, where no Redis can be compared with: on replicas, in a failover and a move."""
 
+import time
+
 from harness import workspace
-from harness.case import case
+from harness.case import case, expect_limit
 from harness.cluster import Cluster, standalone
-from harness.keyspace import ask, send
+from harness.keyspace import ask, pipelined, send
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
 from harness.upheaval import growing_cluster, through_failover_and_resize
@@ -23,6 +25,10 @@ ROUND = [
     ("XACKDEL Ks g ACKED IDS 2 2 5", [1, -1]),
     ("XDELEX Ks DELREF IDS 1 3", [1]),
     ("XTRIM Ks MAXLEN 0 ACKED", 1),
+    ("XNACK Ks g FAIL IDS 1 1", 1),
+    ("INCREX Kn BYINT 3 UBOUND 5 SATURATE", [3, 3]),
+    ("INCREX Kn BYINT 3 UBOUND 5 SATURATE", [5, 2]),
+    ("HSETEX Kh NX FIELDS 1 f v", 1),
 ]
 
 
@@ -51,6 +57,40 @@ def writes_take_effect_once_in_a_failover_and_a_move():
             assert client.command("MGET", tag + "a", tag + "b", tag + "c") == [b"3", None, b"\x02"]
             assert [entry[0] for entry in client.command("XRANGE", tag + "s", "-", "+")] == [b"1-0", b"5-0"]
             assert client.command("XPENDING", tag + "s", "g")[:2] == [1, b"1-0"]
+            assert client.command("XPENDING", tag + "s", "g", "-", "+", 1)[0][1:3] == [b"", -1]
+
+
+@case(timeout=180)
+def a_producer_that_retries_adds_one_entry():
+    with growing_cluster("--deadline", "20s") as cluster, cluster.proxy.connect(timeout=30) as client:
+        ids = {}
+
+        def add(number):
+            entry = client.command("XADD", f"s{number % 8}", "IDMP", number // 100, number, "*", "f", "v" * 2000)
+            assert ids.setdefault(number, entry) == entry and isinstance(entry, bytes), (number, entry)
+
+        for number in range(8):
+            send(cluster.proxy, ("XGROUP", "CREATE", f"s{number}", "g", 0, "MKSTREAM"), ("XCFGSET", f"s{number}", "IDMP-DURATION", 3600))
+        rounds = through_failover_and_resize(cluster, lambda number: [add(number), add(number // 2 + 1)])
+        for number in range(1, rounds + 1):
+            add(number)
+        assert sum(client.command("XLEN", f"s{number}") for number in range(8)) == len(ids)
+
+
+@case()
+def a_client_that_waits_with_claim_gets_idle_and_released_entries():
+    with ReplicatedCluster(1, 2) as cluster, cluster.proxy.connect() as client, cluster.proxy.connect() as waiter, cluster.proxy.redis() as other:
+        for keys in (["s"], ["s", "other"]):
+            send(cluster.proxy, ("DEL", *keys), *(("XGROUP", "CREATE", key, "g", 0, "MKSTREAM") for key in keys), ("XADD", "s", 1, "f", "v"))
+            read = lambda name, idle: ("XREADGROUP", "GROUP", "g", name, "BLOCK", 0, "CLAIM", idle, "STREAMS", *keys, *">" * len(keys))
+            assert client.command(*read("first", 0)) == [[b"s", [[b"1-0", [b"f", b"v"], 0, 0]]]]
+            [[_, [[entry, _, idle, deliveries]]]] = waiter.command(*read("second", 300))
+            assert (entry, deliveries) == (b"1-0", 1) and idle >= 300, idle
+            waiter.send_command(*read("third", 3_600_000))
+            eventually(lambda: other.info("clients")["blocked_clients"] == 1, "the client waits")
+            assert client.command("XNACK", "s", "g", "SILENT", "IDS", 1, 1) == 1
+            assert waiter.reply()[0][1][0][::3] == [b"1-0", 1]
+            assert client.command("XPENDING", "s", "g")[3] == [[b"third", b"1"]]
 
 
 @case(timeout=120)
@@ -112,3 +152,16 @@ def a_limit_of_one_byte_refuses_the_first_write(make):
         assert admin.command("CONFIG", "SET", "maxmemory", 1) == "OK"
         for words in (("SET", "k", 1), ("EVAL", "return redis.call('set', KEYS[1], 1)", 1, "k")):
             assert str(admin.command(*words)).startswith("OOM"), words
+
+
+@case(timeout=90)
+def claims_do_not_pass_trimmed_entries_again_and_again():
+    with standalone() as server, server.connect(timeout=30) as client:
+        fill = "for i = 1, 100000 do redis.call('XADD', 's', i, 'f', 'v') end redis.call('XREADGROUP', 'GROUP', 'g', 'dead', 'STREAMS', 's', '>')"
+        pipelined(client, [("XGROUP", "CREATE", "s", "g", 0, "MKSTREAM"), ("EVAL", fill, 1, "s"), ("XTRIM", "s", "MAXLEN", 0)])
+        claim = ("XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "CLAIM", 0, "STREAMS", "s", ">")
+        started = time.monotonic()
+        assert pipelined(client, [claim] * 2000) == [None] * 2000
+        expect_limit(time.monotonic() - started < 3)
+        pipelined(client, [("XSETID", "s", 1), ("XADD", "s", 7, "f", "again")])
+        assert client.command(*claim)[0][1][0][:2] == [b"7-0", [b"f", b"again"]]

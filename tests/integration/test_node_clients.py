@@ -120,3 +120,19 @@ def ioredis_with_sentinel_follows_a_failover_and_a_resize():
             assert (line := program.stdout.readline()) == f"{number}\n", line
 
         assert through_failover_and_resize(cluster, step) == int(door.redis().get("n"))
+
+
+@case(timeout=240)
+def documents_of_node_redis_in_a_failover_and_a_resize():
+    modules()
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
+    with (
+        growing_cluster("--deadline", "20s") as cluster,
+        subprocess.Popen(["node", NODE_FOLDER / "documents.cjs"], env=environment_for(cluster.proxy), **pipes) as program,
+    ):
+
+        def step(number):
+            program.stdin.write(f"doc:{number % 10}\n")
+            assert (line := program.stdout.readline()) == f"{(number + 9) // 10}\n", line
+
+        through_failover_and_resize(cluster, step)

@@ -14,7 +14,9 @@ from harness import metric_names, workspace
 from harness import reference_tables as reference
 from harness.case import Skip, case
 from harness.cluster import Cluster
+from harness.keyspace import fields
 from harness.real_redis import redis_server
+from harness.redis_releases import NEWER, RealRedis
 from harness.resp import ReplyError
 
 REWRITE = f"RINGHOLD_TEST_BIN={workspace.BIN} /usr/bin/python3 tests/integration/test_reference.py --rewrite"
@@ -75,6 +77,39 @@ def missing_commands_are_refused_and_listed():
             described = command in known or {command.replace("|", " "), container} & missing
             # Redis's own tools use these, and no client.
             assert described or container in ("REPLCONF", "PSYNC"), f"{command} is on no page"
+
+
+@case(timeout=600, variants={name: name for name in NEWER})
+def commands_and_options_of_newer_servers_are_there_or_listed(release):
+    with RealRedis(release) as server, server.connect() as theirs, connections() as (_, proxy):
+        wanted, ours = (options_by_command(connection.command("COMMAND", "DOCS")) for connection in (theirs, proxy))
+        listed, unlisted = missing_commands(), []
+        rows = reference.section_names(reference.COMPATIBILITY)["Options that are missing"].splitlines()
+        for command, options in wanted.items():
+            container = command.split()[0]
+            if command in ours:
+                named = {word for row in rows if f"`{command}`" in row.split(" | ")[0] for word in re.findall(r"`([^`]+)`", row)}
+                unlisted += [f"{command} {option}" for option in sorted(options - ours[command] - named)]
+                unlisted += [f"{command} has {option}" for option in sorted(named & ours[command])]
+            elif {command, container} & listed:
+                reply = str(proxy.command(*command.split()))
+                assert re.match(r"ERR unknown (sub)?command '[^']+': ", reply), f"{command} is listed as missing: {reply}"
+            elif container not in ("REPLCONF", "PSYNC"):
+                unlisted.append(command)
+        assert len(wanted) > 350 and not unlisted, unlisted
+
+
+def options_by_command(docs):
+    """Of a reply to COMMAND DOCS, subcommands included."""
+
+    def tokens(arguments):
+        return {word for one in map(fields, arguments) for word in (one.get(b"token", b"").decode().upper(), *tokens(one.get(b"arguments", []))) if word}
+
+    found = {}
+    for name, entry in fields(docs).items():
+        found[name.decode().upper().replace("|", " ")] = tokens(fields(entry).get(b"arguments", []))
+        found.update(options_by_command(fields(entry).get(b"subcommands", [])))
+    return found
 
 
 def missing_commands():

@@ -415,6 +415,16 @@ def messages(resp):
 
 
 @case()
+def a_document_is_indented():
+    with standalone() as server, client(server) as terminal:
+        terminal.ends_with(prompt(server))
+        run_line(terminal, server, """JSON.SET d $ '{"a":[1,"\\u009b"],"b":{}}'""", "OK")
+        run_line(terminal, server, "JSON.GET d", "{", '  "a": [', "    1,", '    "\\xc2\\x9b"', "  ],", '  "b": {}', "}")
+        run_line(terminal, server, "JSON.GET none", "(nil)")
+        assert server.ringhold("JSON.GET", "d", "$.b").stdout == "[{}]\n"
+
+
+@case()
 def lost_connection():
     with standalone() as server, client(server) as terminal:
         terminal.ends_with(prompt(server))

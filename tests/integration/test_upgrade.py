@@ -7,10 +7,10 @@ import subprocess
 import threading
 from pathlib import Path
 
-from harness import workspace
+from harness import http, workspace
 from harness.case import Skip, case, note
-from harness.cluster import proxy
-from harness.keyspace import pipelined, select
+from harness.cluster import keys_of, proxy
+from harness.keyspace import ask, pipelined, select
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
@@ -18,6 +18,8 @@ from harness.wait import eventually
 PREVIOUS = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
 # Of level 11. RINGHOLD_TEST_LAST_RELEASE names a folder with programs to take instead.
 LAST_RELEASE = "fd938d10235779e9ea8396388eab64e5c201307a"
+# The last of level 13. RINGHOLD_TEST_BEFORE_JSON names a folder, likewise.
+BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
 
 
 @functools.cache
@@ -193,3 +195,27 @@ def mixed_pipelines_through_an_old_and_a_new_proxy():
         assert not any(client.problem for client in clients), [client.problem for client in clients]
         note(f"{100 * sum(client.rounds for client in clients)} commands")
         new_proxy.stop()
+
+
+@case(timeout=2400, full_only=True)
+def documents_stay_away_from_a_shard_that_lacks_them():
+    old = Path(os.environ.get("RINGHOLD_TEST_BEFORE_JSON") or previous_programs(BEFORE_JSON))
+    made = ReplicatedCluster(1, 2)
+    with with_programs(made, old, [made["b1"]]) as cluster, cluster.proxy.connect() as client:
+        a, b = (keys_of(cluster.owners(), name, 1)[0] for name in ("a1", "b1"))
+        pipelined(client, [("JSON.SET", a, "$", "[1]"), ("SET", b, "kept")])
+        script = "redis.call('RESTORE', KEYS[2], 0, redis.call('DUMP', KEYS[1]), 'REPLACE')"
+        for words in (("RENAME", a, b), ("COPY", a, b, "REPLACE"), ("EVAL", script, 2, a, b)):
+            assert "upgrade" in str(client.command(*words)), words
+        assert "malformed" in str([client.command(*words) for words in (("MULTI",), ("DEL", b), ("INCREX", b), ("EXEC",))][-1])
+        older = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("old")), name="old", folder=cluster.folder)
+        with_programs(cluster, old, [older])
+        older.start()
+        assert eventually(lambda: ask(older, "GET", b) == b"kept", "the old proxy serves") and http.once(older, "GET", f"/key/{a}").body == b"[1]"
+        older.stop()
+        cluster["b1"].kill()
+        with_programs(cluster, workspace.BIN, [cluster["b1"]])
+        cluster["b1"].start()
+        assert eventually(lambda: client.command("GET", b) == b"kept", "the log has been replayed")
+        eventually(lambda: client.command("RENAME", a, b) == "OK", "the shard takes documents")
+        assert client.command("JSON.GET", b) == b"[1]"

@@ -17,6 +17,7 @@ READS = {
     "set": lambda key: ("SMEMBERS", key),
     "hash": lambda key: ("HGETALL", key),
     "zset": lambda key: ("ZRANGE", key, 0, -1, "WITHSCORES"),
+    "ReJSON-RL": lambda key: ("JSON.GET", key),
     "stream": lambda key: ("XINFO", "STREAM", key, "FULL", "COUNT", 0),
 }
 

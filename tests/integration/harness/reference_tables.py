@@ -53,7 +53,7 @@ def first_cells(text):
 
 
 def commands_in(cell):
-    return re.findall(r"`([A-Z][A-Z_]*(?: [A-Z][A-Z-]*)?)", cell)
+    return re.findall(r"`([A-Z][A-Z_]*(?:\.[A-Z]+)?(?: [A-Z][A-Z-]*)?)", cell)
 
 
 def differing_commands():
