@@ -1,4 +1,4 @@
-"""Where the other systems come from: Redis and Valkey from conda-forge if micromamba is installed, all else from Debian.
+"""Where the other systems come from: Redis, Valkey and Kvrocks from conda-forge if micromamba is installed, all else from Debian.
 
 Debian's packages are not installed and their scripts never run, so they cannot start anything: apt, with folders of its own and an
 empty list of installed packages, fetches a package with all that it depends on, C library included; `dpkg -x` unpacks that; and the
@@ -15,6 +15,7 @@ KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
 CONDA_FORGE = "conda-forge"
 REDIS = "redis-server=8.8"
 VALKEY = "valkey-server=9.1"
+KVROCKS = "kvrocks=2.14"
 
 
 class Missing(Exception):
@@ -36,6 +37,7 @@ PEERS = {
     # Debian's redis-server is redis-check-rdb by another name, which comes with redis-cli.
     "redis": Peer("redis-server", "redis-server", r"v=(\S+)", ("redis-check-rdb",), conda=REDIS),
     "redis-benchmark": Peer("", "redis-benchmark", r"redis-benchmark (\S+)", conda=REDIS),
+    "kvrocks": Peer("", "kvrocks", r"version (\S+)", conda=KVROCKS),
     "memcached": Peer("memcached", "memcached", r"memcached (\S+)"),
     "haproxy": Peer("haproxy", "haproxy", r"version (\S+)"),
     "etcd": Peer("etcd-server", "etcd", r"etcd Version: (\S+)"),

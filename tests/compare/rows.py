@@ -17,6 +17,7 @@ METRICS = {
     "p50_growth": Metric("p50 ÷ p50 of one client", 2),
     "p50_ratio": Metric("p50 ÷ p50 of the other", 2),
     "cpu_ratio": Metric("CPU ÷ CPU of the other", 2),
+    "rss_ratio": Metric("resident ÷ resident of the other", 2),
     "lone_p50_ms": Metric("p50 ms of one client", 3),
     "idle_growth": Metric("CPU ÷ CPU without idle ones", 2),
     "pipelines_per_s": Metric("pipelines/s", 0, lower_is_better=False),

@@ -5,9 +5,7 @@ measured as well, and the difference of the two runs counts.
 """
 
 import contextlib
-import csv
 import functools
-import io
 import json
 from dataclasses import dataclass
 
@@ -139,7 +137,8 @@ def run_redis_benchmark(bench, system, load, requests):
     what = ("-d", load.size, "-r", load.keys(bench), "--csv", "--precision", 3)
     said = run_load((*bench.redis_benchmark.command, *where, *what, *tls, *load.words()), bench.load_core, client_tls.environment())
     problem = next((line for line in said.splitlines() if line.startswith("Error")), None)
-    rows = [row for row in csv.reader(io.StringIO(said)) if len(row) == 8 and row[0] != "test"]
+    # It does not escape the quotes of the command in the first field.
+    rows = [row for row in (line.strip('"').rsplit('","', 7) for line in said.splitlines()) if len(row) == 8 and row[0] != "test"]
     if problem or not rows:
         raise Failed(f"redis-benchmark says: {problem or said.strip()[-200:]}")
     return {"ops_per_s": float(rows[-1][1]), "p50_ms": float(rows[-1][4]), "p99_ms": float(rows[-1][6])}

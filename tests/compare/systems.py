@@ -243,6 +243,18 @@ class Valkey(Redis):
     programs = ("valkey",)
 
 
+class Kvrocks(Redis):
+    """It keeps its keys in RocksDB, here without a write-ahead log."""
+
+    name = "kvrocks"
+    programs = ("kvrocks",)
+
+    def start(self):
+        tls = self.tls(self.port)[2:]
+        quiet = ("--bind", "127.0.0.1", "--port", workspace.free_port(), "--workers", 1, "--dir", self.folder, "--log-level", "warning")
+        self.launch(self.name, (*self.bench.library.program(self.name).command, *quiet, *tls, "--rocksdb.write_options.disable_wal", "yes"), self.port)
+
+
 class Memcached(System):
     name = "memcached"
     programs = ("memcached",)
@@ -380,7 +392,7 @@ class Etcd(System):
         self.endpoints = ",".join(f"127.0.0.1:{port}" for port in commands)
 
 
-DIRECT = {kind.name: kind for kind in (Floor, Ringhold, RingholdWithTheirTls, RingholdBefore, Valkey, Redis, Memcached)}
+DIRECT = {kind.name: kind for kind in (Floor, Ringhold, RingholdWithTheirTls, RingholdBefore, Valkey, Redis, Kvrocks, Memcached)}
 PROXIED = {kind.name: kind for kind in (RingholdCluster, RingholdClusterBefore, Chain)}
 DURABLE = {kind.name: kind for kind in (RingholdShard, Etcd)}
 LEADING = {kind.name: kind for kind in (Ringhold, RingholdLeader)}
