@@ -136,14 +136,12 @@ std::vector<std::string_view> name_of(const CommandRow& row) {
   return {row.name.substr(0, bar), row.name.substr(bar + 1)};
 }
 
-// A byte is enough for them.
 std::vector<const CommandRow*> rows_on_keys() {
   std::vector<const CommandRow*> rows;
   for (const CommandRow& row : command_rows()) {
     const bool is_of_log = row.has(kInternal);  // nobody can say it
     if (!is_of_log && (row.is_short_form() || store_handler(row.id) != nullptr)) rows.push_back(&row);
   }
-  INVARIANT(rows.size() <= 256);
   return rows;
 }
 
@@ -167,8 +165,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   UnixMs now = 1700000000000;
   std::vector<std::string_view> rewritten;
   for (int commands = 0; commands < 64 && !input.empty(); ++commands) {
-    std::vector<std::string_view> args = name_of(*kRows[input.byte() % kRows.size()]);
-    for (unsigned more = input.byte() % 8U; more > 0; --more) args.push_back(input.word());
+    // Two bytes say the row and the number of its arguments.
+    const std::size_t low = input.byte();
+    const std::size_t high = input.byte();
+    std::vector<std::string_view> args = name_of(*kRows[(high / 8 * 256 + low) % kRows.size()]);
+    for (std::size_t more = high % 8; more > 0; --more) args.push_back(input.word());
     const CommandLookup found = find_command(args);
     if (found.row == nullptr) continue;
     const CommandRow* row = found.row;

@@ -83,6 +83,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!error.empty()) return 0;
   INVARIANT(whole.file->finish().ok());
   Digest copy;
-  INVARIANT(copy.read(whole.exported, whole.exported.size()).empty() && copy.sum == whole.sum);
+  INVARIANT(copy.read(whole.exported, whole.exported.size()).empty());
+  // What an export loses, it warns of.
+  INVARIANT(copy.sum == whole.sum ||
+            whole.file->warning().find("lose their idempotent IDs") != std::string::npos);
   return 0;
 }
