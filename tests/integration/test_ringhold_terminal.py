@@ -212,9 +212,9 @@ def hints():
         hinted("\x15SET k v EX ", "SET k v EX ", "seconds [NX | XX | IFEQ comparison-value | IFNE comparison-value | IFDEQ digest | IFDNE digest] [GET]")
         hinted("60 nx ", "SET k v EX 60 nx ", "[GET]")
         hinted("\x15MGET a ", "MGET a ", "[key ...]")
-        hinted("\x15zunion 2 a ", "zunion 2 a ", "[key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]")
-        hinted("b weights 1 ", "zunion 2 a b weights 1 ", "[weight ...] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]")
-        hinted("2 aggregate ", "zunion 2 a b weights 1 2 aggregate ", "<SUM | MIN | MAX> [WITHSCORES]")
+        hinted("\x15zunion 2 a ", "zunion 2 a ", "[key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]")
+        hinted("b weights 1 ", "zunion 2 a b weights 1 ", "[weight ...] [AGGREGATE <SUM | MIN | MAX | COUNT>] [WITHSCORES]")
+        hinted("2 aggregate ", "zunion 2 a b weights 1 2 aggregate ", "<SUM | MIN | MAX | COUNT> [WITHSCORES]")
         hinted("max ", "zunion 2 a b weights 1 2 aggregate max ", "[WITHSCORES]")
         hinted("\x15config ", "config ", "<GET | HELP | RESETSTAT | REWRITE | SET>")
         # Only behind the end of the line; and none of it stays when the line is sent.

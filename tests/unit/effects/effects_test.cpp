@@ -3,6 +3,8 @@
 
 #include <set>
 
+#include "common/base/limits.h"
+#include "dataserver/store/counted_heap.h"
 #include "tests/sim/everything/plain_store.h"
 #include "tests/unit/effects/table_walk.h"
 
@@ -90,9 +92,11 @@ void run_and_compare(Shard& shard, const Words& words, Faults& faults) {
   shard.free_deleted();
 
   faults.expect(effects.is_valid || reply.starts_with('-'), words, "succeeds, though declared invalid");
-  // A removal may leave a packed value in the next larger block.
-  constexpr std::uint64_t kRounding = 64;
-  faults.expect(effects.growth.adds || shard.store.live_bytes() <= bytes_before + kRounding, words,
+  // A removal may leave a packed value in the next larger block. A deadline may do that to the largest entry.
+  constexpr std::uint64_t kLargestStep =
+      size_class(limits::kInlineValueBytesMax + 1) - limits::kInlineValueBytesMax;
+  const std::uint64_t rounding = row_of(words).has(kNeverAdds) ? kLargestStep : 64;
+  faults.expect(effects.growth.adds || shard.store.live_bytes() <= bytes_before + rounding, words,
                 "adds to the store", fmt::format("{} to {}", bytes_before, shard.store.live_bytes()));
   const std::set<std::string> written = keys_declared_written(words);
   for (const std::string& key : changed_keys(before, sim::key_contents(shard.store, kNow))) {
