@@ -5,7 +5,9 @@ embed_folder(${CMAKE_CURRENT_SOURCE_DIR}/dashboard dashboard.cpp INCLUDE proxy/d
   ENDINGS html css js svg)
 embed_folder(${PROJECT_SOURCE_DIR}/docs manual.cpp INCLUDE proxy/dashboard.h FUNCTION manual_file
   ENDINGS md yml json svg png INDEX index.md)
-ringhold_library(rh_dashboard SOURCES ${CMAKE_CURRENT_BINARY_DIR}/dashboard.cpp ${CMAKE_CURRENT_BINARY_DIR}/manual.cpp)
+set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard.cpp ${CMAKE_CURRENT_BINARY_DIR}/manual.cpp)
+# For the unit test. The program compiles these files in the batch of main.cpp, which saves a run of the compiler.
+ringhold_library(rh_dashboard SOURCES ${embedded})
 
 ringhold_library(rh_proxy
   SOURCES admin_commands.cpp cluster_change.cpp control.cpp control_changes.cpp control_leaders.cpp control_status.cpp
@@ -13,7 +15,7 @@ ringhold_library(rh_proxy
     worker.cpp
   LINKS rh_users rh_upstream rh_cluster_admin rh_events rh_session rh_reactor)
 
-add_executable(ringhold-proxy main.cpp)
-target_link_libraries(ringhold-proxy PRIVATE rh_proxy rh_dashboard rh_net rh_server_cli rh_process_probe ringhold_malloc)
+add_executable(ringhold-proxy main.cpp ${embedded})
+target_link_libraries(ringhold-proxy PRIVATE rh_proxy rh_net rh_server_cli rh_process_probe ringhold_malloc)
 target_compile_options(ringhold-proxy PRIVATE ${RINGHOLD_COLD_CODE})
 ringhold_fast_build(ringhold-proxy)
