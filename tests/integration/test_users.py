@@ -64,11 +64,15 @@ def random_rules_decide_as_in_redis():
 def categories_have_the_commands_of_redis():
     with standalone() as server, RealRedis("redis8") as peer, peer.connect() as theirs:
         names = [name.decode() for name in ask(server, "ACL CAT")]
+        names.remove("json")  # this Redis comes without its modules
         members = {name: (set(ask(server, f"ACL CAT {name}")), set(theirs.command("ACL", "CAT", name))) for name in names}
         known = set.intersection(*(members["fast"][side] | members["slow"][side] for side in (0, 1)))
         assert len(known) > 300
         differences = {name: (ours ^ others) & known for name, (ours, others) in members.items()}
         assert not any(differences.values()), {name: rows for name, rows in differences.items() if rows}
+        documents = {name for name in members["fast"][0] | members["slow"][0] if name.startswith(b"json.")}
+        documents.remove(b"json.debug")  # as with XINFO, only its subcommands are in the category of its type
+        assert len(documents) > 20 and set(ask(server, "ACL CAT json")) == documents
 
 
 @case(timeout=60, variants=http.BOTH)
