@@ -86,6 +86,7 @@ std::string_view EventRecorder::on_reply(Ticket ticket, std::string_view reply) 
   return awaited.next != nullptr ? awaited.next->on_reply(ticket, reply) : reply;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the events are moved out of it
 void EventRecorder::report(std::vector<Draft> drafts, std::string_view reply) {
   std::vector<std::string_view> elements;
   if (reply.starts_with('*')) {

@@ -60,7 +60,7 @@ class FlushSource final : public Source {
         replayed.keys.reset();
         replayed.replay.reset();  // first, or there would have to be room for both
         replayed.replay = std::make_unique<ShardReplay>(tasks_.world(), part.shard);
-        const Result<void> done = replay_at(*keeper, part, replayed);
+        Result<void> done = replay_at(*keeper, part, replayed);
         if (done) return done;
         first_error = first_error.value_or(done.error());
       }

@@ -184,7 +184,7 @@ TEST_CASE("paths: slices, filters and legacy forms") {
       {"$.n[?(@ =~ 'a')]", "Ringhold has no regular expressions in filters at position 9"},
       {"$.\xFF", "invalid UTF-8 at position 3"},
       {"", "expected a name at position 1"}};
-  for (const auto& [path, found] : paths) CHECK_MESSAGE(found_in(document, path) == found, path);
+  for (const auto& one : paths) CHECK_MESSAGE(found_in(document, one.first) == one.second, one.first);
   CHECK(found_in(document, "$[?" + std::string(50, '(')).starts_with("more than 16 filters"));
   CHECK(found_in(document, "$." + std::string(limits::kPathBytesMax, 'a')).starts_with("the path is longer"));
 }

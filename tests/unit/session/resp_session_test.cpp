@@ -619,7 +619,9 @@ void check_counted(FakeStream& stream, const Act& act) {
 }
 
 TEST_CASE("memory: a session counts what the allocator says that it holds") {
-  for (const auto& [count, length] : {std::pair<int, std::size_t>{5000, 1}, {500, 1100}}) {
+  for (const auto& names : {std::pair<int, std::size_t>{5000, 1}, {500, 1100}}) {
+    const int count = names.first;
+    const std::size_t length = names.second;
     const std::string requests[] = {
         command_with_names({"SUBSCRIBE"}, count, length),
         command_with_names({"SSUBSCRIBE"}, count, length),
