@@ -101,7 +101,11 @@ void Router::on_too_late(UpstreamRequest& request) {
   if (keeps_retrying(request)) return retry(request, "its shard is slow");
   const MonoTime now = world_.clock.turn_time();
   if (request.may_have_run) return fail_as_late(request);
-  if (request.is_ending) return complete(request, nothing(request.resp));
+  if (request.is_ending) {
+    // A durable shard sends a waiting command back while its slot is locked, before it has seen its keys.
+    const bool looks_again = now < request.looks_until && !broken(Bug::kTimeoutBeforeLook);
+    return looks_again ? retry(request, "its slot stays locked") : complete(request, nothing(request.resp));
+  }
   if (request.deadline <= now || (!request.may_wait() && !forget_stamp(request)))
     return fail_as_late(request);
   if (request.pipeline->postponed_until() > now) {

@@ -113,6 +113,18 @@ def a_client_that_goes_while_its_key_is_locked_takes_nothing():
         assert client.command("RPUSH", locked, "job") == 1 and client.command("LLEN", locked) == 1
 
 
+@case(slow=True, variants=PLACES)
+def a_short_wait_gets_its_element_though_its_key_is_locked(place):
+    script = "local sum = 0 for i = 1, ARGV[1] do sum = sum + i end"
+    with place() as cluster, cluster.proxy.connect() as client:
+        keys = key_of_each_shard(cluster)
+        for key in keys * 5:
+            assert client.command("RPUSH", key, "job") == 1
+            # The time-out passes behind the script, whose reply comes before all its locks are given back.
+            client.send(encode("EVAL", script, len(keys), *keys, 500_000) + encode("BRPOP", key, 0.001))
+            assert [client.reply(), client.reply()] == [None, [key.encode(), b"job"]]
+
+
 @case()
 def streams_wake_their_readers_and_a_monitor_sees_one_command():
     with Cluster(3) as cluster, cluster.proxy.connect() as client, cluster.proxy.connect() as reader, cluster.proxy.connect("admin") as monitor:
