@@ -290,7 +290,7 @@ void rewrite_short_form(const CommandRow& row, std::span<const std::string_view>
 CommandLookup find_full_command(std::span<const std::string_view>& args,
                                 std::vector<std::string_view>& rewritten);
 
-// Of a command that may be split (Routing::kSplit): the words behind its keys, which each part needs, too.
+// Returns the words after the last key. When a command is split (Routing::kSplit), each part repeats them.
 inline std::span<const std::string_view> words_behind_keys(const CommandRow& row,
                                                            std::span<const std::string_view> args) {
   return args.last(static_cast<std::size_t>(-1 - row.keys.last));

@@ -10,7 +10,7 @@ namespace ringhold::json {
 
 namespace {
 
-// Of a number that no double holds: whether it is too near to 0, rather than too large.
+// Returns true if a number that is out of range for a double underflows, and false if it overflows.
 bool is_tiny(std::string_view text) {
   const std::size_t e = std::min(text.find_first_of("eE"), text.size());
   const std::string_view digits = text.substr(0, e);

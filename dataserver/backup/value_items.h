@@ -27,7 +27,7 @@ ScoreItem score_item(double score);
 // The number of fields, members or entries, as clients count them.
 std::size_t count_members(ValueType type, const std::vector<std::string>& items);
 
-// Of the first release that can read these items.
+// These return the lowest release level that can read the items or the value.
 ReleaseLevel level_of_items(ItemForm form, std::span<const std::string_view> items);
 ReleaseLevel level_of_value(const Entry& entry);
 

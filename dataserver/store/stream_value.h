@@ -68,7 +68,7 @@ class StreamValue final : public Collection {
 
   // Null until an entry has been added with IDMP, or XCFGSET has been used.
   const StreamProducers* producers() const { return producers_.get(); }
-  // Of the first release that can hold all that the stream has ever had.
+  // Returns the lowest release level that knows every feature that this stream has ever used.
   ReleaseLevel level() const { return level_; }
 
   // Changes: all of them, those of groups too, within change(heap, [&] { ... }).

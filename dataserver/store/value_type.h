@@ -19,7 +19,7 @@ enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStrea
 struct ValueTypeRow {
   std::string_view name;    // Redis's, as TYPE and SCAN use it
   std::string_view plural;  // in messages
-  // Of the first release that has it. That decides the version of backups, and where such values may go.
+  // The release level that added the type. It decides the backup version, and which shards may get a value.
   ReleaseLevel level = kFirstLevel;
   bool is_text = false;    // it is one run of bytes, rather than a collection
   bool has_pairs = false;  // of items: a field with its value, a member with its score
