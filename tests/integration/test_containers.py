@@ -1,4 +1,6 @@
-"""docker-compose.yml, really run: from a clean checkout to `down -v`, used from the host by stock clients."""
+"""docker-compose.yml, really run: from a clean checkout to `down -v`, used from the host by stock clients.
+
+The commands that start, show and end the cluster are read from the README."""
 
 import contextlib
 import json
@@ -9,7 +11,7 @@ import time
 
 from redis.cluster import ClusterNode, RedisCluster
 
-from harness import workspace
+from harness import readme, workspace
 from harness.case import case, note
 from harness.certs import CertSet
 from harness.cluster import Node
@@ -28,27 +30,30 @@ KEYS = 300
 @case(timeout=2700, full_only=True, alone=True)
 def a_cluster_from_a_clean_checkout():
     require_engine()
+    up, status, down = readme.compose_commands()
     checkout = clean_checkout(owner=HOST_USER)
     with Engine() as engine:
         engine.make_base_image()
         with Composed(engine, checkout) as cluster:
             started = time.monotonic()
-            cluster.compose("up", "-d", "--build", timeout=2000)
+            cluster.compose(*up, timeout=2000)
             note(f"up -d --build: {time.monotonic() - started:.0f} s")
             host = host_side(cluster)
             stock_and_own_client_work(host)
+            assert "2 shards, 6 of 6 servers up" in cluster.compose(status[0], "-T", *status[1:])  # -T: there is no terminal
             the_second_door_is_open(cluster, host)
             host_files_belong_to_the_host_user(checkout)
             containers_can_do_little(cluster)
             a_killed_leader_is_replaced(cluster, host)
             an_edit_on_the_host_takes_effect(host, checkout)
             started = time.monotonic()
-            cluster.compose("up", "-d", "--build", timeout=300)
+            cluster.compose(*up, timeout=300)
             note(f"up -d --build when all is there: {time.monotonic() - started:.1f} s")
             restarts_keep_the_data(cluster, host)
             image = json.loads(engine.docker("image", "inspect", "ringhold:latest", "debian:bookworm-slim"))
             note(f"image: {(image[0]['Size'] - image[1]['Size']) / 1e6:.1f} MB on top of the base")
-        nothing_is_left(cluster)
+            cluster.compose(*down, timeout=180)
+            nothing_is_left(cluster)
     assert not engine.mounts() and not engine.folder.exists()
 
 
