@@ -1,9 +1,8 @@
 """What all rows share: settings, cores, certificates, programs."""
 
-import copy
 import ssl
 import subprocess
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 import client_tls
@@ -41,7 +40,7 @@ class Bench:
     cache: Path
     redis_benchmark: Program
     before: Path = None  # programs of another build of Ringhold
-    connections: int = 50
+    replays: bool = False  # replay.cpp takes the place of redis-benchmark
     checked: dict = field(default_factory=dict)  # system → what it is, once its TLS has been found to be the agreed one
     _tools: dict = field(default_factory=dict)
     _context: ssl.SSLContext = None
@@ -49,15 +48,11 @@ class Bench:
     def __post_init__(self):
         self.server_core, self.load_core = measure.cores()
         self.counts = QUICK if self.quick else FULL
+        # With tiny counts, the handshakes of 50 connections would vary by more than all requests cost.
+        self.connections = 10 if self.quick else 50
         pinned_to(self.load_core)()
         said = subprocess.run([workspace.DATASERVER, "--version"], capture_output=True, text=True, check=True).stdout
         self.version = said.split()[-1] if said.split() else ""
-
-    def shortened(self):
-        """The same bench with half of the requests."""
-        short = copy.copy(self)
-        short.counts = replace(self.counts, requests={depth: count // 2 for depth, count in self.counts.requests.items()})
-        return short
 
     def settings(self):
         return {
@@ -70,7 +65,7 @@ class Bench:
             "certificate": "ECDSA P-256, clients verified",
             "server_core": self.server_core,
             "load_core": self.load_core,
-            "load_generator": f"redis-benchmark {self.redis_benchmark.version}",
+            "load_generator": "replay.cpp" if self.replays else f"redis-benchmark {self.redis_benchmark.version}",
             "counts": asdict(self.counts),
         }
 

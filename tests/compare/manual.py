@@ -1,14 +1,15 @@
 """The figures that the manual quotes. --manual measures the rows that these tables name, and --pages writes the tables.
 
-Every figure is a cost, and every ratio is Ringhold's cost divided by the other system's."""
+Every ratio is Ringhold's cost divided by the other system's. A table of CPU time also shows requests a second and p99."""
 
 from dataclasses import dataclass
 
+ROUNDS_MIN = 5
 REDIS = ("redis",)
 BOTH = ("redis", "valkey")
 NAMES = {"redis": "Redis", "valkey": "Valkey"}
-# Factor and unit for each metric.
-UNITS = {"cpu_us": (1, " µs"), "p50_ms": (1, " ms"), "rss_per_key": (1, " B"), "bytes_per_connection": (1 / 1024, " KB")}
+# Factor and unit for each metric other than CPU time.
+UNITS = {"p50_ms": (1, " ms"), "rss_per_key": (1, " B"), "bytes_per_connection": (1 / 1024, " KB")}
 
 
 @dataclass(frozen=True)
@@ -23,7 +24,6 @@ class Table:
     title: str
     lines: tuple
     peers: tuple = REDIS
-    once: bool = False  # one round, because its figures hardly vary
     drawn: bool = False  # in the chart
 
 
@@ -36,9 +36,11 @@ def loads(row):
     )
 
 
+WAITING = (Line("SET; Redis with `WAITAOF`", "replicated.waitaof.d1.s3"), Line("SET, pipelines of 16; Redis with `WAITAOF`", "replicated.waitaof.d16.s3"))
+
 TABLES = {
     "default": Table("cluster/up", loads("synced.{}.d{}.s3"), drawn=True),
-    "replicas": Table("cluster/up --replicas 3", loads("replicated.{}.d{}.s3"), drawn=True),
+    "replicas": Table("cluster/up --replicas 3", (*loads("replicated.{}.d{}.s3"), *WAITING), drawn=True),
     "one shard": Table("cluster/up --replicas 3 --shards 1", loads("replicated.{}.d{}.s1")[2:], drawn=True),
     "caches": Table("cluster/up --cache", (*loads("cluster.{}.d{}.v64"), Line("GET of 100 KB", "cluster.get.d1.v102400")), drawn=True),
     "latency": Table(
@@ -69,10 +71,16 @@ TABLES = {
             Line("idle connection", "idle.direct", "bytes_per_connection"),
         ),
         BOTH,
-        once=True,
     ),
 }
 
-# The README's table: for each cluster, the ratios of these tables' lines.
-HEADLINES = ("default", "replicas", "caches")
+# The README's table.
+HEADLINES = (
+    Line("GET, `cluster/up`", "synced.get.d1.s3"),
+    Line("SET, `cluster/up`; both sync every write", "synced.set.d1.s3"),
+    Line("the same in pipelines of 16", "synced.set.d16.s3"),
+    Line("SET, `--replicas 3`; Redis does not wait for its two replicas", "replicated.set.d1.s3"),
+    Line("the same; Redis waits too, with `WAITAOF 1 1`", "replicated.waitaof.d1.s3"),
+    Line("GET in pipelines of 16, `--cache`", "cluster.get.d16.v64"),
+)
 WORST = TABLES["mixed"].lines[-1]

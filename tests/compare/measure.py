@@ -1,36 +1,66 @@
 """What processes use, as the kernel counts it."""
 
+import contextlib
+import ctypes
 import os
 import re
+import time
+from dataclasses import dataclass
 from pathlib import Path
 
+from processes import Impossible
+
 _TICK_NS = 1_000_000_000 // os.sysconf("SC_CLK_TCK")
+_LIBC = ctypes.CDLL(None)
 
 
-def cpu_ns(pids, children=False):
-    """CPU time of all threads of these processes; `children`: and of processes that they have started and that have ended."""
-    return sum(_of_threads(pid) + (_of_children(pid) if children else 0) for pid in pids)
+def cpu_ns(pids):
+    """The CPU time of these processes, including threads that have ended and children that they have waited for."""
+    return sum(_of_process(pid) + _of_children(pid) for pid in pids)
 
 
-def _of_threads(pid):
-    """Nanoseconds, by schedstat. Where the kernel has none: user and system time, in ticks of 10 ms."""
-    total = 0
-    try:
-        for path in Path(f"/proc/{pid}/task").iterdir():
-            total += int((path / "schedstat").read_text().split()[0])
-        return total
-    except FileNotFoundError:
-        fields = _stat(pid)
-        return (int(fields[11]) + int(fields[12])) * _TICK_NS
+def _of_process(pid):
+    clock = ctypes.c_int()
+    if error := _LIBC.clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, f"process {pid} has no CPU clock: {os.strerror(error)}")
+    return time.clock_gettime_ns(clock.value)
 
 
 def _of_children(pid):
-    fields = _stat(pid)
+    fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[13]) + int(fields[14])) * _TICK_NS
 
 
-def _stat(pid):
-    return Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
+def _unused_ns(core):
+    """How long this core has been idle, has waited for a disk, or was taken away by the hypervisor."""
+    fields = re.search(rf"^cpu{core} (.*)", Path("/proc/stat").read_text(), re.MULTILINE)[1].split()
+    return (int(fields[3]) + int(fields[4]) + int(fields[7])) * _TICK_NS
+
+
+@dataclass
+class Usage:
+    cpu_ns: int = 0
+    front_cpu_ns: int = 0
+    core_ns: int = 0  # all that ran on the servers' core, including kernel threads and other systems
+    io_calls: int = 0
+
+
+@contextlib.contextmanager
+def usage_of(system):
+    """Yields a Usage that is filled in after the block. Work that the block leaves behind counts; work from before it does not."""
+    usage, core, pids = Usage(), system.bench.server_core, system.pids
+    system.catch_up()
+    started, unused, calls = time.monotonic_ns(), _unused_ns(core), io_calls(pids)
+    cpu, front_cpu = cpu_ns(pids), cpu_ns(system.front_pids)
+    yield usage
+    system.catch_up()
+    usage.front_cpu_ns, usage.cpu_ns = cpu_ns(system.front_pids) - front_cpu, cpu_ns(pids) - cpu
+    elapsed = time.monotonic_ns() - started
+    usage.core_ns, usage.io_calls = max(0, elapsed - (_unused_ns(core) - unused)), io_calls(pids) - calls
+    available = elapsed * len(set().union(*map(os.sched_getaffinity, pids)))
+    # The user and the system time of each process's children are rounded to ticks.
+    if not 0 < usage.cpu_ns <= available + 2 * _TICK_NS * len(pids):
+        raise Impossible(f"{usage.cpu_ns / 1e6:.1f} ms of CPU time are impossible: its cores had {available / 1e6:.1f} ms")
 
 
 def io_calls(pids):

@@ -13,6 +13,8 @@ from rows import OURS
 PAGES = ("docs/comparison.md", "README.md")
 CHART = "docs/images/comparison.svg"
 BLOCK = re.compile(r"(<!-- table ([\w -]+) -->\n).*?(<!-- /table -->)", re.DOTALL)
+# A load generator that is busy for this percentage of the time may be what limits the throughput.
+SATURATED_SHARE = 90
 
 
 def write(root, document):
@@ -31,8 +33,12 @@ def tables(document):
         for line in table.lines:
             if absent := [name for name in (OURS, *table.peers) if name not in rows.get(line.row, {})]:
                 raise ValueError(f"the run has no figure of {absent[0]} in {line.row}; measure with --manual")
-    made = {name: figures(table, rows) for name, table in manual.TABLES.items()}
-    return {**made, "headlines": headlines(rows), "run": circumstances(document)}
+            if any(len(rows[line.row][name]["metrics"][line.metric]["rounds"]) < manual.ROUNDS_MIN for name in (OURS, *table.peers)):
+                raise ValueError(f"the manual needs at least {manual.ROUNDS_MIN} rounds, and {line.row} has fewer")
+            if line.metric == "cpu_us" and "load_share" not in rows[line.row][OURS]["metrics"]:
+                raise ValueError(f"the throughput and p99 of {line.row} include handshakes; measure with --manual")
+    made = {name: (speeds if table.lines[0].metric == "cpu_us" else figures)(table, rows) for name, table in manual.TABLES.items()}
+    return {**made, "headlines": headlines(rows, document["settings"]), "run": circumstances(document)}
 
 
 def figures(table, rows):
@@ -46,12 +52,43 @@ def figures(table, rows):
     return markdown(head, body)
 
 
-def headlines(rows):
-    chosen = [manual.TABLES[name] for name in manual.HEADLINES]
-    labels = [line.label for line in chosen[0].lines]
-    body = [[title(table), *(ratio(rows, line, "redis") for line in table.lines if line.label in labels)] for table in chosen]
-    worst = f"The worst case, a pipeline full of blocking commands, takes {ratio(rows, manual.WORST, 'redis')} times as long as at Redis."
-    return markdown(["CPU time ÷ Redis's", *labels], body) + f"\n{worst}\n"
+def speeds(table, rows):
+    names = (OURS, *table.peers)
+    head = [title(table), "thousand requests/s", "p99, ms", "CPU, µs", *(f"CPU ÷ {manual.NAMES[peer]}'s" for peer in table.peers)]
+    body = []
+    for line in table.lines:
+        systems = [rows[line.row][name]["metrics"] for name in names]
+        rates = " / ".join(at_least(metrics) + with_range(metrics["ops_per_s"], 1 / 1000) for metrics in systems)
+        body.append([line.label, rates, medians(systems, "p99_ms", 2), medians(systems, "cpu_us", 3), *(ratio(rows, line, peer) for peer in table.peers)])
+    return markdown(head, body)
+
+
+def headlines(rows, settings):
+    head = [f"three shards and a proxy, {settings['connections']} clients, TLS", "requests/s, Ringhold / Redis", "p99 in ms, Ringhold / Redis"]
+    body = []
+    for line in manual.HEADLINES:
+        systems = [rows[line.row][name]["metrics"] for name in (OURS, "redis")]
+        rates = " / ".join(at_least(metrics) + f"{float(format(metrics['ops_per_s']['median'], '.2g')):,.0f}" for metrics in systems)
+        body.append([line.label, rates, medians(systems, "p99_ms", 2), ratio(rows, line, "redis")])
+    text = markdown([*head, "CPU time ÷ Redis's (range)"], body)
+    bound = " ≥ means that the clients' core was full." if "≥" in text else ""
+    worst = rounded(cost_ratio(rows[manual.WORST.row], "redis", manual.WORST.metric)["median"], 2)
+    return (
+        f"{text}\nThese are medians of {settings['rounds']} rounds. All processes of a system share one core.{bound}\n"
+        f"The worst known pipeline, full of blocking commands, takes {worst} times as long as with Redis.\n"
+    )
+
+
+def at_least(metrics):
+    return "≥" if metrics["load_share"]["median"] >= SATURATED_SHARE else ""
+
+
+def medians(systems, metric, digits):
+    return " / ".join(rounded(metrics[metric]["median"], digits) for metrics in systems)
+
+
+def with_range(values, factor=1):
+    return "{} ({}–{})".format(*(rounded(values[which] * factor, 2) for which in ("median", "min", "max")))
 
 
 def circumstances(document):
@@ -61,7 +98,7 @@ def circumstances(document):
     return markdown(
         ["the run", ""],
         [
-            ["when", f"{document['started'][:10]}; {document['settings']['rounds']} rounds, for memory one; {round(document['seconds'] / 60)} minutes"],
+            ["when", f"{document['started'][:10]}; {document['settings']['rounds']} rounds; {round(document['seconds'] / 60)} minutes"],
             ["machine", f"{machine['cores']} cores of {machine['cpu']}, Linux {machine['kernel']}"],
             ["programs", ", ".join(said)],
         ],
@@ -73,7 +110,7 @@ def title(table):
 
 
 def ratio(rows, line, peer):
-    return rounded(cost_ratio(rows[line.row], peer, line.metric), 2)
+    return with_range(cost_ratio(rows[line.row], peer, line.metric))
 
 
 def rounded(value, digits):

@@ -13,6 +13,10 @@ class Failed(Exception):
     """A system could not be measured; the text says why."""
 
 
+class Impossible(Failed):
+    """A figure cannot be true, so the way of measuring it is wrong. That fails the run, whichever system it is of."""
+
+
 class Process:
     def __init__(self, name, command, core, folder, env=None):
         self.name = name

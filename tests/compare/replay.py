@@ -3,6 +3,7 @@
 import contextlib
 import json
 import subprocess
+import time
 
 import client_tls
 import measure
@@ -36,23 +37,26 @@ class Replay:
             self.process.communicate()
         self.process = self.selected = None
 
-    def measure(self, traffic, clients, seconds, database=0):
-        """A sample. `commits` are those of the busiest shard while one client waits for one pipeline."""
+    def measure(self, traffic, clients, seconds, database=0, waits=False):
+        """A sample. `commits` are those of the busiest shard while one client waits for one pipeline. With `waits`, WAITAOF follows each pipeline."""
         self._select(database)
         system = self.system
         commits = system.commits()
-        calls, cpu, front_cpu = measure.io_calls(system.pids), measure.cpu_ns(system.pids, children=True), measure.cpu_ns(system.front_pids)
-        seen = self._run(traffic, clients, seconds)
-        system.catch_up()
+        with measure.usage_of(system) as usage:
+            started, own_cpu = time.monotonic_ns(), measure.cpu_ns([self.process.pid])
+            seen = self._run(traffic, clients, seconds, waits)
+            own_share = (measure.cpu_ns([self.process.pid]) - own_cpu) / (time.monotonic_ns() - started)
         sample = {
-            "ops_per_s": seen["commands"] / seen["seconds"],
-            "cpu_us": (measure.cpu_ns(system.pids, children=True) - cpu) / 1000 / seen["commands"],
-            "io_calls": (measure.io_calls(system.pids) - calls) / seen["commands"],
+            "ops_per_s": seen["ops_per_s"],
+            "cpu_us": usage.cpu_ns / 1000 / seen["commands"],
+            "core_us": usage.core_ns / 1000 / seen["commands"],
+            "io_calls": usage.io_calls / seen["commands"],
             "p50_ms": seen["p50_ms"],
             "p99_ms": seen["p99_ms"],
+            "load_share": 100 * own_share,
         }
         if system.front_pids:
-            sample["front_cpu_us"] = (measure.cpu_ns(system.front_pids) - front_cpu) / 1000 / seen["commands"]
+            sample["front_cpu_us"] = usage.front_cpu_ns / 1000 / seen["commands"]
         if commits:
             sample["commits"] = max(after - before for before, after in zip(commits, system.commits())) * clients / seen["pipelines"]
         return sample
@@ -62,11 +66,11 @@ class Replay:
             self._run(Traffic([[("SELECT", database)]]), self.bench.connections, 0)
             self.selected = database
 
-    def _run(self, traffic, clients, seconds):
+    def _run(self, traffic, clients, seconds, waits=False):
         if not self.process:
             self._start()
         with contextlib.suppress(BrokenPipeError):  # it has ended, and says why below
-            self.process.stdin.write(f"{clients} {seconds} {traffic.path}\n".encode())
+            self.process.stdin.write(f"{clients} {seconds} {waits:d} {traffic.path}\n".encode())
         line = self.process.stdout.readline().decode(errors="replace")
         if not line.startswith("{"):
             self.close()
@@ -83,6 +87,6 @@ class Replay:
 @contextlib.contextmanager
 def replaying(bench, kind, prepare, **options):
     """A started system of this kind with its clients. `prepare(system)` writes its keys before these connect."""
-    with kind(bench, **options) as system, contextlib.closing(Replay(bench, system)) as replay:
+    with kind(bench, **options) as system:
         prepare(system)
-        yield replay
+        yield system.replay

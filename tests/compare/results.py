@@ -1,9 +1,34 @@
 """The samples, and what is made of them: medians, spread, ratios."""
 
+import math
 import statistics
 import time
 
+from processes import Impossible
 from rows import OURS
+
+# Work takes time, so these are above zero. Others may be zero, and resident memory may even shrink.
+POSITIVE = {"cpu_us", "front_cpu_us", "cpu_s", "cpu_ratio", "seconds", "ops_per_s", "pipelines_per_s", "requests_per_s", "handshakes_per_cpu_s", "p99_ms"}
+SIGNED = {"rss_per_key", "rss_ratio", "bytes_per_connection"}
+
+
+def is_possible(metric, value):
+    return math.isfinite(value) and (value > 0 if metric in POSITIVE else value >= 0 or metric in SIGNED)
+
+
+def impossible_rounds(document):
+    """Describes each round that a run has refused, or should have."""
+    for skip in document["skipped"]:
+        if skip.get("impossible"):
+            yield f"{skip['row']} {skip['system']}: {skip['reason']}"
+    for row in document["rows"]:
+        for system, data in row["systems"].items():
+            for metric, values in data["metrics"].items():
+                yield from (f"{row['name']} {system}: {refusal(metric, value)}" for value in values["rounds"] if not is_possible(metric, value))
+
+
+def refusal(metric, value):
+    return f"a round with {metric} = {value:g} is impossible"
 
 
 class Results:
@@ -20,10 +45,13 @@ class Results:
         self.samples[row.name] = {}
 
     def add(self, row, system, sample):
+        for metric, value in sample.items():
+            if not is_possible(metric, value):
+                raise Impossible(refusal(metric, value))
         self.samples[row].setdefault(system, []).append(sample)
 
-    def skip(self, row, system, reason):
-        self.skipped.append({"row": row, "system": system, "reason": reason})
+    def skip(self, row, system, reason, impossible):
+        self.skipped.append({"row": row, "system": system, "reason": reason, "impossible": impossible})
 
     def drop(self, row, system):
         self.samples[row].pop(system, None)
@@ -61,9 +89,9 @@ def ratios(theirs, ours):
 
 
 def cost_ratio(systems, peer, metric):
-    """Ours by theirs, as the manual has it: the median of the rounds of a row's document."""
+    """Ours by theirs, as the manual has it: the spread of the rounds of a row's document."""
     ours, theirs = (systems[name]["metrics"][metric]["rounds"] for name in (OURS, peer))
-    return statistics.median(our / their for our, their in zip(ours, theirs) if their)
+    return spread([our / their for our, their in zip(ours, theirs) if their])
 
 
 def spread(values):

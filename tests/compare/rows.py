@@ -23,17 +23,19 @@ METRICS = {
     "pipelines_per_s": Metric("pipelines/s", 0, lower_is_better=False),
     "requests_per_s": Metric("requests/s", 0, lower_is_better=False),
     "whole_requests_per_s": Metric("requests/s in a whole database", 0, lower_is_better=False),
-    "commits": Metric("commits/pipeline", 1),
     "paced_p99_ms": Metric("p99 ms", 3),
     "lag_ms": Metric("lag ms", 1),
     "cpu_us": Metric("CPU µs/op", 2),
     "front_cpu_us": Metric("of it, proxies", 2),
+    "core_us": Metric("whole core µs/op", 2),
+    "commits": Metric("commits/pipeline", 1),
     "io_calls": Metric("reads+writes/op", 2),
     "quiet_io_calls": Metric("reads+writes/op without", 2),
     "core_share": Metric("% of a core", 2),
     "ops_per_s": Metric("ops/s", 0, lower_is_better=False),
     "p50_ms": Metric("p50 ms", 3),
     "p99_ms": Metric("p99 ms", 3),
+    "load_share": Metric("load generator, % busy", 0),
     "quiet_p99_ms": Metric("p99 ms without", 3),
     "longest_ms": Metric("longest ms", 1),
     "longest_reply_ms": Metric("longest reply ms", 1),
@@ -63,8 +65,6 @@ class Row:
     measure: object
     warm_up: object = None
     without: tuple = ()  # systems of its group that it leaves out
-    once: bool = False  # one round only
-    short: bool = False  # half of the usual requests
 
 
 @dataclass

@@ -68,7 +68,7 @@ def save(bench, saved):
     with saved.system.connect() as connection:
         # A backup of what has not changed since the last one may be skipped.
         wire.fill(connection, [wire.encode("SET", key(0), value(0))])
-        before = measure.cpu_ns(saved.system.pids, children=True)
+        before = measure.cpu_ns(saved.system.pids)
         started = time.monotonic()
         reply = wire.ask(connection, wire.encode("BGSAVE"))
         if reply[:1] == b"-":
@@ -77,7 +77,7 @@ def save(bench, saved):
         seconds = time.monotonic() - started
         if wire.info(connection).get("rdb_last_bgsave_status") != "ok":
             raise Failed("BGSAVE failed")
-        cpu = measure.cpu_ns(saved.system.pids, children=True) - before
+        cpu = measure.cpu_ns(saved.system.pids) - before
     return {"seconds": seconds, "cpu_s": cpu / 1e9, "file_mb": saved.file.stat().st_size / 1e6}
 
 

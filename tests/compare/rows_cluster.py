@@ -54,7 +54,15 @@ def synced_group():
 def replicated_group(shards):
     where = f"proxy + {shards} × 3 replicas; the others: appendfsync always, two replicas"
     paced = [paced_row("replicated", where, WRITE)] if shards == 1 else []
-    return group(REPLICATED, WRITE, [*durable_rows("replicated", shards, where), *paced], shards=shards)
+    return group(REPLICATED, WRITE, [*durable_rows("replicated", shards, where), *waiting_rows(shards, where), *paced], shards=shards)
+
+
+def waiting_rows(shards, where):
+    """The others make the nearest promise to Ringhold's, whose clients need no WAITAOF for it."""
+    return [
+        row_of(f"replicated.waitaof.d{depth}.s{shards}", f"SET, depth {depth}, {where}, WAITAOF 1 1", replace(WRITE, depth=depth, waits=True))
+        for depth in (1, 16)
+    ]
 
 
 def slow_groups():

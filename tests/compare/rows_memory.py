@@ -76,6 +76,12 @@ def used_memory(connection):
     return int(said["used_memory"])
 
 
+@functools.lru_cache(maxsize=1)
+def encoded(encode, words, numbers):
+    """Encoding takes much longer than a server needs for these commands, so the rounds and systems of a row share the result."""
+    return list(wire.batches(encode(*words(number)) for number in numbers))
+
+
 def bytes_per_key(bench, kind, words):
     count = bench.counts.memory_keys
     with kind(bench) as system:
@@ -83,7 +89,8 @@ def bytes_per_key(bench, kind, words):
         with system.filled([words(number) for number in range(10)]) as connection:
             before = used_memory(connection) if own_count else 0
             rss = measure.rss_bytes(system.pids)
-            wire.fill(connection, (system.encode(*words(number)) for number in range(10, count)))
+            for batch in encoded(system.encode, words, range(10, count)):
+                wire.send_batch(connection, *batch)
             sample = {"bytes_per_key": (used_memory(connection) - before) / (count - 10)} if own_count else {}
             return {**sample, "rss_per_key": (measure.rss_bytes(system.pids) - rss) / (count - 10)}
 

@@ -51,13 +51,12 @@ def beside_whole(bench, system, program):
 def at_peak(bench, target):
     system, program = target
     errors = program.take_tally().errors
-    cpu = measure.cpu_ns(system.pids, children=True)
-    program.rate = PEAK
-    time.sleep(0.2 if bench.quick else SECONDS)
-    program.stop_sending()
-    tally = program.take_tally()
-    system.catch_up()
+    with measure.usage_of(system) as usage:
+        program.rate = PEAK
+        time.sleep(0.2 if bench.quick else SECONDS)
+        program.stop_sending()
+        tally = program.take_tally()
     if errors or tally.errors:
         raise Failed(f"{program.name} got an error: {(errors or tally.errors)[0]}")
-    cpu_us = (measure.cpu_ns(system.pids, children=True) - cpu) / 1000 / len(tally.waits)
+    cpu_us = usage.cpu_ns / 1000 / len(tally.waits)
     return {"requests_per_s": tally.rate(), "cpu_us": cpu_us, "p50_ms": tally.wait_ms(0.5), "p99_ms": tally.wait_ms(0.99)}

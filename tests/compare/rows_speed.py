@@ -1,18 +1,21 @@
 """CPU per operation, throughput and latency: SET and GET at several depths and value sizes, direct and proxied.
 
-CPU is that of all processes of a system. What the connections' handshakes cost is left out: a run of one batch per connection is
-measured as well, and the difference of the two runs counts.
+CPU is that of all processes of a system. redis-benchmark and load.cpp connect anew for each run, so the CPU time of a run of one batch per
+connection is subtracted. redis-benchmark also counts its handshakes in throughput and latency. The manual quotes both, so its rows are loaded
+by replay.cpp, which stays connected.
 """
 
 import contextlib
 import functools
 import json
+import random
 from dataclasses import dataclass
 
 import client_tls
 import measure
 import wire
 from processes import Failed, run_load
+from replay import Traffic
 from rows import BEFORE, Group, Row
 from systems import DIRECT, PROXIED, Floor, RingholdCluster, RingholdOnTwoCores
 
@@ -21,6 +24,9 @@ SIZES = (16, 64, 512, 4096)
 LARGE_BYTES = 4096
 HUGE_BYTES = 16 * 1024  # more than fits into a TLS record
 MGET_KEYS = 100
+REPLAY_SECONDS = 1.5
+LONE_SECONDS = 0.5  # for one client, of whom the manual quotes only the median latency
+WARM_UP_SECONDS = 0.3
 
 
 @dataclass(frozen=True)
@@ -35,6 +41,14 @@ class Load:
     divisor: int = 1  # of the number of requests, where each takes long
     sent: tuple = ()  # what tells redis-benchmark the commands
     commands: int = 1  # that it sends for each of its requests
+    waits: bool = False  # until a replica has synced each batch
+
+    def is_replayed(self, bench):
+        return self.waits or bench.replays
+
+    def clients(self, bench):
+        wanted = self.connections or bench.connections
+        return min(wanted, bench.connections) if bench.quick else wanted
 
     def requests(self, bench):
         count = bench.counts.requests[self.depth] * (1 if bench.quick else self.times) // self.divisor
@@ -92,6 +106,9 @@ def open_filled(bench, name, kinds, size, load, **options):
 
 
 def warm_up(bench, system, load):
+    if load.is_replayed(bench):
+        run_replay(bench, system, load, WARM_UP_SECONDS)
+        return
     if isinstance(system, Floor):
         key = b"key:%012d" % 0
         if load.command == "set":
@@ -111,8 +128,10 @@ def benchmark_may_hang(bench, load):
 
 
 def measure_load(bench, system, load):
-    few = (load.connections or bench.connections) * load.depth
-    many = load.requests(bench)
+    if load.is_replayed(bench):
+        return run_replay(bench, system, load, LONE_SECONDS if load.connections == 1 else REPLAY_SECONDS)
+    few = load.clients(bench) * load.depth
+    many = max(load.requests(bench), 2 * few)
     short_cpu, short_front, _ = run(bench, system, load, few)
     cpu, front, seen = run(bench, system, load, many)
     operations = (many - few) * load.commands
@@ -123,17 +142,29 @@ def measure_load(bench, system, load):
 
 
 def run(bench, system, load, requests):
-    """One run of the load generator: (CPU of all, CPU of the front, what the generator saw). Children count: Redis forks to compact its log."""
-    before, front_before = measure.cpu_ns(system.pids, children=True), measure.cpu_ns(system.front_pids)
-    seen = (run_ours if load.ours or benchmark_may_hang(bench, load) else run_redis_benchmark)(bench, system, load, requests)
-    system.catch_up()
-    return measure.cpu_ns(system.pids, children=True) - before, measure.cpu_ns(system.front_pids) - front_before, seen
+    """One run of the load generator: (CPU of all, CPU of the front, what the generator saw)."""
+    with measure.usage_of(system) as usage:
+        seen = (run_ours if load.ours or benchmark_may_hang(bench, load) else run_redis_benchmark)(bench, system, load, requests)
+    return usage.cpu_ns, usage.front_cpu_ns, seen
+
+
+def run_replay(bench, system, load, seconds):
+    traffic = traffic_of(load.command, load.depth, load.size, load.keys(bench))
+    return system.replay.measure(traffic, load.clients(bench), 0.1 if bench.quick else seconds, waits=load.waits and system.needs_waitaof)
+
+
+@functools.cache
+def traffic_of(command, depth, size, key_count):
+    """A GET or a SET of each key, in random order."""
+    rest = {"get": (), "set": (b"x" * size,)}[command]
+    commands = [(command.upper(), b"key:%012d" % number, *rest) for number in random.Random(0).sample(range(key_count), key_count)]
+    return Traffic(commands[start : start + depth] for start in range(0, key_count - depth + 1, depth))
 
 
 def run_redis_benchmark(bench, system, load, requests):
     certs = bench.certs
     tls = ("--tls", "--cacert", certs.ca, "--cert", certs.cert("client"), "--key", certs.key("client"))
-    where = ("-h", "127.0.0.1", "-p", system.port, "-c", load.connections or bench.connections, "-n", requests, "-P", load.depth)
+    where = ("-h", "127.0.0.1", "-p", system.port, "-c", load.clients(bench), "-n", requests, "-P", load.depth)
     what = ("-d", load.size, "-r", load.keys(bench), "--csv", "--precision", 3)
     said = run_load((*bench.redis_benchmark.command, *where, *what, *tls, *load.words()), bench.load_core, client_tls.environment())
     problem = next((line for line in said.splitlines() if line.startswith("Error")), None)
@@ -148,7 +179,7 @@ def run_ours(bench, system, load, requests, rate=0):
     """`rate`: requests per second; 0: as fast as they are answered."""
     protocol = "memcached" if system.name == "memcached" else "resp"
     certs = bench.certs
-    numbers = (system.port, load.connections or bench.connections, load.depth, requests, load.keys(bench), load.size)
+    numbers = (system.port, load.clients(bench), load.depth, requests, load.keys(bench), load.size)
     files = (certs.cert("client"), certs.key("client"), certs.ca)
     seen = json.loads(run_load((bench.tool("load"), protocol, load.command, *numbers, *files, rate), bench.load_core, client_tls.environment()))
     return {"ops_per_s": seen["rps"], "p50_ms": seen["p50_ms"], "p99_ms": seen["p99_ms"]}

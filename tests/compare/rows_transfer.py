@@ -64,6 +64,7 @@ def start_transfer(system, *words):
 
 
 def timed_transfer(system, *words):
+    system.catch_up()
     servers, own = measure.cpu_ns(system.pids), sum(os.times()[2:4])
     started, peak = time.monotonic(), 0
     transfer = start_transfer(system, *words)
@@ -77,6 +78,7 @@ def timed_transfer(system, *words):
         transfer.end()
     if transfer.process.returncode != 0:
         raise Failed(f"ringhold {words[0]} ended with {transfer.process.returncode}: {transfer.last_words()}")
+    system.catch_up()
     cpu = (measure.cpu_ns(system.pids) - servers) / 1e9 + sum(os.times()[2:4]) - own
     return {"seconds": seconds, "cpu_s": cpu, "peak_mb": peak / 1e6}
 

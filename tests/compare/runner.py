@@ -23,7 +23,7 @@ import rows_types
 import table
 from command_line import matches
 from peers import Missing
-from processes import Failed
+from processes import Failed, Impossible
 from rows import BEFORE, OURS, Group
 
 
@@ -45,21 +45,21 @@ def chosen(rows, peers, before=None):
     return groups
 
 
-def quoted(groups):
-    """Narrows the groups to the rows, systems and rounds of the manual."""
+def quoted(groups, rounds):
+    """Narrows the groups to the rows and systems of the manual, each of which gets all rounds."""
     tables = {line.row: table for table in manual.TABLES.values() for line in table.lines}
     narrowed = []
     for group in groups:
         rows = [as_quoted(row, group, tables[row.name]) for row in group.rows if row.name in tables]
         systems = tuple(name for name in group.systems if any(name not in row.without for row in rows))
         if rows:
-            narrowed.append(replace(group, systems=systems, rows=rows))
+            narrowed.append(replace(group, systems=systems, rows=rows, rounds_max=rounds))
     return narrowed
 
 
 def as_quoted(row, group, table):
     without = tuple(name for name in group.systems if name not in (OURS, BEFORE, *table.peers))
-    return replace(row, without=without, once=table.once, short=True)
+    return replace(row, without=without)
 
 
 def run_groups(bench, groups, results, say, save):
@@ -75,8 +75,7 @@ def run_groups(bench, groups, results, say, save):
                         if name not in row.without:
                             skip(results, row.name, name, reason, say)
             for row in group.rows:
-                rounds = 1 if row.once else min(bench.rounds, group.rounds_max)
-                run_row(bench.shortened() if row.short else bench, row, targets, rounds, results, say)
+                run_row(bench, row, targets, min(bench.rounds, group.rounds_max), results, say)
                 save()
 
 
@@ -110,5 +109,6 @@ def attempt(results, row, name, say, action):
 
 
 def skip(results, row, system, reason, say):
-    results.skip(row, system, str(reason))
-    say(f"SKIP {row} {system}: {reason}")
+    is_error = isinstance(reason, Impossible)
+    results.skip(row, system, str(reason), is_error)
+    say(f"{'ERROR' if is_error else 'SKIP'} {row} {system}: {reason}")

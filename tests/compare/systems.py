@@ -15,7 +15,11 @@ from harness import workspace
 from harness.wait import eventually
 from peers import CONDA_FORGE, Missing
 from processes import Process
+from replay import Replay
 from rows import BEFORE
+
+CATCH_UP_SECONDS = 60
+COMPACTING = ("rdb_bgsave_in_progress", "aof_rewrite_in_progress", "aof_rewrite_scheduled")
 
 
 class System:
@@ -25,6 +29,8 @@ class System:
     programs = ()  # what it needs of peers.PEERS
     encode = staticmethod(wire.encode)
     environment = None  # of its processes; None: this one's
+    ports_of_shards = ()  # for each shard that keeps a log, the ports of its replicas
+    needs_waitaof = False  # whether it acknowledges a write before a replica has synced it
 
     def __init__(self, bench, **options):
         self.bench = bench
@@ -33,6 +39,7 @@ class System:
         self.port = workspace.free_port()
         self.processes = []
         self.front_pids = []
+        self.replay = Replay(bench, self)
         self._kept = {}  # connections, by port
 
     def __enter__(self):
@@ -53,6 +60,7 @@ class System:
         raise NotImplementedError
 
     def stop(self):
+        self.replay.close()
         while self._kept:
             self._kept.popitem()[1].close()
         for process in self.processes:
@@ -85,7 +93,17 @@ class System:
         return []
 
     def catch_up(self):
-        """Waits for work that the system still owes after its last reply, so that its CPU time counts."""
+        """Waits until every replica has applied all writes and none compacts its log, so that this work counts for the load that caused it."""
+        for ports in self.ports_of_shards:
+            infos = {port: wire.info(self.kept_connection(port)) for port in ports}
+            offset = max(int(info["master_repl_offset"]) for info in infos.values())
+
+            def is_done(info):
+                return int(info["master_repl_offset"]) >= offset and all(info.get(name, "0") == "0" for name in COMPACTING)
+
+            for port in ports:
+                if not is_done(infos[port]):
+                    eventually(lambda: is_done(wire.info(self.kept_connection(port))), f"the server at port {port} catches up", CATCH_UP_SECONDS)
 
     def use_both_cores(self):
         """From now on its processes share the load generator's core, too."""
@@ -327,6 +345,7 @@ class RingholdShard(Ringhold):
     def start_replicas(self):
         """Returns their servers.json."""
         self.ports = [workspace.free_port() for _ in range(3)]
+        self.ports_of_shards = [self.ports]
         for index, port in enumerate(self.ports):
             own = ("--name", "a", "--data-dir", self.folder / f"data{index}", "--log-level", "warn")
             self.launch(f"a{index}", self.dataserver(port, *own), port)

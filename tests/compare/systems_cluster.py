@@ -8,11 +8,12 @@ import wire
 from bench import HERE
 from harness import workspace
 from harness.wait import eventually
-from processes import Failed, Process
+from processes import Process
 from systems import Before, Redis, RingholdCluster, Valkey
 
 REPLICAS = 3
 LIMIT_SECONDS = 30
+SNAPSHOT_LOG_MB = 256  # kSnapshotLogBytes of common/base/limits.h
 
 
 def replicas_of(system):
@@ -81,9 +82,14 @@ class DurableClusterBefore(Before, DurableCluster):
 class ReplicatedRedis(Redis):
     """One primary, whatever `shards` says, and `replicas` - 1 replicas that it does not wait for. All sync each write."""
 
+    needs_waitaof = True
+
     def start(self):
         durable = ("--appendonly", "yes", "--appendfsync", "always", "--tls-replication", "yes", "--repl-diskless-sync-delay", 0)
+        # It may write as much log between two compactions as all of Ringhold's shards together. Its default is 64 MB.
+        durable += ("--auto-aof-rewrite-min-size", f"{SNAPSHOT_LOG_MB * self.options.get('shards', 1)}mb")
         replicas = [workspace.free_port() for _ in range(replicas_of(self) - 1)]
+        self.ports_of_shards = [[self.port, *replicas]]
         for port in (self.port, *replicas):
             folder = self.folder / f"data-{port}"
             folder.mkdir()
@@ -96,13 +102,6 @@ class ReplicatedRedis(Redis):
         with wire.connect(port, self.bench.context()) as connection:
             info = wire.info(connection)
         return (info["master_link_status"], info["aof_enabled"], info["aof_rewrite_in_progress"]) == ("up", "1", "0")
-
-    def catch_up(self):
-        connection = self.kept_connection(self.port)
-        wire.fill(connection, [wire.encode("SET", "mark", "")])
-        followers = replicas_of(self) - 1
-        if wire.ask(connection, wire.encode("WAIT", followers, LIMIT_SECONDS * 1000)) != b":%d\r\n" % followers:
-            raise Failed(f"its replicas did not catch up within {LIMIT_SECONDS} s")
 
 
 class ReplicatedValkey(ReplicatedRedis, Valkey):

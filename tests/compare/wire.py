@@ -1,5 +1,6 @@
 """Our own connections to the systems: filling them, asking them, and holding connections open."""
 
+import itertools
 import re
 import socket
 import ssl
@@ -33,21 +34,22 @@ def encode_memcached(*words):
 
 def fill(connection, commands):
     """Sends encoded commands, each of which gets a reply of one line; an error ends it."""
-    batch = []
-    for command in commands:
-        batch.append(command)
-        if len(batch) == _FILL_COMMANDS:
-            _send_batch(connection, batch)
-            batch = []
-    if batch:
-        _send_batch(connection, batch)
+    for batch in batches(commands):
+        send_batch(connection, *batch)
 
 
-def _send_batch(connection, batch):
-    connection.sendall(b"".join(batch))
+def batches(commands):
+    """Yields the number and the bytes of as many commands as are sent at once."""
+    commands = iter(commands)
+    while batch := list(itertools.islice(commands, _FILL_COMMANDS)):
+        yield len(batch), b"".join(batch)
+
+
+def send_batch(connection, count, encoded):
+    connection.sendall(encoded)
     lines = 0
     replies = b""
-    while lines < len(batch):
+    while lines < count:
         piece = connection.recv(65536)
         if not piece:
             raise Failed("the connection was closed while keys were written")

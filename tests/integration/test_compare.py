@@ -44,8 +44,7 @@ def one_row():
         assert set(data["metrics"]) == METRICS, (name, data)
         for metric, values in data["metrics"].items():
             check_spread(values, (name, metric))
-            # A figure is the difference of a long and a short run: on a busy machine one round of it may be below nothing.
-            assert values["median"] > 0, (name, metric, values)
+            assert values["min"] > 0, (name, metric, values)
             quotients = [their / our for their, our in zip(values["rounds"], ours[metric]["rounds"])]
             check_spread(data["ratio"][metric], (name, metric, "ratio"))
             shown = data["ratio"][metric]["rounds"]
@@ -124,6 +123,18 @@ def the_pages_show_one_run():
     assert result.returncode == 0, result
     for name in (*pages, "docs/images/comparison.svg"):
         assert (copy / name).read_text() == (workspace.ROOT / name).read_text(), f"{name}: run tests/compare/run --from {FIGURES} --pages ."
+
+
+@case()
+def pages_refuse_bad_rounds():
+    """One impossible round is enough, even of a peer and with a plausible median. So are too few rounds."""
+    folder = workspace.new_folder("pages")
+    for rounds, words in (([20, 20, -9, 20, 20], "cpu_us = -9 is impossible"), ([20] * 4, "at least 5 rounds")):
+        document = json.loads(FIGURES.read_text())
+        document["rows"][0]["systems"]["redis"]["metrics"]["cpu_us"]["rounds"] = rounds
+        (folder / "figures.json").write_text(json.dumps(document))
+        result = compare("--from", folder / "figures.json", "--pages", folder)
+        assert result.returncode == 1 and words in result.stderr, result
 
 
 @case(alone=True)

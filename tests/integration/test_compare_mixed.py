@@ -1,8 +1,13 @@
 """The sweep and the rows of mixed traffic measure what they say: a few cells and rows, beside the Redis that came with redis-cli."""
 
+import contextlib
 import functools
 import json
+import socket
+import ssl
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import certs, npm, workspace
 from harness.case import case
@@ -61,11 +66,45 @@ def an_error_or_a_miss_is_no_success():
         ):
             pipeline = b"".join(encode(*words) for words in commands)
             file.write_bytes(b"%d %d\n%s" % (len(commands), len(pipeline), pipeline))
-            result = run([cache() / "tools" / "replay", server.port, good.cert("client"), good.key("client"), good.ca], input=f"3 0 {file}\n")
+            result = run([cache() / "tools" / "replay", server.port, good.cert("client"), good.key("client"), good.ca], input=f"3 0 0 {file}\n")
             if refusal:
                 assert result.returncode == 1 and refusal in result.stderr, result
             else:
                 assert result.returncode == 0 and json.loads(result.stdout)["commands"] == 6, result
+
+
+@case(timeout=120, alone=True)
+def waitaof_is_checked_and_is_no_request():
+    """The server is a fake, since Debian 12's Redis has no WAITAOF. It sends its reply late and byte by byte."""
+    swept()  # which compiles the load generator
+    good, file = certs.good(), workspace.new_folder("traffic") / "pipelines"
+    pipeline = encode("SET", "a", "1") * 2
+    file.write_bytes(b"2 %d\n%s" % (len(pipeline), pipeline))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(good.cert("server"), good.key("server"))
+
+    def serve(listener, reply):
+        with context.wrap_socket(listener.accept()[0], server_side=True) as connection:
+            assert connection.recv(1024) == pipeline
+            connection.sendall(b"+OK\r\n" * 2)
+            assert connection.recv(1024) == encode("WAITAOF", 1, 1, 0)
+            time.sleep(0.1)
+            with contextlib.suppress(OSError):  # the generator leaves at the first wrong byte
+                for byte in reply:
+                    connection.sendall(bytes([byte]))
+
+    synced = (b"*2\r\n:1\r\n:1\r\n", b"*2\r\n:1\r\n:2\r\n")
+    for reply in (*synced, b"*2\r\n:1\r\n:0\r\n", b"*2\r\n:0\r\n:2\r\n", b"-ERR unknown command\r\n"):
+        with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool:
+            listener.settimeout(30)
+            served = pool.submit(serve, listener, reply)
+            result = run([cache() / "tools" / "replay", listener.getsockname()[1], good.cert("client"), good.key("client"), good.ca], input=f"1 0 1 {file}\n")
+            served.result()
+        if reply in synced:
+            seen = json.loads(result.stdout)
+            assert seen["commands"] == 2 and seen["p99_ms"] >= 100 and 0 < seen["ops_per_s"] <= 20, result
+        else:
+            assert result.returncode == 1 and "an unexpected reply to WAITAOF" in result.stderr, result
 
 
 @case(timeout=240, alone=True)

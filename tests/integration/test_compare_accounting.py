@@ -1,0 +1,111 @@
+"""tests/compare counts all the CPU time of a system, and refuses figures that cannot be true."""
+
+import contextlib
+import subprocess
+import sys
+from types import SimpleNamespace
+from unittest.mock import patch
+
+from harness import workspace
+from harness.case import case
+
+sys.path.append(str(workspace.ROOT / "tests" / "compare"))
+
+import measure  # noqa: E402
+import results  # noqa: E402
+import systems  # noqa: E402
+from processes import Impossible  # noqa: E402
+
+# For each line of its input, a thread or a child uses 100 ms of CPU time and ends.
+WORKER = """
+import multiprocessing, os, sys, threading, time
+
+def work():
+    while time.thread_time() < 0.1:
+        pass
+
+print(flush=True)
+for line in sys.stdin:
+    worker = (threading.Thread if line == "thread\\n" else multiprocessing.get_context("fork").Process)(target=work)
+    worker.start()
+    worker.join()
+    limit = time.monotonic() + 10
+    while len(os.listdir("/proc/self/task")) > 1 and time.monotonic() < limit:
+        time.sleep(0.001)
+    print(flush=True)
+"""
+
+
+@contextlib.contextmanager
+def worker():
+    """Yields its pid, and a function that makes it work."""
+    with subprocess.Popen([sys.executable, "-c", WORKER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+
+        def work(kind):
+            print(kind, file=process.stdin, flush=True)
+            assert process.stdout.readline()
+
+        assert process.stdout.readline()
+        yield process.pid, work
+
+
+def fake_system(pid, catch_up=lambda: None):
+    return SimpleNamespace(pids=[pid], front_pids=[], catch_up=catch_up, bench=SimpleNamespace(server_core=measure.cores()[0]))
+
+
+@contextlib.contextmanager
+def refused(what):
+    try:
+        yield
+    except Impossible:
+        return
+    raise AssertionError(f"{what} was accepted")
+
+
+@case(variants={"thread": "thread", "child": "child"})
+def cpu_time_outlives(kind):
+    with worker() as (pid, work):
+        before = measure.cpu_ns([pid])
+        work(kind)
+        used_ms = (measure.cpu_ns([pid]) - before) / 1e6
+    assert used_ms >= (100 if kind == "thread" else 80), used_ms  # a child's two times are rounded down to 10 ms
+
+
+@case()
+def deferred_work_counts_for_the_load_that_caused_it():
+    with worker() as (pid, work):
+        owed = ["thread"] * 3
+
+        def catch_up():
+            while owed:
+                work(owed.pop())
+
+        with measure.usage_of(fake_system(pid, catch_up)) as usage:
+            owed.append("thread")
+    assert 100e6 <= usage.cpu_ns < 300e6, usage
+
+
+@case()
+def a_turn_waits_for_replicas_and_compactions():
+    done = {"master_repl_offset": "7"}
+    for busy in ({"master_repl_offset": "6"}, {**done, "aof_rewrite_in_progress": "1"}, {**done, "rdb_bgsave_in_progress": "1"}):
+        infos = {1: [done], 2: [busy, busy, done]}
+        system = SimpleNamespace(ports_of_shards=[list(infos)], kept_connection=infos.get)
+        with patch("wire.info", lambda replies: replies.pop(0)):
+            systems.System.catch_up(system)
+        assert not infos[2], busy
+
+
+@case()
+def an_impossible_round_is_an_error():
+    samples = results.Results()
+    samples.begin(SimpleNamespace(name="row", what=""))
+    samples.add("row", "redis", {"cpu_us": 1, "commits": 0})
+    for sample in ({"cpu_us": -9}, {"cpu_us": 0}, {"ops_per_s": float("inf")}, {"commits": -1}):
+        with refused(sample):
+            samples.add("row", "redis", sample)
+    with worker() as (pid, _):
+        for step_ns in (-1, 0, 10**15):
+            clock = SimpleNamespace(ns=0)
+            with refused(f"{step_ns} ns"), patch("measure.cpu_ns", lambda _: clock.ns), measure.usage_of(fake_system(pid)):
+                clock.ns += step_ns
