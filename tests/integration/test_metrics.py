@@ -1,6 +1,5 @@
 """GET /metrics as Prometheus reads it: its form, by a strict reader of our own, by promtool and by Prometheus itself; its cost."""
 
-import os
 import shutil
 import statistics
 import time
@@ -128,23 +127,14 @@ def as_anybody_would_ask(place):
             assert Scrape(client.execute_command("METRICS")).names() == Scrape(got.text).names()
 
 
-def cpu_ns(node):
-    """CPU time of all threads, as the scheduler counts it: finer than a tick."""
-    total = 0
-    for task in os.listdir(f"/proc/{node.process.pid}/task"):
-        with open(f"/proc/{node.process.pid}/task/{task}/schedstat") as figures:
-            total += int(figures.read().split()[0])
-    return total
-
-
 def share_of_a_core(nodes, seconds, step=None):
     """What each process takes of a core while `step` is called ten times a second."""
-    before, started = {node: cpu_ns(node) for node in nodes}, time.monotonic()
+    before, started = {node: node.cpu_seconds() for node in nodes}, time.monotonic()
     for turn in range(round(seconds * 10)):
         if step:
             step()
         time.sleep(max(0, started + (turn + 1) / 10 - time.monotonic()))
-    return {node: (cpu_ns(node) - before[node]) / 1e9 / (time.monotonic() - started) for node in nodes}
+    return {node: (node.cpu_seconds() - before[node]) / (time.monotonic() - started) for node in nodes}
 
 
 @case(timeout=240, alone=True, full_only=True)

@@ -1,5 +1,6 @@
 """Servers under test, each with its log. Every one is ended with its case, and had better end well."""
 
+import ctypes
 import os
 import re
 import signal
@@ -17,6 +18,7 @@ READY = re.compile(r"^ready addr=(\S+):(\d+)$", re.MULTILINE)
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
 SANITIZER_REPORT = re.compile(r"^.*(?:(?:ERROR|WARNING): \w+Sanitizer: |: runtime error: )", re.MULTILINE)
 
+_LIBC = ctypes.CDLL(None)
 _running = []
 _crashes = []
 
@@ -170,9 +172,11 @@ class Server:
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
     def cpu_seconds(self):
-        with open(f"/proc/{self.process.pid}/stat") as stat:
-            fields = stat.read().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """Reads the process's CPU clock, which is finer than a tick and includes threads that have ended."""
+        clock = ctypes.c_int()
+        if error := _LIBC.clock_getcpuclockid(self.process.pid, ctypes.byref(clock)):
+            raise OSError(error, f"{self.name} has no CPU clock: {os.strerror(error)}")
+        return time.clock_gettime(clock.value)
 
 
 def end_all():
