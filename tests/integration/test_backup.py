@@ -84,7 +84,7 @@ def save_bgsave_lastsave():
     started = client.lastsave()
     client.set("key", "value")
     assert client.info("persistence")["rdb_changes_since_last_save"] == 1
-    time.sleep(1.1)
+    eventually(lambda: client.time()[0] > started.timestamp(), "the next second has begun")
     assert client.save()
     assert client.lastsave() > started
     assert client.info("persistence")["rdb_changes_since_last_save"] == 0

@@ -20,7 +20,7 @@ class Prompt(Terminal):
         self.history = workspace.new_folder("history") / "history"
         env = {"RINGHOLD_HISTORY": str(self.history), "RINGHOLD_CERTS": str(node.certs.folder)}
         super().__init__([workspace.CLIENT, "-p", node.port, *words], columns=160, rows=60, env=env)
-        self.enter("")
+        self.until(lambda lines: lines and re.fullmatch(r"\S+>", lines[-1]), "no first prompt", 30)
 
     def enter(self, line):
         """Types the rest of a line; returns the lines between it and the next prompt."""

@@ -26,6 +26,13 @@ def kill(node, kind="SCRIPT"):
         eventually(lambda: connection.command(kind, "KILL") == "OK", "the script is killed")
 
 
+def wait_unkillable(connection):
+    """Waits until a script runs. Once that is past its time limit, it can be killed after all."""
+    reply = eventually(lambda: not says(reply := connection.command("SCRIPT", "KILL"), "NOTBUSY") and reply, "it runs")
+    expect_limit(reply != "OK", "the script was killed, which is allowed only after its time limit")
+    assert says(reply, "UNKILLABLE"), reply
+
+
 def two_tenants(cluster):
     for name in ("shop", "other"):
         add_tenant(cluster.proxy, name)
@@ -84,7 +91,7 @@ def writes_that_were_not_set_aside_are_taken_back_too(replicas):
         expected, leader = held_by(shop), cluster.leader()
         with shop.connect() as client, logged_in(leader, "shop") as own, logged_in(cluster.proxy, "other") as other:
             client.send_command("EVAL", FLUSH + LOOP, 0)
-            assert says(eventually(lambda: not says(reply := own.command("SCRIPT", "KILL"), "NOTBUSY") and reply, "it runs"), "UNKILLABLE")
+            wait_unkillable(own)
             eventually(lambda: other.command("SET", "k", 1) == "OK", "the neighbour is served")
             assert says(client.reply(), "no effect")
         assert "rebuilding the keys" in leader.log()
@@ -96,9 +103,9 @@ def writes_that_were_not_set_aside_are_taken_back_too(replicas):
 def a_pipeline_keeps_its_order_while_the_only_replica_rebuilds(door):
     with ReplicatedCluster(1, flags=LIMIT) as cluster:
         shop = two_tenants(cluster)
-        with shop.connect() as client, logged_in(door(cluster), "other") as other:
+        with shop.connect() as client, logged_in(door(cluster), "other") as other, logged_in(cluster.leader(), "shop") as own:
             client.send_command("EVAL", FLUSH + LOOP, 0)
-            time.sleep(0.05)
+            wait_unkillable(own)
             send_all(other, ("SET", "k", "old"), ("SET", "pad", "x" * 400_000), ("SET", "k", "new"))
             assert [other.reply() for _ in range(3)] == ["OK"] * 3
             assert other.command("GET", "k") == b"new"
@@ -155,7 +162,7 @@ def on_a_cache_the_writes_of_an_ended_script_stay():
         shop = two_tenants(cluster)
         with shop.connect() as client, logged_in(cluster.proxy, "other") as other, cluster["a"].connect() as outsider:
             send_all(client, ("MULTI",), *[("EVAL", WRITES + LOOP, 0)] * 50, ("EXEC",))
-            assert says(eventually(lambda: not says(reply := outsider.command("SCRIPT", "KILL"), "NOTBUSY") and reply, "it runs"), "UNKILLABLE")
+            wait_unkillable(outsider)
             assert other.command("SET", "k", 1) == "OK"
             replies = [client.reply() for _ in range(52)][-1]
             assert says(replies[0], "its writes stay") and says(replies[-1], "this one was not run"), replies

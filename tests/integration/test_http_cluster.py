@@ -90,14 +90,25 @@ def the_cluster_as_a_document(place):
             for name in ("ops", "hits", "misses", "keys", "bytes"):
                 assert name in shard
                 del shard[name]
+            for replica in shard["replicas"]:
+                del replica["disk_free_bytes"]
+                if "usage" in replica:
+                    for name in ("cpu", "memory_bytes", "used_bytes"):
+                        del replica["usage"][name]
         document["total"] = document["total"]["without"]
         return document
 
     with place() as node:
         got = curl(node, "/cluster")
         assert got.status == 200 and got.field("Content-Type").split(";")[0] == "application/json", got
-        status = node.ringhold("status", "--json")
-        assert steady(got.body) == steady(status.stdout), (got.body, status.stdout)
+
+        def agree():
+            served, printed = curl(node, "/cluster").body, node.ringhold("status", "--json").stdout
+            assert steady(served) == steady(printed), (served, printed)
+            return True
+
+        # A server first reports its usage some time after its start, which may be between the two readings.
+        eventually(agree, "both documents are the same")
         assert curl(node, "/cluster", "-I").status == 200
 
 

@@ -216,8 +216,8 @@ def endless_framing(place):
             note(told)
             if growth > 16 * MIB and not SANITIZED:
                 bad.append(told)
-        assert not bad, "\n".join(bad)
         assert once(node, "GET", "/healthz").status == 200
+        expect_limit(not bad, "\n".join(bad))
 
 
 @case(timeout=60, variants=BOTH)

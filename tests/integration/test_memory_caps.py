@@ -2,7 +2,7 @@
 
 import contextlib
 
-from harness.case import SANITIZED, case, note
+from harness.case import SANITIZED, case, expect_limit, note
 from harness.cluster import standalone
 from harness.replicas import ReplicatedCluster
 from harness.wait import eventually
@@ -61,7 +61,7 @@ def a_cache_refuses_what_does_not_fit():
     with standalone(*FLAGS) as server, server.connect(timeout=30) as connection:
         ask_for_too_much(connection.command)
         note(f"peak: {peak_mb(server)} MB of {rule_mb(False):.0f}")
-        assert SANITIZED or peak_mb(server) <= rule_mb(False)
+        expect_limit(SANITIZED or peak_mb(server) <= rule_mb(False), peak_mb(server))
 
 
 @case(timeout=60)
@@ -75,7 +75,7 @@ def one_entry_wakes_many_readers():
             eventually(lambda: client.info("clients")["blocked_clients"] == len(readers), "all readers wait")
             client.xadd("stream", {"field": b"x" * (8 * MB)})
             eventually(lambda: client.info("clients")["blocked_clients"] == 0, "all readers are woken")
-        assert SANITIZED or peak_mb(server) <= rule_mb(False), peak_mb(server)
+        expect_limit(SANITIZED or peak_mb(server) <= rule_mb(False), peak_mb(server))
 
 
 @case(timeout=60)

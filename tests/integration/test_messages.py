@@ -51,16 +51,20 @@ def heard_everywhere():
                 assert speaker.publish("news", f"from {node.name}") == 6
                 assert speaker.publish("weather", "rain") == 3 and speaker.publish("newt", "") == 3
                 assert speaker.publish("sports", "nobody listens") == 0
+        expected = [message for node in nodes for message in (
+            ("message", None, "news", f"from {node.name}"),
+            ("pmessage", "new*", "news", f"from {node.name}"),
+            ("message", None, "weather", "rain"),
+            ("pmessage", "new*", "newt", ""),
+        )]  # fmt: skip
+
+        def by_channel(messages):
+            """Channels of different shards have no order among them. The sort keeps the order within each."""
+            return sorted(messages, key=lambda message: str(message[:3]))
+
         for listener in listeners:
-            for node in nodes:
-                heard = [next_message(listener) for _ in range(4)]
-                # Channels of different shards have no order among them.
-                assert sorted(heard, key=str) == sorted([
-                    ("message", None, "news", f"from {node.name}"),
-                    ("pmessage", "new*", "news", f"from {node.name}"),
-                    ("message", None, "weather", "rain"),
-                    ("pmessage", "new*", "newt", ""),
-                ], key=str), heard  # fmt: skip
+            heard = [next_message(listener) for _ in expected]
+            assert by_channel(heard) == by_channel(expected), heard
             listener.close()
 
 

@@ -4,7 +4,7 @@ import contextlib
 import subprocess
 
 from harness import workspace
-from harness.case import case
+from harness.case import case, expect_limit
 from harness.cluster import standalone
 from harness.wait import eventually
 
@@ -46,4 +46,4 @@ def large_exec_reply():
     """Its reply would have 2 GB."""
     with opened("large-exec-reply") as (server, say):
         assert say("GET", "views") == b"1"
-        assert server.peak_rss() < 1024 * MB
+        expect_limit(server.peak_rss() < 1024 * MB, server.peak_rss())

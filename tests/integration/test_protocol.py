@@ -2,6 +2,7 @@
 
 import contextlib
 import socket
+import time
 
 from harness.case import case
 from harness.cluster import Cluster, standalone
@@ -145,10 +146,15 @@ def short_forms(place):
 def expiry(place):
     """Nothing is served after its time, whether it was read in between or not."""
     with place() as node, node.connect() as connection:
-        for number in range(200):
-            connection.send_command("SET", f"k:{number}", "v", "PX", 300)
-        assert {connection.reply() for _ in range(200)} == {"OK"}
-        assert connection.command("GET", "k:7") == b"v" and 0 < connection.command("PTTL", "k:7") <= 300
+        # The longer life is for a machine that needs most of the shorter one to get to the reads.
+        for life_ms in (300, 2500):
+            started = time.monotonic()
+            connection.send(b"".join(encode("SET", f"k:{number}", "v", "PX", life_ms) for number in range(200)))
+            assert {connection.reply() for _ in range(200)} == {"OK"}
+            value, left_ms = connection.command("GET", "k:7"), connection.command("PTTL", "k:7")
+            if (time.monotonic() - started) * 1000 < life_ms / 2:
+                break
+        assert value == b"v" and 0 < left_ms <= life_ms, (value, left_ms)
         eventually(lambda: connection.command("GET", "k:7") is None, "the key expires", 3)
         # Those that nobody asks for are reclaimed too.
         eventually(lambda: connection.command("DBSIZE") == 0, "all keys are reclaimed", 10)

@@ -201,7 +201,7 @@ def hints():
                 return lines[row][at:].startswith(line.rstrip()) and terminal.screen.dim_text(row).strip() == hint
 
             terminal.until(is_shown, f"behind {line!r} there is no {hint!r}")
-            assert terminal.screen.column == at + len(line), "the cursor does not stand behind what was typed"
+            terminal.until(lambda lines: is_shown(lines) and terminal.screen.column == at + len(line), "the cursor does not stand behind what was typed")
 
         terminal.ends_with(prompt(server))
         hinted("get", "get", "key")
@@ -340,7 +340,7 @@ def unicode_text():
         terminal.ends_with(prompt(server))
         terminal.type("SET 世界 e\u0301te\u0301")
         terminal.until(lambda lines: "SET 世界 e\u0301te\u0301" in lines[-1], "not shown as typed")
-        assert terminal.screen.column == at + len("SET ") + 4 + 1 + 3, terminal.screen.column
+        terminal.until(lambda _: terminal.screen.column == at + len("SET ") + 4 + 1 + 3, "the cursor does not stand behind the text")
         terminal.type("\x1b[D")
         terminal.until(lambda _: terminal.screen.column == at + 4 + 4 + 1 + 2, "an accent is a place for the cursor")
         terminal.type("\x05\x7fa\x01\x1b[C\x1b[C\x1b[C\x1b[C\x1b[C\x1b[3~\r")
@@ -501,10 +501,10 @@ def status_watch():
                 terminal.screen = type(terminal.screen)(columns, 24)
                 # Drawn anew at once, and each shard in a line of its own that no edge has cut.
                 terminal.until(
-                    lambda lines: [line.split()[0] for line in lines if re.match(r"[abc] ", line)] == ["a", "b", "c"],
+                    lambda lines: [line.split()[0] for line in lines if re.match(r"[abc] ", line)] == ["a", "b", "c"]
+                    and all("keys" in line for line in lines if line.startswith("shard")),
                     f"at {columns} columns",
                 )
-                assert all("keys" in line for line in terminal.screen.lines() if line.startswith("shard"))
             cluster.proxy.kill()
             terminal.shows("trying again")
             terminal.type("q")

@@ -146,13 +146,14 @@ def ended(client):
 def others_have_their_turn_while_a_pattern_is_matched():
     """Lua's own patterns would take years here, and nobody could end them."""
     with standalone() as server, server.redis() as client, server.redis() as other:
+        assert client.ping() and other.ping()  # the handshakes are no part of the times below
         thread = threading.Thread(target=lambda: killed(client, "return (('a'):rep(1e5)):find('.-.-.-b')"))
         thread.start()
         time.sleep(0.3)
         began = time.monotonic()
         assert other.ping()
         expect_limit(time.monotonic() - began < 0.5)
-        assert other.script_kill()
+        eventually(other.script_kill, "the script is killed")
         thread.join()
         assert other.set("k", "v")
 

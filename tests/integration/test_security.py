@@ -173,6 +173,7 @@ def servers_verify_each_other():
                 continue  # it may well refuse to start with such a certificate
             cluster.write([*cluster.entries("a", "b"), cluster_module.entry(name, false_server.port)])
             cluster.proxy.wait_log("certificate|verify|node role|role", mark)
+            eventually(lambda name=name: name in cluster.slots(), "the edit is applied")
             pairs = cluster.fill(200)
             assert cluster.slots() == {"a": 8192, "b": 8192, name: 0}, f"{name} was trusted with slots"
             with cluster.proxy.redis() as client:

@@ -3,7 +3,7 @@
 import threading
 
 import redis
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, standalone
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
@@ -77,7 +77,11 @@ def transactions_in_every_order(make):
         assert say("WATCH", "{t}a") == "OK" and say("UNWATCH") == "OK" and say("SET", "{t}a", "4") == "OK"
         assert say("MULTI") == "OK" and say("GET", "{t}a") == "QUEUED" and say("EXEC") == [b"4"]
         # A key that expires meanwhile has changed; one that was gone before has not.
-        assert say("SET", "{t}short", "v", "PX", "30") == "OK" and say("WATCH", "{t}short") == "OK"
+        for life_ms in (30, 300, 3000):
+            assert say("UNWATCH") == say("SET", "{t}short", "v", "PX", life_ms) == say("WATCH", "{t}short") == "OK"
+            if is_watched_alive := say("EXISTS", "{t}short") == 1:
+                break
+        expect_limit(is_watched_alive, "the key expired before it was watched")
         eventually(lambda: say("EXISTS", "{t}short") == 0, "it expires")
         assert say("MULTI") == "OK" and say("PING") == "QUEUED" and say("EXEC") is None
         assert say("WATCH", "{t}short") == "OK" and say("MULTI") == "OK" and say("PING") == "QUEUED" and say("EXEC") == ["PONG"]

@@ -179,6 +179,7 @@ def an_edit_of_an_older_file_does_not_bring_a_user_back():
     path = file_with(first)
     with Cluster(2, "--acl-file", path) as cluster:
         front = cluster.proxy
+        eventually(lambda: b"leaked" in ask(cluster["b"], "ACL USERS"), "the file is applied")
         assert ask(cluster["b"], "ACL DELUSER leaked") == 1
         path.write_text(first + "user new on\n")
         front.wait_log("would undo .* user 'leaked'")

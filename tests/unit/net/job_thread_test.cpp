@@ -2,9 +2,12 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <memory>
+#include <set>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -12,10 +15,11 @@ using namespace ringhold;
 
 namespace {
 
-std::size_t threads() {
-  std::size_t count = 0;
-  for ([[maybe_unused]] const auto& one : std::filesystem::directory_iterator("/proc/self/task")) ++count;
-  return count;
+std::set<std::string> threads() {
+  std::set<std::string> all;
+  for (const auto& one : std::filesystem::directory_iterator("/proc/self/task"))
+    all.insert(one.path().string());
+  return all;
 }
 
 }  // namespace
@@ -41,7 +45,7 @@ TEST_CASE("job thread: jobs run on one thread that is not the loop's, and are he
 }
 
 TEST_CASE("job thread: who hears that a job is over may start the next, or destroy the thread") {
-  const std::size_t before = threads();
+  const auto before = threads();
   {
     Loop loop;
     auto thread = JobThread::make(loop);
@@ -51,7 +55,14 @@ TEST_CASE("job thread: who hears that a job is over may start the next, or destr
     while (thread != nullptr) loop.run_once();
     CHECK(jobs == 2);
   }
-  CHECK(threads() == before);
+  const auto has_no_new_thread = [&] {
+    const auto now = threads();
+    return std::includes(before.begin(), before.end(), now.begin(), now.end());
+  };
+  // The kernel lists a thread for a moment after it was joined.
+  for (int i = 0; i < 500 && !has_no_new_thread(); ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  CHECK(has_no_new_thread());
 }
 
 TEST_CASE("job thread: a loop that ends waits for a job, and for what has to follow") {

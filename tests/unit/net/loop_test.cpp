@@ -17,23 +17,27 @@ TEST_CASE(
     "loop: timers fire in order, never early, and can be restarted, stopped and destroyed by themselves") {
   Loop loop;
   std::string order;
-  const MonoTime start = loop.now();
+  MonoTime start = loop.now();
   MonoTime fired{};
   std::unique_ptr<Timer> a;
+  std::unique_ptr<Timer> b;
   int restarts = 0;
   a = loop.make_timer([&] {
     order += 'a';
     if (++restarts < 3) a->start(milliseconds(1));
+    // This keeps b due after a, however long the process was held up.
+    start = loop.now();
+    b->start(microseconds(20300));
     if (restarts == 3) a.reset();  // inside its own callback
   });
-  const auto b = loop.make_timer([&] {
+  b = loop.make_timer([&] {
     order += 'b';
     fired = loop.now();
     CHECK(loop.turn_time() - start >= microseconds(20300));
     loop.stop();
   });
   const auto c = loop.make_timer([&] { order += 'c'; });
-  b->start(microseconds(20300));
+  b->start(milliseconds(5000));
   a->start(milliseconds(1));
   c->start(milliseconds(2));
   c->stop();
@@ -67,13 +71,13 @@ TEST_CASE("loop: a timer that restarts itself with zero does not starve the loop
   Loop loop;
   int ticks = 0;
   std::unique_ptr<Timer> busy;
+  const auto end = loop.make_timer([&] { loop.stop(); });
   busy = loop.make_timer([&] {
-    ++ticks;
+    if (++ticks == 2) end->start(milliseconds(20));
     busy->start(microseconds(0));
   });
   busy->start(microseconds(0));
-  const auto end = loop.make_timer([&] { loop.stop(); });
-  end->start(milliseconds(20));
+  end->start(milliseconds(5000));
   loop.run();
   CHECK(ticks > 1);
 }

@@ -355,8 +355,8 @@ TEST_CASE("stream: a peer that does not read cannot hold up a close for long") {
   Connection c({.close = milliseconds(200), .linger = milliseconds(50)});
   c.far().stream->pause_reading();
   c.client.send(std::string(64 << 20, 'x'));
-  c.client.stream->close();
   const MonoTime start = c.world.reactor.loop().now();
+  c.client.stream->close();
   REQUIRE(c.run_until([&] { return c.client.closed; }));
   CHECK(c.world.reactor.loop().now() - start >= milliseconds(200));
   CHECK(c.world.reactor.loop().now() - start < milliseconds(2000));

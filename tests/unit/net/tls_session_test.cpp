@@ -431,24 +431,28 @@ TEST_CASE("tls: a session of another context is not resumed") {
 }
 
 TEST_CASE("tls: a resumed session does not outlive the peer's certificate") {
+  // The three sessions share one wait.
+  const auto node = node_context();
+  const auto client = make_context(authority(), {.common_name = "short", .ends_in = kEndsSoon});
+  const TlsTicket ticket = ticket_from(node, client);
+  const auto old_client = make_context(authority(), {.common_name = "short", .ends_in = kEndsSoon});
+  SSL_CTX_set_max_proto_version(old_client->client(), TLS1_2_VERSION);
+  const TlsTicket old_ticket = ticket_from(node, old_client);
+  const auto server =
+      make_context(authority(), {.common_name = "short", .unit = "node", .ends_in = kEndsSoon});
+  const TlsTicket node_ticket = ticket_from(server, node);
+  std::this_thread::sleep_for(kUntilEnded);
+
   for (const bool old : {false, true}) {
-    const auto server = node_context();
-    const auto client = make_context(authority(), {.common_name = "short", .ends_in = kEndsSoon});
-    if (old) SSL_CTX_set_max_proto_version(client->client(), TLS1_2_VERSION);
-    const TlsTicket ticket = ticket_from(server, client);
-    std::this_thread::sleep_for(kUntilEnded);
-    Pair pair(server, client, {"localhost", Protocol::kRedis, ticket.get()});
+    CAPTURE(old);
+    Pair pair(node, old ? old_client : client,
+              {"localhost", Protocol::kRedis, (old ? old_ticket : ticket).get()});
     pair.shake();
     CHECK(pair.server->resumed());
     CHECK(pair.server->failure().message.find("the peer's certificate (CN=short) expired on") == 0);
   }
   SUBCASE("nor the server's, as seen by the client") {
-    const auto server =
-        make_context(authority(), {.common_name = "short", .unit = "node", .ends_in = kEndsSoon});
-    const auto client = node_context();
-    const TlsTicket ticket = ticket_from(server, client);
-    std::this_thread::sleep_for(kUntilEnded);
-    Pair pair(server, client, {"localhost", Protocol::kRedis, ticket.get()});
+    Pair pair(server, node, {"localhost", Protocol::kRedis, node_ticket.get()});
     pair.shake();
     CHECK(pair.client->failure().message.find("expired on") != std::string::npos);
   }
