@@ -1,5 +1,6 @@
 // ringhold-dataserver: one replica of one shard. Everything that it consists of is put together here.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 #include <csignal>

@@ -1,6 +1,6 @@
 // ringhold-check-backup: what `ringhold-dataserver --check-backup FILE` does, for machines that keep backups
 // and run no server.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 

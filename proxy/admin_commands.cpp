@@ -1,6 +1,6 @@
 #include "proxy/admin_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>

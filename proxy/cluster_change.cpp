@@ -1,6 +1,6 @@
 #include "proxy/cluster_change.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // Changes that are requested by commands. Everything that servers.json can express is written there
 // (file_edits.h), and then applied like an edit by a person.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <string>

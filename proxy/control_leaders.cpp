@@ -1,5 +1,5 @@
 // Moves leaders: to spread them (cluster/control/leaders.h), and for CLUSTER DRAIN.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // What the proxy knows of all servers, for `ringhold status` and the like.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

@@ -1,6 +1,6 @@
 #include "proxy/file_edits.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <chrono>

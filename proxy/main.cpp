@@ -3,7 +3,7 @@
 // Threads: the main thread runs the control loop (servers.json, topology, certificates, signals); each worker
 // thread runs a loop of its own, which serves clients. They are started after everything has been set up, and
 // have ended before anything is taken down.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <pthread.h>
 
 #include <algorithm>

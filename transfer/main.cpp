@@ -1,5 +1,5 @@
 // ringhold-transfer: carries out `ringhold backup`, `restore`, `undo-flush`, `import`, `verify` and `export`.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 #include "client/editor/edited_line.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "client/editor/line_view.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "client/editor/syntax_match.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 #include <utility>

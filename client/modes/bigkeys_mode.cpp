@@ -6,7 +6,7 @@
 // heed it, which Redis does from 7.2 on, and Ringhold does not.
 #include "client/modes/bigkeys_mode.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <poll.h>
 
 #include <string>

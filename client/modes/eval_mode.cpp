@@ -1,6 +1,6 @@
 #include "client/modes/eval_mode.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

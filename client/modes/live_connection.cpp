@@ -1,6 +1,6 @@
 #include "client/modes/live_connection.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "client/modes/revoke_mode.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/x509v3.h>
 
 #include "client/modes/batch_mode.h"

@@ -1,7 +1,7 @@
 // How far a look at all keys has come.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

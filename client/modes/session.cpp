@@ -1,6 +1,6 @@
 #include "client/modes/session.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 

@@ -1,6 +1,6 @@
 #include "client/modes/settings.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "client/modes/tenant_mode.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>

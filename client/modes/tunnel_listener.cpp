@@ -1,6 +1,6 @@
 #include "client/modes/tunnel_listener.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>

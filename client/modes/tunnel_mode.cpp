@@ -1,6 +1,6 @@
 #include "client/modes/tunnel_mode.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/signalfd.h>

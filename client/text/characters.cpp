@@ -1,6 +1,6 @@
 #include "client/text/characters.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cwchar>

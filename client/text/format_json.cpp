@@ -1,6 +1,6 @@
 #include "client/text/format_json.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cmath>
 #include <set>

@@ -1,6 +1,6 @@
 #include "client/text/format_redis_cli.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

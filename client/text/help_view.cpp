@@ -1,6 +1,7 @@
 #include "client/text/help_view.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 

@@ -1,6 +1,6 @@
 #include "client/text/hot_keys.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 

@@ -1,6 +1,6 @@
 #include "client/text/key_sizes.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "client/text/format_redis_cli.h"
 #include "client/text/status_fields.h"

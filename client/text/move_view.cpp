@@ -1,6 +1,7 @@
 #include "client/text/move_view.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <vector>
 

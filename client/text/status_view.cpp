@@ -1,6 +1,7 @@
 #include "client/text/status_view.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

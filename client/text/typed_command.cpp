@@ -1,6 +1,6 @@
 #include "client/text/typed_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "cluster/admin/cluster_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "cluster/admin/cluster_metrics.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

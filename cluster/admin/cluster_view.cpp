@@ -1,6 +1,6 @@
 #include "cluster/admin/cluster_view.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include <algorithm>

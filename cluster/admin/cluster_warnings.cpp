@@ -1,6 +1,6 @@
 #include "cluster/admin/cluster_warnings.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

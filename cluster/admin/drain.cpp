@@ -1,6 +1,6 @@
 #include "cluster/admin/drain.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

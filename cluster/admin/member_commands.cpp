@@ -1,6 +1,6 @@
 #include "cluster/admin/member_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <vector>

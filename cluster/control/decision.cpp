@@ -1,6 +1,6 @@
 #include "cluster/control/decision.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

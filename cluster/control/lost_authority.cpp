@@ -1,6 +1,6 @@
 #include "cluster/control/lost_authority.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

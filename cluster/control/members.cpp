@@ -1,6 +1,6 @@
 #include "cluster/control/members.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,5 +1,5 @@
 // Edits of servers.json, from the file to the authority's answer.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // How servers.json stands to the running topology: up to date, edited, behind, or both.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Creating a cluster, restoring it after all servers were down, and choosing the founders of shards.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cluster/events/topology_events.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <set>

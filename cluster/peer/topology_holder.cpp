@@ -1,6 +1,6 @@
 #include "cluster/peer/topology_holder.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // What a follower does with what its leader sends (dissertation 3.5).
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

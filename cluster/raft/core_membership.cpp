@@ -1,5 +1,5 @@
 // Membership changes, one voter at a time (dissertation 4.1, 4.2), and transfers of leadership (3.10).
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 // Error texts for damaged files.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

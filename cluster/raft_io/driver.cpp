@@ -1,6 +1,6 @@
 #include "cluster/raft_io/driver.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

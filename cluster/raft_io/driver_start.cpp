@@ -1,5 +1,5 @@
 // The start of a replica: its identity, its newest snapshot, its log, and the connections to others.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

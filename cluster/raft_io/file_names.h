@@ -1,7 +1,7 @@
 // The names in a replica's directory.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

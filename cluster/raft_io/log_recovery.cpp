@@ -1,6 +1,6 @@
 #include "cluster/raft_io/log_recovery.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

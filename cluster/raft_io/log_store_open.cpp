@@ -1,5 +1,5 @@
 // Opens a replica's log at its start, or creates it.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "cluster/topology/server_address.h"
 
 #include <arpa/inet.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 

@@ -1,6 +1,6 @@
 #include "cluster/topology/topology.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

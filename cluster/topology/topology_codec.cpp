@@ -1,6 +1,6 @@
 #include "cluster/topology/topology_codec.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cereal/archives/portable_binary.hpp>

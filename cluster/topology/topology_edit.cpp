@@ -1,5 +1,5 @@
 // Creating and editing topologies.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "cluster/upstream/cluster_client.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "cluster/upstream/outcome_check.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 #include <utility>

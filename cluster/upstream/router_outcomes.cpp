@@ -1,5 +1,5 @@
 // The end of a router's requests: replies, retries, errors and deadlines.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

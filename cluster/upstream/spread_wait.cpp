@@ -1,6 +1,6 @@
 #include "cluster/upstream/spread_wait.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

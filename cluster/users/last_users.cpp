@@ -1,6 +1,6 @@
 #include "cluster/users/last_users.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"

@@ -1,6 +1,6 @@
 #include "cluster/users/user_keeper.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

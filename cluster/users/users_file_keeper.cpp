@@ -1,6 +1,6 @@
 #include "cluster/users/users_file_keeper.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

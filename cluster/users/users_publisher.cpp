@@ -1,6 +1,6 @@
 #include "cluster/users/users_publisher.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "common/acl/command_rules.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "common/acl/denial.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace ringhold::acl {
 

@@ -1,6 +1,6 @@
 #include "common/acl/user.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/crypto.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "common/acl/users_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,6 +1,6 @@
 #include "common/base/glob.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstring>

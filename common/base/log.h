@@ -3,7 +3,7 @@
 // Main sets the level once. The simulator disables logging, so log lines never affect a run.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
 #include "common/base/text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -77,7 +77,7 @@ Result<std::chrono::milliseconds> parse_duration_in(std::string_view text, std::
   const std::string_view decimals = take_run_of(rest, kDecimalDigits);
   take_run_of(rest, " ");
   const std::uint64_t factor = milliseconds_in(rest.empty() ? default_unit : rest);
-  const std::string digits = fmt::format("{}{:0<3.3}", whole, decimals);
+  const std::string digits = fmt::format("{}{}000", whole, decimals).substr(0, whole.size() + 3);
   std::uint64_t thousandths = 0;
   const bool is_number =
       whole.size() + decimals.size() > 0 && point.size() <= 1 &&
@@ -140,13 +140,23 @@ Result<std::chrono::milliseconds> parse_duration_with_unit(std::string_view text
   return parse_duration_in(text, "");
 }
 
+std::string_view trim_blanks(std::string_view text) {
+  constexpr std::string_view kWhiteSpace = " \t\r\n";
+  const std::size_t first = text.find_first_not_of(kWhiteSpace);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(kWhiteSpace) - first + 1);
+}
+
 std::string format_bytes(std::uint64_t bytes) {
   constexpr std::array kUnits = {"B", "KB", "MB", "GB", "TB", "PB"};
   constexpr double kStep = 1024;
   auto size = static_cast<double>(bytes);
   std::size_t unit = 0;
   for (; size >= kStep && unit + 1 < kUnits.size(); ++unit) size /= kStep;
-  return fmt::format("{:.{}f} {}", size, unit == 0 ? 0 : 1, kUnits[unit]);
+  std::array<char, 16> digits{};
+  const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), size,
+                                     std::chars_format::fixed, unit == 0 ? 0 : 1);
+  return fmt::format("{} {}", std::string_view(digits.data(), written.ptr), kUnits[unit]);
 }
 
 std::string printable(std::string_view bytes, std::size_t bytes_max) {

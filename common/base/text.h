@@ -22,6 +22,8 @@ std::optional<std::uint64_t> parse_uint64(std::string_view text);
 bool equals_ignore_case(std::string_view a, std::string_view b);
 std::string to_lower(std::string_view text);
 std::string to_upper(std::string_view text);
+// Removes spaces, tabs and line ends from both ends.
+std::string_view trim_blanks(std::string_view text);
 
 // "100", "64kb", "64mb", "1gb" (powers of 1024), "64k", "64m", "1g" (powers of 1000, as in redis.conf).
 Result<std::uint64_t> parse_size(std::string_view text);

@@ -1,6 +1,6 @@
 #include "common/cli/password_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

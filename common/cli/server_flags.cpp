@@ -1,6 +1,6 @@
 #include "common/cli/server_flags.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace ringhold {
 

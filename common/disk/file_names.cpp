@@ -1,7 +1,7 @@
 #include "common/disk/file_names.h"
 
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 #include <utility>

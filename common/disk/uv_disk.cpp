@@ -1,6 +1,6 @@
 #include "common/disk/uv_disk.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/stat.h>
 
 #include <cerrno>

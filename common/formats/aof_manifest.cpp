@@ -1,6 +1,6 @@
 #include "common/formats/aof_manifest.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "common/formats/dump_payload.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

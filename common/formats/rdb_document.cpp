@@ -1,6 +1,6 @@
 #include "common/formats/rdb_document.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/json/canonical.h"
 #include "common/json/cbor.h"

@@ -1,6 +1,6 @@
 #include "common/formats/rdb_extensions.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace ringhold::rdb {
 

@@ -1,6 +1,6 @@
 #include "common/formats/rdb_input.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "common/http/byte_range.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -11,13 +11,6 @@ namespace ringhold {
 namespace {
 
 constexpr std::string_view kUnit = "bytes";
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
 
 bool is_number(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
@@ -34,7 +27,7 @@ std::uint64_t position(std::string_view digits) {
 
 std::string single_byte_range(std::string_view range) {
   const std::size_t equals = range.find('=');
-  if (equals == std::string_view::npos || !equals_ignore_case(trimmed(range.substr(0, equals)), kUnit)) {
+  if (equals == std::string_view::npos || !equals_ignore_case(trim_blanks(range.substr(0, equals)), kUnit)) {
     return {};
   }
   // A list may have empty elements (RFC 9110, 5.6.1).
@@ -54,9 +47,9 @@ std::string single_byte_range(std::string_view range) {
 }
 
 std::optional<std::uint64_t> whole_length(std::string_view content_range) {
-  const std::string_view text = trimmed(content_range);
+  const std::string_view text = trim_blanks(content_range);
   if (!equals_ignore_case(text.substr(0, kUnit.size()), kUnit)) return std::nullopt;
-  const std::string_view range = trimmed(text.substr(kUnit.size()));
+  const std::string_view range = trim_blanks(text.substr(kUnit.size()));
   const auto length = parse_uint64(range.substr(range.find('/') + 1));
   // Of an empty file curl says "0--1/0".
   if (!length || range != fmt::format("0-{}/{}", static_cast<std::int64_t>(*length) - 1, *length)) {

@@ -1,6 +1,6 @@
 #include "common/http/http_stream.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

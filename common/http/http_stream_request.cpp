@@ -1,5 +1,5 @@
 // From an HTTP request to the command that HttpStream gives its session.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "common/http/pages.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 

@@ -1,6 +1,6 @@
 #include "common/http/reply_translator.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

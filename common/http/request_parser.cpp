@@ -4,10 +4,11 @@
 // what it does with them is right.
 #define BOOST_DISABLE_ASSERTS
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 #include <limits>
 
 #include "common/base/text.h"
@@ -106,6 +107,10 @@ class HttpRequestParser::Parser final : public http::basic_parser<true> {
   void on_field_impl(http::field /*field*/, Text name, Text value, ErrorCode& /*error*/) override {
     if (!head_told) request.fields.emplace_back(to_lower(view(name)), view(value));  // else it is a trailer
   }
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(http::field /*field*/, Text /*name*/, Text /*value*/,
+                             ErrorCode& /*error*/) override {}
+#endif
   void on_header_impl(ErrorCode& /*error*/) override {
     request.keep_alive = keep_alive();
     request.chunked = chunked();

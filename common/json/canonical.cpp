@@ -1,6 +1,6 @@
 #include "common/json/canonical.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "common/json/path.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

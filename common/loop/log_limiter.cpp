@@ -1,6 +1,6 @@
 #include "common/loop/log_limiter.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

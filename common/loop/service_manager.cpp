@@ -1,6 +1,6 @@
 #include "common/loop/service_manager.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 

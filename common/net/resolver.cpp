@@ -1,6 +1,6 @@
 #include "common/net/resolver.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <netdb.h>
 
 #include <cstring>

@@ -1,7 +1,7 @@
 // The life of a stream, and how it ends.
 #include "common/net/stream_core.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <utility>

@@ -1,5 +1,5 @@
 // From the first SYN to an open stream.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // Bytes between the kernel, the TLS session and the two buffers of the user.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "common/net/tcp_connect.h"
 
 #include <arpa/inet.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "common/net/uv_listener.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "common/process/audit_log.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

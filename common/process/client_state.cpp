@@ -1,6 +1,6 @@
 #include "common/process/client_state.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 

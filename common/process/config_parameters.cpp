@@ -1,5 +1,5 @@
 // The usual kinds of parameters, and those that every process has.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // InfoWriter: builds INFO's text: sections of "name:value" lines, in Redis's format.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

@@ -1,6 +1,6 @@
 #include "common/process/memory_reply.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/limits.h"
 #include "common/process/info_writer.h"

@@ -9,7 +9,7 @@
 // Each name has a row in docs/waits.md. A reason is a plain sentence, and contains no keys or values.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
 // The subcommands of ACL that change no user. The others are executed by cluster/users/user_keeper.h.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

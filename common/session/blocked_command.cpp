@@ -1,6 +1,6 @@
 #include "common/session/blocked_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/acl/user.h"
 #include "common/command/wait_time.h"

@@ -1,6 +1,6 @@
 // CLIENT: what concerns the client's own connection. CLIENT LIST and CLIENT KILL, which concern others', are
 // the server's.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

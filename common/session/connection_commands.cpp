@@ -1,6 +1,6 @@
 #include "common/session/connection_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <climits>
 #include <utility>

@@ -1,5 +1,5 @@
 // HELLO, AUTH and RESET: who the client is, and in which protocol it is answered.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/compatibility.h"
 #include "common/base/log.h"

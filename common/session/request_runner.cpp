@@ -1,6 +1,6 @@
 #include "common/session/request_runner.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "common/session/shutdown_arguments.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,6 +1,6 @@
 #include "common/session/tracking_options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "common/tracking/limits.h"

@@ -1,6 +1,6 @@
 #include "common/tls/certificate_reloader.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "common/tls/tls_context.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 

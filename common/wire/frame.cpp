@@ -1,6 +1,6 @@
 #include "common/wire/frame.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/check.h"
 #include "common/wire/codec.h"

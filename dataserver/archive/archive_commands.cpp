@@ -1,6 +1,6 @@
 #include "dataserver/archive/archive_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "dataserver/backup/backup_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <lz4.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "dataserver/backup/backup_reading.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "dataserver/backup/value_items.h"
 

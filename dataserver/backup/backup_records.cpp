@@ -1,6 +1,6 @@
 #include "dataserver/backup/backup_records.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <exception>

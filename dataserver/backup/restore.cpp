@@ -1,6 +1,6 @@
 #include "dataserver/backup/restore.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <ctime>
 #include <limits>

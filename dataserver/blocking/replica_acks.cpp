@@ -1,6 +1,6 @@
 #include "dataserver/blocking/replica_acks.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 

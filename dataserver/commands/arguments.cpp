@@ -1,6 +1,6 @@
 #include "dataserver/commands/arguments.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 

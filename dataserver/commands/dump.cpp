@@ -1,5 +1,5 @@
 // DUMP and RESTORE: a value on its way to or from another server.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

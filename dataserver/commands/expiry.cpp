@@ -1,5 +1,5 @@
 // EXPIRE and its like, which set a deadline, and TTL and its like, which tell it.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "common/command/error_text.h"

@@ -1,6 +1,6 @@
 #include "dataserver/commands/field_arguments.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstddef>
 

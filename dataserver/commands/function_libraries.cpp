@@ -1,6 +1,6 @@
 #include "dataserver/commands/function_libraries.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 #include <utility>

@@ -1,7 +1,7 @@
 // FUNCTION: libraries of scripts that are called by name. Each shard has all of them.
 #include "dataserver/commands/functions.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <map>
 #include <optional>

@@ -1,5 +1,5 @@
 // Geo commands on single members. They stand in sorted sets, so ZREM removes them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <string>

@@ -1,5 +1,5 @@
 // Searches for members near a place: GEOSEARCH, GEOSEARCHSTORE, and GEORADIUS and its kin, which are older.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -1,5 +1,5 @@
 // INCREX: a counter with bounds and a deadline.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>

@@ -1,6 +1,6 @@
 #include "dataserver/commands/json_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "common/command/error_text.h"

@@ -1,5 +1,5 @@
 // What the values at a path are like: their types, lengths and names; JSON.ARRINDEX and JSON.RESP.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

@@ -1,5 +1,5 @@
 // Commands that put values into documents, or take them out: JSON.SET, MSET, MERGE, DEL and CLEAR.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <list>
 #include <map>

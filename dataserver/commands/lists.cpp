@@ -1,7 +1,7 @@
 // Commands on one list.
 #include "dataserver/store/lists.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"

@@ -1,7 +1,7 @@
 // SORT and SORT_RO.
 #include "dataserver/store/sort.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "dataserver/commands/stream_arguments.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"

@@ -1,7 +1,7 @@
 // What a stream remembers of its producers, and the commands XCFGSET and XIDMPRECORD.
 #include "dataserver/commands/stream_idempotence.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "dataserver/commands/handler_tables.h"

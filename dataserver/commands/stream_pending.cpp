@@ -1,5 +1,5 @@
 // What consumers of a stream have got and not acknowledged: XPENDING, XCLAIM and XAUTOCLAIM.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

@@ -1,5 +1,5 @@
 // XREAD and XREADGROUP. They do not wait here: see common/command/rows_stream.h.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

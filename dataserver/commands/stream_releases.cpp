@@ -1,6 +1,6 @@
 // XNACK: a consumer gives entries back. They stay pending, for no consumer, and are claimed before all
 // others.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <limits>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "dataserver/dispatch/admission.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "dataserver/commands/memory_bound.h"
 

@@ -1,6 +1,6 @@
 #include "dataserver/load/load_queries.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

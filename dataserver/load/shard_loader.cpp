@@ -1,6 +1,6 @@
 #include "dataserver/load/shard_loader.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "dataserver/load/value_digest.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/checksum.h"
 #include "common/json/compare.h"

@@ -5,7 +5,7 @@
 
 namespace ringhold::lua {
 
-// Pushes the library's table. Lua BitOp, which it wraps, also makes it the global `bit`.
+// Pushes the library's table.
 void push_bit_library(lua_State* lua);
 
 }  // namespace ringhold::lua

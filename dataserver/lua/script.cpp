@@ -1,6 +1,6 @@
 #include "dataserver/lua/script.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <vector>
 

@@ -1,6 +1,6 @@
 #include "dataserver/membership/authority.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <memory>

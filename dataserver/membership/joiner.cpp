@@ -1,6 +1,6 @@
 #include "dataserver/membership/joiner.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "dataserver/membership/member_commands.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 

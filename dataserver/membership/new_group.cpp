@@ -1,6 +1,6 @@
 #include "dataserver/membership/new_group.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <utility>

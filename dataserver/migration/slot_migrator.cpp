@@ -1,6 +1,6 @@
 #include "dataserver/migration/slot_migrator.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

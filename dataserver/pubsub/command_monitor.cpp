@@ -1,6 +1,6 @@
 #include "dataserver/pubsub/command_monitor.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

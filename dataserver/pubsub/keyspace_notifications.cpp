@@ -1,6 +1,6 @@
 #include "dataserver/pubsub/keyspace_notifications.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,6 @@
 #include "dataserver/replica/replicated_store.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

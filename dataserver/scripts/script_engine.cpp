@@ -1,6 +1,6 @@
 #include "dataserver/scripts/script_engine.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "dataserver/session/data_session.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "dataserver/session/forwarding_client.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "dataserver/session/peer_control.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

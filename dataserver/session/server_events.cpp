@@ -1,6 +1,6 @@
 #include "dataserver/session/server_events.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "dataserver/shard/cache_backups.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "dataserver/store/changed_keys.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <vector>

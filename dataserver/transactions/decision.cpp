@@ -1,6 +1,6 @@
 #include "dataserver/transactions/decision.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "common/command/wait_time.h"

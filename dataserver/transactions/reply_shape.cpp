@@ -1,6 +1,6 @@
 #include "dataserver/transactions/reply_shape.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

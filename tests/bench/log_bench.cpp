@@ -3,7 +3,7 @@
 //
 //   entries per second, syncs and bytes on disk per entry, with 1 and 64 entries outstanding;
 //   the time that a start takes with a log of 1 GB, of which all, or nothing, is known to be committed.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <cstdint>

@@ -3,7 +3,7 @@
 //
 // Whoever leads proposes entries, so many at a time, for the time that was asked for, prints one line of
 // JSON, and ends.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/resource.h>
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Lines of ControlScript about the members of one shard, as its leader sees them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "tests/golden/control_script.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

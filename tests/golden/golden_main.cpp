@@ -1,6 +1,6 @@
 #include "tests/golden/golden_main.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

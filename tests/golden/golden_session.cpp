@@ -1,6 +1,6 @@
 #include "tests/golden/golden_session.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "client/text/format_redis_cli.h"
 #include "common/base/text.h"

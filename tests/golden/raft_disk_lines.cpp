@@ -1,5 +1,5 @@
 // Directives for disks, crashes and restarts.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "tests/golden/raft_script.h"

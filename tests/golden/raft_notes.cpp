@@ -1,5 +1,5 @@
 // What RaftWorld notes of each step, and what it checks.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

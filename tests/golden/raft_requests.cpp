@@ -1,5 +1,5 @@
 // Directives for what a shell asks of its core, for forged messages, and for looking.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "common/base/text.h"

@@ -1,6 +1,6 @@
 #include "tests/golden/raft_text.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

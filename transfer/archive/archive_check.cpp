@@ -1,6 +1,6 @@
 #include "transfer/archive/archive_check.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/checksum.h"
 #include "dataserver/backup/value_items.h"

@@ -1,6 +1,6 @@
 #include "transfer/archive/archive_source.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

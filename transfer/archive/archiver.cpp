@@ -1,6 +1,6 @@
 #include "transfer/archive/archiver.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,6 +1,6 @@
 #include "transfer/archive/file_units.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,6 @@
 #include "transfer/archive/log_salvage.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <deque>
 #include <utility>

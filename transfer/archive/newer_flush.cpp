@@ -1,6 +1,6 @@
 #include "transfer/archive/newer_flush.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 

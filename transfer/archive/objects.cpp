@@ -1,6 +1,6 @@
 #include "transfer/archive/objects.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <lz4.h>
 
 #include <utility>

@@ -1,6 +1,6 @@
 #include "transfer/archive/server_files.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

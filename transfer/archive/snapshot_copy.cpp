@@ -1,6 +1,6 @@
 #include "transfer/archive/snapshot_copy.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <limits>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "transfer/archive/span_reading.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

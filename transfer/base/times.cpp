@@ -1,6 +1,6 @@
 #include "transfer/base/times.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

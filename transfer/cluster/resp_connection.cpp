@@ -1,6 +1,6 @@
 #include "transfer/cluster/resp_connection.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

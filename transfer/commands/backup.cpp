@@ -1,5 +1,5 @@
 // ringhold backup, backup list and backup check.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

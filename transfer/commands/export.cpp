@@ -1,6 +1,6 @@
 // ringhold export: a cut of an archive as an RDB file. A running cluster is first backed up into the work
 // directory.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 #include <set>

@@ -1,5 +1,5 @@
 // ringhold import and ringhold verify.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,5 +1,5 @@
 // ringhold restore: from an archive, or from the files of data servers.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <set>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "transfer/commands/tenants.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // ringhold undo-flush: loads the keys that a flush has deleted, from the files that the replicas keep.
 #include "transfer/commands/undo_flush.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

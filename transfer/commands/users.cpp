@@ -1,6 +1,6 @@
 #include "transfer/commands/users.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <memory>

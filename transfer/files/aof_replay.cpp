@@ -1,6 +1,6 @@
 #include "transfer/files/aof_replay.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,6 @@
 #include "transfer/files/file_kinds.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "transfer/files/input_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <zlib.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "transfer/files/partition_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstring>
 #include <limits>

@@ -1,6 +1,6 @@
 #include "transfer/files/rdb_export.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <map>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "transfer/files/rdb_records.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 #include "transfer/files/redis_files.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/checksum.h"
 #include "transfer/files/aof_files.h"

@@ -1,6 +1,6 @@
 #include "transfer/files/scratch_keys.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 #include "transfer/flushes/flush_source.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <numeric>

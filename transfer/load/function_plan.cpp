@@ -1,6 +1,6 @@
 #include "transfer/load/function_plan.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "transfer/load/key_sender.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <bit>
 #include <limits>

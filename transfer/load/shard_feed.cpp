@@ -1,6 +1,6 @@
 #include "transfer/load/shard_feed.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 #include <vector>

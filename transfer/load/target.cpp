@@ -1,6 +1,6 @@
 #include "transfer/load/target.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

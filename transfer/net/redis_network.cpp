@@ -1,6 +1,6 @@
 #include "transfer/net/redis_network.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/x509v3.h>
 
 #include <utility>

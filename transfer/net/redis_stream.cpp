@@ -1,6 +1,6 @@
 #include "transfer/net/redis_stream.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/socket.h>
 
 #include <utility>

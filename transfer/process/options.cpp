@@ -1,6 +1,6 @@
 #include "transfer/process/options.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,6 +1,6 @@
 #include "transfer/process/progress_lines.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

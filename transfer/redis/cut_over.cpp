@@ -1,6 +1,6 @@
 #include "transfer/redis/cut_over.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <limits>
 #include <utility>

@@ -1,5 +1,5 @@
 // `ringhold import --finish`: asks the importer through the job, and waits for its answer (cut_over.h).
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "transfer/redis/follow_monitor.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

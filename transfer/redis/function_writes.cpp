@@ -1,6 +1,6 @@
 #include "transfer/redis/function_writes.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/text.h"
 #include "common/formats/dump_payload.h"

@@ -1,5 +1,5 @@
 // `ringhold import URL`. Unless it follows, the source is spooled, and then loaded like a file.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

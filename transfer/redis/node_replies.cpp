@@ -1,6 +1,6 @@
 #include "transfer/redis/node_replies.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "transfer/redis/range_reader.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

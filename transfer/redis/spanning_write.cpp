@@ -1,6 +1,6 @@
 #include "transfer/redis/spanning_write.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

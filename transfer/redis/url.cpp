@@ -1,5 +1,5 @@
 // Reads the URL of a Redis. Pure.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

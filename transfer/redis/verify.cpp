@@ -1,6 +1,6 @@
 // `ringhold verify`: compares the keys of the source with the cluster's, then looks for keys that only the
 // cluster has. Either side may change meanwhile, so a key that differs is a suspect, and is read again.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "transfer/storage/credential_keeper.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

@@ -1,7 +1,7 @@
 // An object is written under a temporary name, synced, and renamed; the rename syncs the directory.
 #include "transfer/storage/directory_store.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -1,6 +1,6 @@
 #include "transfer/storage/encrypted_store.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 

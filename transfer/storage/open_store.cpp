@@ -1,6 +1,6 @@
 #include "transfer/storage/open_store.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 

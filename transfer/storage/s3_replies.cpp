@@ -1,6 +1,6 @@
 #include "transfer/storage/s3_replies.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <pugixml.hpp>
 

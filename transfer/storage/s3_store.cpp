@@ -1,6 +1,6 @@
 #include "transfer/storage/s3_store.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

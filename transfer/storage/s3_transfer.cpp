@@ -1,12 +1,13 @@
 #include "transfer/storage/s3_transfer.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "common/base/json_text.h"
+#include "common/base/text.h"
 #include "transfer/storage/s3_signature.h"
 
 namespace ringhold::transfer {
@@ -15,6 +16,15 @@ namespace {
 
 // With libcurl's defaults, an object would take thousands of system calls.
 constexpr long kCurlBufferBytes = 256 * limits::kKiB;
+
+void read_header_line(std::string_view line, S3Reply& reply) {
+  const std::size_t colon = line.find(':');
+  if (colon == std::string_view::npos) return;
+  const std::string_view name = line.substr(0, colon);
+  if (equals_ignore_case(name, "etag")) reply.has_etag = true;
+  if (equals_ignore_case(name, "x-amz-bucket-region"))
+    reply.bucket_region = trim_blanks(line.substr(colon + 1));
+}
 
 // Empty if the system's policy forbids the algorithm.
 std::string md5_of(std::string_view bytes) {
@@ -69,11 +79,15 @@ void S3Transfer::set_up_connection() {
   const long stall_seconds = request_.stall_timeout.count();
   set(CURLOPT_ERRORBUFFER, detail_.data());
   set(CURLOPT_URL, request_.url.c_str());
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
   set(CURLOPT_PROTOCOLS_STR, "http,https");
+  set(CURLOPT_QUICK_EXIT, 1L);  // a cancellation does not wait for a name server
+#else
+  set(CURLOPT_PROTOCOLS, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
+#endif
   set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
   set(CURLOPT_USERAGENT, "ringhold");
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_QUICK_EXIT, 1L);  // a cancellation does not wait for a name server
   set(CURLOPT_TCP_KEEPALIVE, 1L);
   set(CURLOPT_CONNECTTIMEOUT, stall_seconds);
   set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
@@ -127,6 +141,13 @@ void S3Transfer::set_up_download() {
     body.append(bytes, size * count);
     return size * count;
   };
+  const curl_write_callback header = [](char* bytes, std::size_t size, std::size_t count, void* user) {
+    read_header_line({bytes, size * count}, *static_cast<S3Reply*>(user));
+    return size * count;
+  };
+  set(CURLOPT_HEADERFUNCTION, header);
+  set(CURLOPT_HEADERDATA, &reply_);
+  set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   set(CURLOPT_BUFFERSIZE, kCurlBufferBytes);
   set(CURLOPT_WRITEFUNCTION, write);
   set(CURLOPT_WRITEDATA, this);
@@ -155,11 +176,6 @@ S3Reply S3Transfer::finish(CURLcode code) {
     return failed;
   }
   curl_easy_getinfo(handle_, CURLINFO_RESPONSE_CODE, &reply_.status);
-  curl_header* header = nullptr;
-  reply_.has_etag = curl_easy_header(handle_, "etag", 0, CURLH_HEADER, -1, &header) == CURLHE_OK;
-  if (curl_easy_header(handle_, "x-amz-bucket-region", 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
-    reply_.bucket_region = header->value;
-  }
   return std::move(reply_);
 }
 

@@ -1,6 +1,6 @@
 #include "tests/sim/check/endings.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

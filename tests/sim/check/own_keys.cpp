@@ -1,6 +1,6 @@
 #include "tests/sim/check/own_keys.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

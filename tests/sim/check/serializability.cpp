@@ -1,6 +1,6 @@
 #include "tests/sim/check/serializability.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

@@ -2,7 +2,7 @@
 // signature, and nobody loses a write, while one tenant evicts at its quota, others flush, and an operator
 // drops tenants and gives their databases to new ones.
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,7 @@
 // Clients cache what they read, and never read it again until it is invalidated. At rest, every cached value
 // must equal the store's.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 
@@ -143,7 +144,7 @@ class CachingClient final : public Talker {
   std::map<std::string, std::string> cache_;
 };
 
-Talker::Command draw_change(Shelf& shelf, SimRng& rng) {
+Talker::Command draw_shelf_change(Shelf& shelf, SimRng& rng) {
   const std::string key = shelf.key(rng);
   if (rng.one_in(2000)) return {rng.one_in(2) ? "FLUSHDB" : "FLUSHALL"};
   switch (rng.below(7)) {
@@ -188,7 +189,7 @@ void drill_tracking(Site& site) {
   for (int i = 0; i < 3; ++i) {
     writers.add([&](Visitors::Visitor& writer) {
       if (!shelf.takes_writes) return;
-      writer.ask({{"SELECT", shelf.database}, draw_change(shelf, rng)},
+      writer.ask({{"SELECT", shelf.database}, draw_shelf_change(shelf, rng)},
                  [&writer](const auto& /*replies*/) { writer.rest(); });
     });
   }

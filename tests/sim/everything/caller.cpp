@@ -1,6 +1,6 @@
 #include "tests/sim/everything/caller.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "tests/sim/everything/json_words.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <string_view>

@@ -4,7 +4,7 @@
 //   arguments   bytes of garbage to make first | for each command: the number of its words, the words
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdint>
 #include <string>

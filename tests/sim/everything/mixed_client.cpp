@@ -1,6 +1,6 @@
 #include "tests/sim/everything/mixed_client.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

@@ -1,6 +1,6 @@
 #include "tests/sim/everything/reply_match.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>

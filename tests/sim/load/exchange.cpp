@@ -1,6 +1,6 @@
 #include "tests/sim/load/exchange.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

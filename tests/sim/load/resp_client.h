@@ -2,7 +2,7 @@
 // for what an administrator says.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <memory>
 #include <string>

@@ -1,6 +1,6 @@
 #include "tests/sim/raft/store_machine.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string_view>
 

@@ -1,6 +1,6 @@
 #include "tests/sim/scenario/drain.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

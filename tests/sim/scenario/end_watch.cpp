@@ -1,6 +1,6 @@
 #include "tests/sim/scenario/end_watch.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,7 @@
 #include "tests/sim/scenario/file_editor.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "tests/sim/traffic/audience.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "tests/sim/traffic/referee.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "tests/sim/transfer/flush_drill.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #include "tests/sim/transfer/folio.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "tests/sim/transfer/site.h"
 

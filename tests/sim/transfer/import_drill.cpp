@@ -1,6 +1,6 @@
 #include "tests/sim/transfer/import_drill.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <utility>

@@ -3,7 +3,7 @@
 // one has left, which also tells it what SPOP has picked.
 #include "tests/sim/transfer/ledger.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

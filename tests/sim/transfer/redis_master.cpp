@@ -1,6 +1,6 @@
 #include "tests/sim/transfer/redis_master.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

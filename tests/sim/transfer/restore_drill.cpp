@@ -1,6 +1,7 @@
 #include "tests/sim/transfer/restore_drill.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

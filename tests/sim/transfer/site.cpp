@@ -1,6 +1,7 @@
 #include "tests/sim/transfer/site.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

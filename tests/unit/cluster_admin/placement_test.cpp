@@ -1,5 +1,5 @@
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "cluster/admin/cluster_warnings.h"
 #include "cluster/admin/drain.h"

@@ -2,7 +2,7 @@
 #include "dataserver/migration/slot_copy.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "tests/unit/dataserver/hand_over_fixture.h"
 

@@ -2,7 +2,7 @@
 // them alone or in an envelope. A new row is covered without a change here.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 #include "common/formats/rdb_file.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <random>
 #include <string>

@@ -2,7 +2,7 @@
 #include "common/http/http_stream.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

@@ -1,7 +1,7 @@
 #include "dataserver/replica/shared_stamps.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 // Compares the ring with vectors.json, which a second implementation made (make_vectors.py).
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <xxhash.h>
 
 #include <fstream>

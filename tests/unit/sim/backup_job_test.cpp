@@ -1,7 +1,7 @@
 // A backup under way, in the simulated world, while clients do their worst.
 #include <doctest/doctest.h>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <memory>
 #include <optional>

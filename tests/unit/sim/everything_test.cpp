@@ -1,6 +1,6 @@
 // The scenario `everything` draws the whole command table, and its oracle notices what is wrong.
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <map>
 #include <set>

@@ -1,6 +1,6 @@
 // Bugs of proxy and cluster that were mended, each with the scenario that shows it.
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <set>
 #include <string>

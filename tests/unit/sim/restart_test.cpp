@@ -1,6 +1,6 @@
 // A cluster whose servers come back with their backups: by which topology they serve, and when.
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <functional>
 #include <map>

@@ -1,6 +1,6 @@
 // The safety nets of a durable shard: snapshots are read back, and replicas compare.
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

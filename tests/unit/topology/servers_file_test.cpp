@@ -1,7 +1,7 @@
 #include "cluster/topology/servers_file.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/base/limits.h"
 #include "common/base/text_file.h"

@@ -1,7 +1,7 @@
 #include "cluster/topology/topology_codec.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cereal/archives/portable_binary.hpp>
 #include <sstream>

@@ -1,7 +1,7 @@
 #include "cluster/topology/topology.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

@@ -2,7 +2,7 @@
 #include "transfer/archive/coverage.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "transfer/archive/retention.h"
 

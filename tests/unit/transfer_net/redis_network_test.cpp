@@ -1,7 +1,7 @@
 #include "transfer/net/redis_network.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <future>
 

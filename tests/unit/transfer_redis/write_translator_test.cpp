@@ -1,7 +1,7 @@
 #include "transfer/redis/write_translator.h"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "common/resp/split_arguments.h"
 

@@ -1,7 +1,7 @@
 // An HTTP server that gives the replies that a test has listed, in order, and records the requests.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <deque>
 #include <mutex>

@@ -1,7 +1,7 @@
 // The files that people may edit, too. Each case draws hostile input, keeps what Ringhold accepts, writes the
 // file and reads it again.
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
