@@ -5,6 +5,5 @@ add_subdirectory(modes)
 
 add_executable(ringhold main.cpp)
 target_link_libraries(ringhold PRIVATE rh_client_modes)
-target_compile_options(ringhold PRIVATE ${RINGHOLD_COLD_CODE})
-ringhold_fast_build(ringhold)
+ringhold_fast_build(cold ringhold)
 add_subdirectory(library)

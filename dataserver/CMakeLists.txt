@@ -17,9 +17,9 @@ add_subdirectory(session)
 
 ringhold_library(rh_dataserver
   SOURCES housekeeping.cpp server.cpp
-  LINKS rh_data_session)
+  LINKS rh_data_session
+  CODE cold)
 
 add_executable(ringhold-dataserver main.cpp)
 target_link_libraries(ringhold-dataserver PRIVATE rh_dataserver rh_net rh_server_cli rh_process_probe ringhold_malloc)
-target_compile_options(ringhold-dataserver PRIVATE ${RINGHOLD_COLD_CODE})
-ringhold_fast_build(ringhold-dataserver)
+ringhold_fast_build(cold ringhold-dataserver)

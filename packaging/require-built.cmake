@@ -2,6 +2,10 @@
 # is copied. cluster/up, for one, builds the programs alone.
 set(missing "")
 foreach(file IN LISTS needed)
+  if(EXISTS ${file}.building)  # see compile_in_background in scripts/build.sh
+    message(STATUS "Waiting until ${file} is built")
+    execute_process(COMMAND flock --shared 0 INPUT_FILE ${file}.building)
+  endif()
   if(NOT EXISTS ${file})
     cmake_path(GET file FILENAME name)
     list(APPEND missing ${name})

@@ -7,15 +7,16 @@ embed_folder(${PROJECT_SOURCE_DIR}/docs manual.cpp INCLUDE proxy/dashboard.h FUN
   ENDINGS md yml json svg png INDEX index.md)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/dashboard.cpp ${CMAKE_CURRENT_BINARY_DIR}/manual.cpp)
 # For the unit test. The program compiles these files in the batch of main.cpp, which saves a run of the compiler.
-ringhold_library(rh_dashboard SOURCES ${embedded})
+ringhold_library(rh_dashboard SOURCES ${embedded}
+  CODE cold)
 
 ringhold_library(rh_proxy
   SOURCES admin_commands.cpp cluster_change.cpp control.cpp control_changes.cpp control_leaders.cpp control_status.cpp
     file_edits.cpp key_use.cpp proxy.cpp proxy_events.cpp proxy_session.cpp sentinel_commands.cpp sentinel_port.cpp servers_file_keeper.cpp
     worker.cpp
-  LINKS rh_users rh_upstream rh_cluster_admin rh_events rh_session rh_reactor)
+  LINKS rh_users rh_upstream rh_cluster_admin rh_events rh_session rh_reactor
+  CODE cold)
 
 add_executable(ringhold-proxy main.cpp ${embedded})
 target_link_libraries(ringhold-proxy PRIVATE rh_proxy rh_net rh_server_cli rh_process_probe ringhold_malloc)
-target_compile_options(ringhold-proxy PRIVATE ${RINGHOLD_COLD_CODE})
-ringhold_fast_build(ringhold-proxy)
+ringhold_fast_build(cold ringhold-proxy)

@@ -18,31 +18,29 @@ build_directory() {
   if [[ $1 == release ]]; then echo "$root/build"; else echo "$root/build/$1"; fi
 }
 
-# whole_build_options PRESET: how a build tree that begins empty is compiled in batches (cmake/build_speed.cmake).
-whole_build_options() {
-  local large="-DRINGHOLD_UNITY=96 -DRINGHOLD_MERGE_LAYERS=ON" small=-DRINGHOLD_UNITY=12 memory
-  memory=$(available_gigabytes)
-  case $1 in
-    release) echo "$large" ;;
-    dev) ;; # checks that each source compiles by itself
-    # Sanitizers need more memory for a batch.
-    asan-ubsan | tsan) if [[ ${memory:-0} -ge $((4 * $(nproc))) ]]; then echo "$large"; else echo "$small"; fi ;;
-    *) echo "$small" ;;
-  esac
-}
+# cached DIRECTORY NAME: the value of a variable in that build tree's cache.
+cached() { sed -n "s/^$2:[A-Z]*=//p" "$1/CMakeCache.txt"; }
 
 # configure PRESET [CMAKE_ARGUMENT]... Quiet unless it fails.
 configure() {
-  local preset=$1 directory said fresh=() whole=()
+  local preset=$1 directory said generator=Ninja
   shift
   directory=$(build_directory "$preset")
-  [[ -f $directory/CMakeCache.txt ]] || read -ra whole <<<"$(whole_build_options "$preset")"
+  wait_for_background_build "$directory"
   # A build tree that was copied together with its checkout belongs to another place.
-  if [[ -f $directory/CMakeCache.txt ]] && ! grep -qxF "CMAKE_HOME_DIRECTORY:INTERNAL=$root" "$directory/CMakeCache.txt"; then
-    fresh=(--fresh)
+  if [[ -f $directory/CMakeCache.txt && ! $(cached "$directory" CMAKE_HOME_DIRECTORY) -ef $root ]]; then
+    rm -rf "$directory/CMakeCache.txt" "$directory/CMakeFiles"
+  fi
+  # A plain `cmake -B build` may have chosen make.
+  if [[ -f $directory/CMakeCache.txt ]]; then generator=$(cached "$directory" CMAKE_GENERATOR); fi
+  local options=(-G "$generator")
+  if [[ $generator == Ninja ]]; then options+=("-DCMAKE_MAKE_PROGRAM=$root/scripts/ninja"); fi
+  # Sanitizers need more memory for a batch.
+  if [[ ! -f $directory/CMakeCache.txt && $preset == *san && $(available_gigabytes) -lt $((4 * $(nproc))) ]]; then
+    options+=(-DRINGHOLD_UNITY=12 -DRINGHOLD_MERGE_LAYERS=OFF)
   fi
   if command -v ccache >/dev/null; then export CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER-ccache}; fi
-  if ! said=$(cd "$root" && cmake --preset "$preset" "${fresh[@]}" "${whole[@]}" "$@" 2>&1); then
+  if ! said=$(cd "$root" && cmake --preset "$preset" "${options[@]}" "$@" 2>&1); then
     echo "$said" >&2
     echo "cmake could not configure $directory; see above" >&2
     return 1
@@ -60,4 +58,35 @@ compile() {
     echo "the build in $directory failed; see above" >&2
     return 1
   fi
+}
+
+# A build in the background writes its output to bin/PROGRAM.building, holds a lock on that file, and removes it if it
+# succeeds. The client waits for that lock, too (client/modes/transfer_mode.cpp).
+
+# compile_in_background PRESET PROGRAM: the build outlives this script and its terminal.
+compile_in_background() {
+  local directory log
+  directory=$(build_directory "$1")
+  log=$directory/bin/$2.building
+  (
+    # The lock is taken before this function returns. If it is held already, the program is being built.
+    flock --nonblock 9 || exit 0
+    : >"$log"
+    # shellcheck disable=SC2016
+    RINGHOLD_IS_BACKGROUND_BUILD=1 setsid nice bash -c '"$@" 9>&- >>"$0" 2>&1 && rm "$0"' "$log" \
+      cmake --build "$directory" --parallel "$(build_jobs)" --target "$2" </dev/null &>/dev/null &
+  ) 9>>"$log"
+}
+
+# wait_for_background_build DIRECTORY: two builds must not run in one tree.
+wait_for_background_build() {
+  local log lock
+  for log in "$1"/bin/*.building; do
+    { exec {lock}<"$log"; } 2>/dev/null || continue
+    if ! flock --shared --nonblock "$lock"; then
+      echo "waiting until $(basename "$log" .building) is built" >&2
+      flock --shared "$lock"
+    fi
+    exec {lock}<&-
+  done
 }

@@ -1,15 +1,16 @@
-# An assertion is one call, without a try block of its own: an exception in it fails the whole case. Tests compile a third faster.
-target_compile_definitions(doctest::doctest INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
-
-if(RINGHOLD_PRECOMPILED_HEADERS)
-  ringhold_precompile(ringhold_test_headers <doctest/doctest.h>)
-  target_link_libraries(ringhold_test_headers PRIVATE doctest::doctest)
+# ctest runs the unit tests, the golden scripts and the simulator. tests/run adds the suites that start real servers.
+find_package(doctest QUIET)
+if(doctest_FOUND)
+  add_subdirectory(unit)
+else()
+  set(no_doctest "The unit tests are left out, because doctest was not found (on Debian: doctest-dev).")
+  message(WARNING ${no_doctest})
+  add_test(NAME unit-tests-need-doctest COMMAND ${CMAKE_COMMAND} -E echo ${no_doctest})
+  set_tests_properties(unit-tests-need-doctest PROPERTIES SKIP_REGULAR_EXPRESSION "left out")
 endif()
-
-add_subdirectory(unit)
 add_subdirectory(golden)
 add_subdirectory(sim)
 if(RINGHOLD_FUZZERS)
   add_subdirectory(fuzz)
 endif()
-add_subdirectory(bench)
+add_subdirectory(bench EXCLUDE_FROM_ALL)

@@ -12,5 +12,4 @@ add_subdirectory(process)
 
 add_executable(ringhold-transfer main.cpp)
 target_link_libraries(ringhold-transfer PRIVATE rh_transfer_process ringhold_malloc)
-target_compile_options(ringhold-transfer PRIVATE ${RINGHOLD_COLD_CODE})
-ringhold_fast_build(ringhold-transfer)
+ringhold_fast_build(cold ringhold-transfer)

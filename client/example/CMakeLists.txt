@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.22)
 project(ringhold-example LANGUAGES CXX)
 
 find_package(ringhold 0.2 REQUIRED)

@@ -6,11 +6,12 @@ set(library_sources attempts.cpp channel.cpp client.cpp command_traits.cpp excha
 ringhold_library(rh_client_library
   SOURCES ${library_sources}
   LINKS rh_client_connection rh_command
-  INCLUDES ${PROJECT_SOURCE_DIR}/client/include)
+  INCLUDES ${PROJECT_SOURCE_DIR}/client/include
+  CODE cold)
 
 # As it is installed: one archive that holds what it needs of the layers, so that a program which links it needs
-# OpenSSL and nothing else. Compiled apart, because it may become a part of shared libraries (PIC), brings its own fmt
-# (header-only), and writes no log (quiet_log.cpp instead of base/log.cpp and spdlog).
+# OpenSSL and nothing else. Compiled apart, because it may become a part of shared libraries (PIC), has format/ in
+# place of fmt, and writes no log (quiet_log.cpp instead of base/log.cpp and spdlog).
 if(RINGHOLD_SANITIZE OR RINGHOLD_FUZZERS)
   return()
 endif()
@@ -42,8 +43,11 @@ set_target_properties(ringhold_client PROPERTIES
 ringhold_compile_in_batches(ringhold_client)
 target_compile_features(ringhold_client PUBLIC cxx_std_20)
 target_include_directories(ringhold_client PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/client/include>)
-target_link_libraries(ringhold_client PRIVATE $<BUILD_INTERFACE:ringhold_flags> $<BUILD_INTERFACE:fmt::fmt-header-only>
-                                              OpenSSL::SSL OpenSSL::Crypto)
+target_link_libraries(ringhold_client PRIVATE $<BUILD_INTERFACE:ringhold_flags> OpenSSL::SSL OpenSSL::Crypto)
+ringhold_optimise(ringhold_client warm)
+# Every header of the real fmt uses this macro, so including one is an error, also on a machine that has them.
+target_include_directories(ringhold_client BEFORE PRIVATE format)
+target_compile_definitions(ringhold_client PRIVATE FMT_BEGIN_NAMESPACE=the_client_library_may_include_only_fmt_format_h)
 
 # The example of docs/client-library.md. Linked here too, so that an object which the archive lacks is missed at once.
 add_executable(client-example ${PROJECT_SOURCE_DIR}/client/example/example.cpp)

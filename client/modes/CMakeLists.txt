@@ -6,4 +6,4 @@ ringhold_library(rh_client_modes
           stat_mode.cpp status_mode.cpp transfer_mode.cpp tunnel_listener.cpp tunnel_mode.cpp tunnel_relay.cpp
           tenant_mode.cpp whole_input.cpp
   LINKS rh_password rh_client_connection rh_client_editor rh_cli
-  OPTIONS ${RINGHOLD_COLD_CODE})
+  CODE cold)

@@ -1,9 +1,12 @@
 #include "client/modes/transfer_mode.h"
 
-#include <fmt/core.h>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -12,6 +15,7 @@
 #include "client/modes/session.h"
 #include "client/modes/settings.h"
 #include "client/text/environment.h"
+#include "common/loop/descriptor.h"
 
 namespace ringhold::client {
 
@@ -19,11 +23,25 @@ namespace {
 
 constexpr const char* kTransferProgram = "ringhold-transfer";
 
+// cluster/up builds the program in the background, and holds a lock on that build's log until it ends.
+void wait_for_build(const std::string& log_path) {
+  const Descriptor file(open(log_path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0 || flock(file.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
+  fmt::print(stderr, "waiting until {} is built; its progress is in {}\n", kTransferProgram, log_path);
+  flock(file.get(), LOCK_SH);
+}
+
 // The program beside the client is of the same release, so it goes before one on the PATH.
 int become_transfer(std::vector<std::string> words) {
   const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
   const std::string beside = (folder / kTransferProgram).string();
+  const std::string build_log = beside + ".building";
+  wait_for_build(build_log);
   const bool is_beside = access(beside.c_str(), F_OK) == 0;
+  if (!is_beside && access(build_log.c_str(), F_OK) == 0) {
+    return report(Error{fmt::format("the build of {} did not finish; see {}, and run cluster/up --build-only",
+                                    kTransferProgram, build_log)});
+  }
   std::string program = is_beside ? beside : kTransferProgram;
   std::vector<char*> arguments = {program.data()};
   for (std::string& word : words) arguments.push_back(word.data());

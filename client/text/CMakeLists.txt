@@ -5,4 +5,4 @@ ringhold_library(rh_client_text
           server_url.cpp status_fields.cpp status_table.cpp status_view.cpp style.cpp subcommands.cpp text_table.cpp
           transfer_words.cpp typed_command.cpp
   LINKS rh_resp rh_command rh_json rh_reactor nlohmann_json::nlohmann_json fmt::fmt
-  OPTIONS ${RINGHOLD_COLD_CODE})
+  CODE cold)

@@ -1,7 +1,5 @@
-# Boost.Beast: its parser alone, which is headers only.
-find_package(Boost 1.74 REQUIRED)
-
 ringhold_library(rh_http
   SOURCES byte_range.cpp etag.cpp http_stream.cpp http_stream_request.cpp http_stream_tunnel.cpp pages.cpp plan.cpp
     reply_translator.cpp request_parser.cpp response.cpp url.cpp websocket.cpp
-  LINKS rh_base rh_reactor rh_resp Boost::headers fmt::fmt)
+  LINKS rh_base rh_reactor rh_resp ringhold_beast fmt::fmt
+  CODE cold)

@@ -2,4 +2,4 @@
 ringhold_library(rh_json
   SOURCES canonical.cpp cbor.cpp compare.cpp layout.cpp merge.cpp number.cpp path.cpp selection.cpp splices.cpp text.cpp
   LINKS rh_base
-  OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
+  CODE hot)

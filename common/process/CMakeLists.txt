@@ -5,11 +5,11 @@ ringhold_library(rh_process
     metrics_text.cpp protocol_examples.cpp run_id.cpp server_commands.cpp slowlog.cpp stats.cpp tenant_meter.cpp tenant_view.cpp user_directory.cpp
     wait_watch.cpp
   LINKS rh_acl rh_base rh_reactor rh_resp rh_command OpenSSL::Crypto fmt::fmt
-  OPTIONS ${RINGHOLD_COLD_CODE})
+  CODE cold)
 
 # What the operating system says about the process: apart, because it is not deterministic. Linked by the two servers' mains.
 ringhold_library(rh_process_probe
   SOURCES
     allocator.cpp process_probe.cpp
   LINKS rh_base rh_net fmt::fmt
-  OPTIONS ${RINGHOLD_COLD_CODE})
+  CODE cold)

@@ -6,4 +6,4 @@ ringhold_library(rh_session
     request_runner.cpp resp_session.cpp shutdown_arguments.cpp subscriber.cpp tenant_limits.cpp tracking_options.cpp transaction.cpp
     transaction_runner.cpp turn_share.cpp
   LINKS rh_tracking rh_process rh_base rh_reactor rh_resp rh_http rh_command fmt::fmt
-  OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
+  CODE hot)

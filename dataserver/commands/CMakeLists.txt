@@ -4,5 +4,4 @@ ringhold_library(rh_commands
           string_parts.cpp string_replies.cpp strings.cpp transactions.cpp waiting.cpp hyperloglog.cpp zset_algebra.cpp zset_arguments.cpp
           stream_releases.cpp stream_removals.cpp zset_ranges.cpp zset_takes.cpp zsets.cpp
   LINKS rh_store rh_resp rh_reactor rh_command rh_wire rh_formats rh_json
-  # What every command runs: about a tenth less work for the processor, and no longer to build.
-  OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
+  CODE hot)

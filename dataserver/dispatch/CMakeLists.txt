@@ -1,3 +1,5 @@
 ringhold_library(rh_dispatch
-  SOURCES admission.cpp dispatcher.cpp forwarder.cpp
-  LINKS rh_archive rh_upstream)
+  SOURCES forwarder.cpp
+  HOT_SOURCES admission.cpp dispatcher.cpp
+  LINKS rh_archive rh_upstream
+  CODE cold)

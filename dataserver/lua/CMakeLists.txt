@@ -1,10 +1,4 @@
-# Lua 5.1 with what scripts may use of it. Static: the servers need no package for it.
-find_path(LUA_INCLUDES lua.hpp PATH_SUFFIXES lua5.1 REQUIRED)
-find_library(LUA_LIBRARY NAMES liblua5.1-c++.a REQUIRED)
-find_library(LUA_BIT_LIBRARY NAMES liblua5.1-bitop.a REQUIRED)
-add_library(ringhold_lua INTERFACE)
-target_include_directories(ringhold_lua SYSTEM INTERFACE ${LUA_INCLUDES})
-target_link_libraries(ringhold_lua INTERFACE ${LUA_BIT_LIBRARY} ${LUA_LIBRARY} ${CMAKE_DL_LIBS})
+# Lua 5.1 with what scripts may use of it.
 
 # luaS_newlstr(lua_State*, const char*, size_t), which string_table.cpp replaces.
 if(CMAKE_SIZEOF_VOID_P EQUAL 8)

@@ -1,4 +1,5 @@
 ringhold_library(rh_pubsub
   SOURCES channel_registry.cpp command_monitor.cpp held_messages.cpp key_tracking.cpp
           keyspace_notifications.cpp publisher.cpp
-  LINKS rh_dispatch)
+  LINKS rh_dispatch
+  CODE cold)

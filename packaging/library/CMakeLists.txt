@@ -5,12 +5,11 @@ find_package(OpenSSL 3.0 REQUIRED)
 add_library(ringhold_flags INTERFACE)
 target_include_directories(ringhold_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_VERSION="${PROJECT_VERSION}")
-# Imported, and so unknown to the other project, which may have a fmt of its own.
-add_library(fmt::fmt-header-only INTERFACE IMPORTED)
-target_include_directories(fmt::fmt-header-only INTERFACE ${CMAKE_CURRENT_SOURCE_DIR}/format)
 
 # What the library's folder declares for this project's own build is left out.
 function(ringhold_library)
+endfunction()
+function(ringhold_optimise)
 endfunction()
 function(ringhold_compile_in_batches)
 endfunction()

@@ -15,7 +15,4 @@ add_executable(golden-control golden_control.cpp control_members.cpp control_scr
 target_link_libraries(golden-control PRIVATE golden_main rh_control rh_raft)
 add_test(NAME golden-control COMMAND golden-control WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
-foreach(target golden_main golden-commands golden-control golden-raft)
-  target_compile_options(${target} PRIVATE ${RINGHOLD_COLD_CODE})
-  ringhold_fast_build(${target})
-endforeach()
+ringhold_fast_build(cold golden_main golden-commands golden-control golden-raft)

@@ -48,13 +48,6 @@ def edit(path):
     path.touch()
 
 
-@case()
-def a_whole_build_runs_the_compiler_few_times():
-    """Each run costs about 2 s before it comes to our code."""
-    runs = compiled_together(configured_copy("release"))
-    assert len(runs) <= 32 and sum(map(len, runs)) > 300, sorted(map(len, runs))
-
-
 @case(slow=True)
 def an_edited_source_leaves_its_batch():
     root = configured_copy("release")
@@ -77,7 +70,7 @@ def an_edited_source_leaves_its_batch():
 
 
 def library_of(command):
-    return re.search(r"([^/ ]+?)(_same|_broken)?\.dir/", command).group(1)
+    return re.search(r"([^/ ]+?)(_hot|_broken)?\.dir/", command).group(1)
 
 
 def links(graph):
@@ -95,7 +88,7 @@ def links(graph):
     return {target: reach(target) for target in direct}
 
 
-@case()
+@case(slow=True)
 def a_layer_includes_only_what_it_links():
     """A whole build merges layers, so its linker does not see a use of a higher one."""
     root = configured_copy("dev", "--graphviz=build/graph.dot")

@@ -95,14 +95,19 @@ def settings_are_conffiles():
     assert sorted(listed) == sorted(present) and {f"/etc/ringhold/{name}" for name in SETTINGS} <= set(listed), listed
 
 
+def symbol_sections(program):
+    """Every build has the names of functions. That of scripts/package also has lines."""
+    return set(re.findall(r"\.symtab|\.debug_info", must("readelf", "--sections", "--wide", program)))
+
+
 @case(timeout=180)
 def debug_symbols_stand_apart():
     for name in ("ringhold", "ringhold-proxy", "ringhold-dataserver"):
         program = unpacked() / "usr" / "bin" / name
-        assert ".debug_info" not in must("readelf", "--sections", "--wide", program), f"{name} has debug symbols"
+        assert not symbol_sections(program), f"{name} has debug symbols"
         identity = re.search(r"Build ID: (\w+)", must("readelf", "--notes", program)).group(1)
         symbols = unpacked() / "usr" / "lib" / "debug" / ".build-id" / identity[:2] / f"{identity[2:]}.debug"
-        assert ".debug_info" in must("readelf", "--sections", "--wide", symbols), symbols
+        assert symbol_sections(symbols) == symbol_sections(workspace.BIN / name) >= {".symtab"}, symbols
 
 
 @case(timeout=180, full_only=True)
@@ -246,7 +251,7 @@ def nothing_names_what_is_not_installed():
         assert (readme.parent / link).exists(), f"README.md links to {link}"
 
 
-@case()
+@case(slow=True)
 def scripts_of_the_packages():
     if not shutil.which("shellcheck"):
         raise Skip("needs shellcheck")

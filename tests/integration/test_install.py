@@ -40,7 +40,7 @@ def what_programs_load_is_found():
 OURS_ALONE = ("CLI11", "cereal", "doctest", "fmt", "nlohmann_json", "spdlog")
 
 
-@case(timeout=240, full_only=True)
+@case(timeout=240)
 def another_project_takes_in_the_library():
     """FetchContent from a repository: the library and OpenSSL, and no program, test or other library of this project."""
     if run(["git", "-c", f"safe.directory={workspace.ROOT}", "-C", workspace.ROOT, "rev-parse", "HEAD"]).returncode != 0:
@@ -48,7 +48,7 @@ def another_project_takes_in_the_library():
     folder = workspace.new_folder("other")
     shutil.copy(workspace.ROOT / "client" / "example" / "example.cpp", folder)
     (folder / "CMakeLists.txt").write_text(
-        "cmake_minimum_required(VERSION 3.25)\nproject(other LANGUAGES CXX)\ninclude(FetchContent)\n"
+        "cmake_minimum_required(VERSION 3.22)\nproject(other LANGUAGES CXX)\ninclude(FetchContent)\n"
         f'FetchContent_Declare(ringhold GIT_REPOSITORY "file://{workspace.ROOT}" GIT_TAG HEAD)\n'
         "FetchContent_MakeAvailable(ringhold)\n"
         "add_executable(example example.cpp)\ntarget_link_libraries(example PRIVATE ringhold::client)\n"

@@ -1,4 +1,13 @@
 # One test binary per layer, named after the folder that it mirrors: build/bin/unit-resp tests common/resp.
+
+# An assertion is one call, without a try block of its own: an exception in it fails the whole case. Tests compile a third faster.
+target_compile_definitions(doctest::doctest INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+
+if(RINGHOLD_PRECOMPILED_HEADERS)
+  ringhold_precompile(test <doctest/doctest.h> <filesystem> <random> <thread> <unordered_map>)
+  target_link_libraries(ringhold_test_headers PRIVATE doctest::doctest)
+endif()
+
 add_library(unit_main STATIC main.cpp)
 target_link_libraries(unit_main PUBLIC ringhold_flags doctest::doctest)
 target_include_directories(unit_main SYSTEM PUBLIC ${DOCTEST_INCLUDE_DIRS})
@@ -12,16 +21,9 @@ function(ringhold_unit_test name)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_test.cpp)
   add_executable(unit-${name} ${sources})
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
-  # Test code runs once for each time that it is compiled; -O0 could not use the precompiled headers.
-  # A failed assertion names its line without debug information.
-  target_compile_options(unit-${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-g0>)
-  # Nor could -Og use those of a build without optimization.
-  if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CXX_FLAGS_DEBUG MATCHES "-O[^0]")
-    target_compile_options(unit-${name} PRIVATE -Og ${RINGHOLD_LIKE_HEADERS})
-  endif()
-  ringhold_fast_build(unit-${name} HEADERS ringhold_test_headers)
+  ringhold_fast_build(test unit-${name})
   add_dependencies(unit_tests unit-${name})
-  add_test(NAME unit-${name} COMMAND unit-${name})
+  add_test(NAME unit-${name} COMMAND unit-${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 endfunction()
 
 # Each layer's line stands in a file of its own folder.

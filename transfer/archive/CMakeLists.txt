@@ -3,4 +3,5 @@ ringhold_library(rh_transfer_archive
           claims.cpp nearest_times.cpp
           file_units.cpp flushed_tenants.cpp flushes.cpp newer_flush.cpp objects.cpp open_load.cpp open_locks.cpp pick_reading.cpp retention.cpp server_files.cpp
           shard_archiver.cpp shard_replay.cpp snapshot_copy.cpp span_reading.cpp volume.cpp
-  LINKS rh_transfer_cluster rh_transfer_storage rh_transfer_writes rh_replica PkgConfig::lz4)
+  LINKS rh_transfer_cluster rh_transfer_storage rh_transfer_writes rh_replica PkgConfig::lz4
+  CODE cold)

@@ -6,11 +6,9 @@ ringhold_library(rh_transfer_writes
 # RDB files and DUMP payloads as records, and records as an RDB file.
 ringhold_library(rh_transfer_rdb
   SOURCES rdb_export.cpp rdb_records.cpp
-  LINKS rh_transfer_base rh_backup rh_formats
-  OPTIONS $<$<CONFIG:RelWithDebInfo>:-O3>)
+  LINKS rh_transfer_base rh_backup rh_formats)
 
 # What a Redis leaves on its disk, as a source.
-find_package(ZLIB REQUIRED GLOBAL)
 ringhold_library(rh_transfer_files
   SOURCES aof_commands.cpp aof_files.cpp aof_replay.cpp aof_source.cpp aof_split.cpp file_kinds.cpp find_files.cpp
           input_file.cpp partition_file.cpp redis_files.cpp scratch_keys.cpp

@@ -1,3 +1,4 @@
 ringhold_library(rh_transfer_load
   SOURCES fit_check.cpp function_plan.cpp job_choice.cpp key_sender.cpp load_run.cpp load_source.cpp selection.cpp shard_feed.cpp target.cpp
-  LINKS rh_transfer_cluster rh_load rh_scripts rh_formats)
+  LINKS rh_transfer_cluster rh_load rh_scripts rh_formats
+  CODE cold)

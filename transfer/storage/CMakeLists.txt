@@ -3,9 +3,8 @@ ringhold_library(rh_transfer_storage
   LINKS rh_transfer_base)
 
 # Apart, so that the simulator does not link libcurl.
-pkg_check_modules(curl REQUIRED IMPORTED_TARGET GLOBAL libcurl>=7.87)
-pkg_check_modules(pugixml REQUIRED IMPORTED_TARGET GLOBAL pugixml)
 ringhold_library(rh_transfer_s3
   SOURCES command_output.cpp credential_keeper.cpp encrypted_store.cpp open_store.cpp s3_credentials.cpp s3_place.cpp s3_replies.cpp
           s3_signature.cpp s3_store.cpp s3_thread.cpp s3_transfer.cpp
-  LINKS rh_transfer_storage PkgConfig::curl PkgConfig::pugixml nlohmann_json::nlohmann_json OpenSSL::Crypto Threads::Threads)
+  LINKS rh_transfer_storage PkgConfig::curl PkgConfig::pugixml nlohmann_json::nlohmann_json OpenSSL::Crypto Threads::Threads
+  CODE cold)
