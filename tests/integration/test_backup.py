@@ -113,7 +113,7 @@ def by_the_interval():
     server.stop()
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def nothing_to_back_up_to():
     """Without --backup, and with a file that cannot be made: clear errors."""
     server = dataserver("alone", shard=False)

@@ -109,7 +109,7 @@ def capped(pick, shards=1, proxy_buffers=BUFFERS, server_buffers=BUFFERS):
             expect_limit(SANITIZED or growth <= GROWTH_MAX, f"{one.name} grew by {growth // MB} MB")
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def requests(pick):
     with capped(pick) as (cluster, connect):
         for head in (b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$%d\r\n" % BUFFERS, b"*%d\r\n" % (BUFFERS // 64)):
@@ -132,7 +132,7 @@ def requests(pick):
         assert connect().command("SET", "k", b"x" * (BUFFERS // 4)) == "OK"
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def transactions_watched_keys_and_waits(pick):
     with capped(pick) as (cluster, connect):
         client, value = connect(), b"x" * (BUFFERS // 16)
@@ -151,7 +151,7 @@ def transactions_watched_keys_and_waits(pick):
         assert connect().command("BLPOP", "none", 0.01) is None
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def subscriptions_and_prefixes(pick):
     with capped(pick) as (cluster, connect):
         greedy = connect()
@@ -164,7 +164,7 @@ def subscriptions_and_prefixes(pick):
             assert reply == "OK" or isinstance(reply, list) or is_refused(reply), reply
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def a_message_exists_once(pick):
     with capped(pick) as (cluster, connect):
         subscribers = [connect(receive_buffer=65536) for _ in range(24)]
@@ -182,7 +182,7 @@ def a_message_exists_once(pick):
         assert subscribers[0].closed_within(10)
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def invalidations_exist_once(pick):
     with capped(pick) as (cluster, connect):
         trackers = [connect(receive_buffer=65536) for _ in range(100)]
@@ -196,7 +196,7 @@ def invalidations_exist_once(pick):
             assert tracker.take(len(expected)) == expected
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def tracked_keys_and_scripts(pick):
     with capped(pick) as (cluster, connect):
         client = connect()
@@ -210,7 +210,7 @@ def tracked_keys_and_scripts(pick):
                 assert client.command("EVAL", name, 0) == 1
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def replies_that_nobody_reads(pick):
     with capped(pick) as (cluster, connect):
         value = b"x" * (BUFFERS // 8)
@@ -235,7 +235,7 @@ def json_of_long_items_is_made_in_slices():
         expect_limit(SANITIZED or cluster.proxy.peak_rss() - before < BUFFERS, "the JSON text was made in one piece")
 
 
-@case()
+@case(slow=True)
 def a_shard_with_more_memory_than_its_proxy():
     with capped(BOTH["proxy"], shards=2, server_buffers=32 * BUFFERS) as (cluster, connect):
         owners = cluster.owners()
@@ -262,7 +262,7 @@ def a_shard_with_more_memory_than_its_proxy():
         assert subscriber.closed_within(10)
 
 
-@case()
+@case(slow=True)
 def a_proxy_with_more_memory_than_its_shard():
     with capped(BOTH["proxy"], proxy_buffers=32 * BUFFERS) as (cluster, connect):
         client = connect()
@@ -285,7 +285,7 @@ def a_proxy_with_more_memory_than_its_shard():
         assert all(reply is None or is_error(reply, "OOM") for reply in replies) and None in replies and any(replies), replies
 
 
-@case()
+@case(slow=True)
 def a_stopped_proxy_does_not_keep_the_memory():
     with capped(BOTH["server"], proxy_buffers=32 * BUFFERS) as (cluster, connect):
         speaker = connect()
@@ -298,7 +298,7 @@ def a_stopped_proxy_does_not_keep_the_memory():
         cluster.proxy.resume()
 
 
-@case()
+@case(slow=True)
 def the_largest_value_of_a_durable_shard_needs_32_mb():
     value = b"x" * (16 * MB - 1024)
     with ReplicatedCluster(2, flags=("--buffer-memory", "32mb")) as cluster:

@@ -75,7 +75,7 @@ def a_function_is_seen_and_killed_whatever_it_spends_its_time_on():
             assert len(errors) == 1 and "killed" in errors[0], errors
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def commands_that_wait_outlast_a_slow_script():
     """Their deadline passes while they wait for it."""
     with standalone("--deadline", "700ms") as server, server.redis() as client, server.redis() as reader, server.redis() as listener:

@@ -106,7 +106,7 @@ def redis_benchmark_mset_over_many_slots():
             assert client.dbsize() > 10000
 
 
-@case(variants=ANYWHERE)
+@case(variants=ANYWHERE, slow=True)
 def redis_py(place):
     with place() as node, node.redis() as client:
         use_strings_and_keys(client)

@@ -74,7 +74,7 @@ def migrate_brings_every_type_and_dump_takes_it_back(release):
             assert ours.execute_command("FCALL", "answer", 1, "key") == 42
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def migrate_from_a_node_of_a_redis_cluster():
     """Such a node sends RESTORE-ASKING."""
     own = certs.good()

@@ -55,7 +55,7 @@ def expect_after_restart(cluster, reader, expected, database=0):
     keyspace.expect_same(held_by(reader, database), expected)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def script_kill_takes_writes_back_on_a_durable_shard():
     with ReplicatedCluster() as cluster:
         node = cluster.proxy
@@ -84,7 +84,7 @@ def script_kill_takes_writes_back_on_a_durable_shard():
         expect_after_restart(cluster, node, expected, 3)
 
 
-@case(timeout=60, variants={"one_replica": 1, "three_replicas": 3})
+@case(timeout=60, variants={"one_replica": 1, "three_replicas": 3}, slow=True)
 def writes_that_were_not_set_aside_are_taken_back_too(replicas):
     with ReplicatedCluster(replicas, flags=LIMIT) as cluster:
         shop = two_tenants(cluster)
@@ -112,7 +112,7 @@ def a_pipeline_keeps_its_order_while_the_only_replica_rebuilds(door):
         assert "rebuilding the keys" in cluster.leader().log()
 
 
-@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader})
+@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader}, slow=True)
 def a_neighbour_waits_no_longer_than_the_limit(door):
     with ReplicatedCluster(1, flags=LIMIT) as cluster:
         shop, node = two_tenants(cluster), door(cluster)

@@ -98,7 +98,7 @@ def durable_servers_keep_them_over_a_restart_of_everything():
         cluster["b1"].start()
 
 
-@case()
+@case(slow=True)
 def two_proxies_show_a_failover_once():
     with ReplicatedCluster(3) as cluster, second_proxy(cluster) as there:
         leader = cluster.leader()

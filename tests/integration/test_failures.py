@@ -177,7 +177,7 @@ def a_cache_logs_its_topology():
         cluster["a"].wait_log(r"topology \S+: shard 'a', \d+ of 16384 slots")
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def proxy_starts_before_its_servers():
     """The order in which an operator starts things does not matter."""
     with Cluster(2) as cluster:

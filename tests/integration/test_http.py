@@ -120,7 +120,7 @@ def keys_of_all_kinds(place):
         assert client.dbsize() == len(set(TYPED.values())) or node.name != "alone"
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def keys_of_every_byte(place):
     """Each byte, written as it is where a request line allows that, and as %XX; both digits in either case."""
     with place() as node, node.redis(decode_responses=False) as client, connect(node) as connection:
@@ -228,7 +228,7 @@ BY_TYPE = {
 }
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def every_method_on_every_type(place):
     with place() as node, node.redis() as client, connect(node) as connection:
         bad = []
@@ -266,7 +266,7 @@ def head_is_get_without_the_body(place):
             assert ours == theirs, (target, ours, theirs)
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def lists_and_hashes_as_json(place):
     def shown(data):
         try:

@@ -14,7 +14,7 @@ from harness.resp import ReplyError, encode
 from harness.wait import eventually
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def both_protocols_on_one_port(place):
     with place() as node, node.redis() as client:
         for alpn in ("http/1.1", None):
@@ -61,7 +61,7 @@ def both_protocols_on_one_port(place):
             assert [answer.status for answer in answers] in ([400], []), answers
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def a_hundred_requests_on_one_connection(place):
     with place() as node:
         with node.redis() as client:

@@ -303,7 +303,7 @@ def sudden_ends(place):
         assert node.redis().exists("half") == 0, "half a value was stored"
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def curl_with_slow_uploads(place):
     """As from a bad line: 20 KB/s for a second or so."""
     with place() as node:

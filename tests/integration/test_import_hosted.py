@@ -56,7 +56,7 @@ def without_keyspace(source):
         proxy.shutdown()
 
 
-@case()
+@case(slow=True)
 def the_importer_is_no_replica_to_rely_on():
     """FAILOVER chooses by the same offsets as WAIT."""
     with RealRedis("redis7", *AT_ONCE) as source, standalone() as target:

@@ -57,7 +57,7 @@ def verify_finds_a_busy_key_that_nothing_imports():
         assert [(entry["key"], entry["detail"]) for entry in report["differences"]] == [("busy", "is missing in the cluster")], report
 
 
-@case()
+@case(slow=True)
 def finish_tells_the_deletes_of_clients_from_expiry():
     with RealRedis("redis7", "--repl-diskless-sync-delay", 0) as source, standalone() as target:
         send(source, *plain_keys(TURNS_MAX))

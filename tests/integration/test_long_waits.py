@@ -39,7 +39,7 @@ def expect_ended(cluster, node, name):
     assert node.log().count(f"wait '{name}' has lasted") == 1
 
 
-@case()
+@case(slow=True)
 def a_script_at_a_data_server():
     with ReplicatedCluster(1) as cluster, cluster["a1"].connect() as busy, cluster["a1"].connect("admin") as admin:
         busy.send_command("EVAL_RO", "while true do end", 1, "key")
@@ -51,7 +51,7 @@ def a_script_at_a_data_server():
         expect_ended(cluster, cluster["a1"], "script")
 
 
-@case()
+@case(slow=True)
 def a_pause_at_a_proxy():
     with Cluster(1, "--threads", "2") as cluster, cluster.proxy.connect("admin") as admin:
         assert admin.command("CLIENT", "PAUSE", 60_000, "WRITE") == "OK"

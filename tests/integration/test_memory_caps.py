@@ -92,7 +92,7 @@ def a_pop_delivers_what_it_removes():
         assert say("STRLEN", "string") == 40 * MB + 1
 
 
-@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader})
+@case(timeout=60, variants={"proxy": lambda cluster: cluster.proxy, "leader": ReplicatedCluster.leader}, slow=True)
 def many_pops_at_once_deliver_more_than_the_buffers_hold(door):
     with ReplicatedCluster(1, flags=FLAGS) as cluster, contextlib.ExitStack() as stack:
         workers = [stack.enter_context(door(cluster).connect(timeout=30)) for _ in range(60)]

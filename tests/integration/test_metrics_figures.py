@@ -149,7 +149,7 @@ def bytes_are_counted(place):
         assert 2_000_000 <= received < 2_200_000 and 4_000_000 <= sent < 4_500_000, (received, sent)
 
 
-@case()
+@case(slow=True)
 def keys_and_memory():
     with standalone() as node, node.redis() as client:
         start = scrape(node)

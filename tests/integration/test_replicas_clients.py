@@ -27,7 +27,7 @@ def followers_read_and_write(reads):
                 assert client.get("k") == str(number) and client.llen("list") == (number + 1) * 100
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def local_reads_may_be_old():
     """With --reads local nobody is asked whether there is something newer; but what is written comes everywhere."""
     with ReplicatedCluster(flags=["--reads", "local"]) as cluster:
@@ -39,7 +39,7 @@ def local_reads_may_be_old():
                         eventually(lambda asked=reader, turn=turn: asked.get("k") == str(turn), f"{other.name} has it", 5)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def followers_under_load():
     """Each reply is exact, whoever is asked; and the clients at one of them see the others' writes."""
     with ReplicatedCluster() as cluster:
@@ -82,7 +82,7 @@ def readonly_reads_from_a_follower():
                 assert str(connection.command("GET", "key:1")).startswith("MOVED ")
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def stopped_follower_knows_that_it_is_behind():
     """It may miss the last second, and no more: who asks it for what is older gets that, or is sent to the leader."""
     with ReplicatedCluster() as cluster, cluster.proxy.redis() as client:

@@ -32,7 +32,7 @@ def large_value_does_not_unseat_the_leader():
         load.check(cluster.proxy)
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def larger_value_is_refused():
     """By the shard, which says its limit, and by a data server already as it arrives, as Redis does; the shard does not notice."""
     with ReplicatedCluster() as cluster:

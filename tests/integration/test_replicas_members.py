@@ -234,7 +234,7 @@ def replica_moves_to_another_address():
         cluster.wait_whole()
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def replica_moves_to_where_a_dead_one_was():
     with ReplicatedCluster() as cluster:
         pairs = cluster.fill(50)

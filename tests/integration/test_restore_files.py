@@ -113,7 +113,7 @@ def directory_of_an_earlier_release():
         assert ask(target, "GET", "balance") == b"64"
 
 
-@case(timeout=90, variants={path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob("level-*.tar.xz")}, slow=False)
+@case(timeout=90, variants={path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob("level-*.tar.xz")}, slow=True)
 def golden_archive(packed):
     """Old logs replay as they ran. If this fails, a command has changed what it writes: see the README beside the archive."""
     folder = workspace.new_folder("golden")

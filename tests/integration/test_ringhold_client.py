@@ -262,7 +262,7 @@ def messages(resp):
             assert str(cluster.proxy.port) in listener.process.stderr.read()
 
 
-@case()
+@case(slow=True)
 def scan():
     """--scan prints every key once, whatever it is made of, through a proxy too."""
     with Cluster(3) as cluster, cluster.proxy.redis() as redis:

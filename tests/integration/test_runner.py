@@ -143,6 +143,18 @@ def each_case_is_either_quick_or_slow():
     assert sorted(line.split("\t")[1] for line in times) == ["[all suites]", "[integration]", *quick], times
 
 
+@case(slow=True)
+def each_file_has_one_turn_and_listed_cases_have_all():
+    text = "@case(slow=True)\ndef rare():\n    pass\n@case(slow=True, variants={'x': 1})\ndef vital(_):\n    pass\n"
+    checkout = Checkout(**dict.fromkeys("abcd", text))
+    checkout.write(".ci/every-run.txt", "# a promise\na.vital\n")
+    turns = [passed(checkout.run("--turn", f"{number}/3", "integration", length="slow")) for number in (1, 2, 3)]
+    whole = passed(checkout.run("integration", length="slow"))
+    assert len(whole) == 8 and sorted(sum(turns, [])) == sorted(whole + 2 * ["integration.a.vital.x"]), turns
+    checkout.write(".ci/every-run.txt", "a.vital\na.renamed\n")
+    assert named("failed: ", checkout.run("--turn", "1/3", "integration", length="slow")) == ["renamed"]
+
+
 @case()
 def each_seed_is_either_quick_or_slow():
     checkout = Checkout()
@@ -187,7 +199,7 @@ def ci_has_one_last_line_and_fails_with_any_part():
     assert ci("slow", "quick") == (1, "1 passed, 1 failed")
 
 
-@case()
+@case(slow=True)
 def the_linter_reports_on_a_new_folder():
     checkout = Checkout()
     shutil.copy(workspace.ROOT / ".clang-tidy", checkout.root)

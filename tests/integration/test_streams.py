@@ -227,7 +227,7 @@ def new_entries_are_not_missed_in_failovers():
             reader.close()
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def entries_of_a_dead_consumer():
     """What it had not acknowledged goes to another one by XAUTOCLAIM, though the leader has died as well."""
     with ReplicatedCluster(3, 1) as cluster, cluster.proxy.redis() as client:
@@ -336,7 +336,7 @@ def waiting_for_a_stream_that_has_just_expired_is_an_error():
         assert admin.command("DBSIZE") == 0
 
 
-@case(timeout=60, variants={"history": ((">", "0"), [1], [2]), "new": ((">", ">"), [2, 3], [1, 1, 1])})
+@case(timeout=60, variants={"history": ((">", "0"), [1], [2]), "new": ((">", ">"), [2, 3], [1, 1, 1])}, slow=True)
 def stream_that_is_named_twice_counts_each_delivery_once(variant):
     ids, replied, deliveries = variant
     with ReplicatedCluster(3, 1) as cluster, cluster.proxy.connect() as client:

@@ -36,7 +36,7 @@ def write(node, *keys):
             assert connection.command("SET", key, "new") == "OK"
 
 
-@case(timeout=60, variants=PLACES)
+@case(timeout=60, variants=PLACES, slow=True)
 def every_kind_of_change_invalidates(place):
     changes = [["SET", "k", 2], ["DEL", "k"], ["RENAME", "k", "{k}2"], ["EVAL", "redis.call('incr', KEYS[1])", 1, "k"]]
     with place() as node, node.connect() as writer, tracking(node) as cache:
@@ -132,7 +132,7 @@ def a_pause_holds_writes_and_loses_none(place):
         assert sorted(writer.reply() for writer in writers for _ in range(50)) == list(range(1, 201))
 
 
-@case(timeout=60, variants=PLACES)
+@case(timeout=60, variants=PLACES, slow=True)
 def a_pause_drops_the_writes_of_clients_that_gave_up_and_delays_no_stop(place):
     with contextlib.ExitStack() as stack, place() as node, node.connect("admin") as admin:
         assert admin.command("CLIENT", "PAUSE", 50_000, "WRITE") == "OK"

@@ -130,7 +130,7 @@ def increment(pipe, name):
     pipe.set(name, value + 1)
 
 
-@case(timeout=120, slow=False)
+@case(timeout=120, slow=True)
 def databases_stay_and_move_whole():
     """A shard more takes no database; when a shard goes, its databases move, and their clients notice nothing."""
     made = ReplicatedCluster(1, 2, spare_shards=1)

@@ -199,7 +199,7 @@ def a_restore_takes_no_older_flush_from_the_shards():
         expect_untouched(node, lambda: refused(node, "restore", archive, "--to", "before-flush", "--replace"))
 
 
-@case(variants={"never": "0", "briefly": "2s"})
+@case(variants={"never": "0", "briefly": "2s"}, slow=True)
 def files_go_when_their_time_is_over(keep):
     with ReplicatedCluster(1, 1, flags=("--keep-flushed", keep)) as cluster:
         send(cluster.proxy, ("SET", "key", 1), ("FLUSHALL",))

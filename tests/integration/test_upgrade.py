@@ -20,6 +20,7 @@ PREVIOUS = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
 LAST_RELEASE = "fd938d10235779e9ea8396388eab64e5c201307a"
 # The last of level 13. RINGHOLD_TEST_BEFORE_JSON names a folder, likewise.
 BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
+QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
 @functools.cache
@@ -33,7 +34,8 @@ def previous_programs(commit=PREVIOUS):
     archive = subprocess.run([*git, "archive", commit], capture_output=True, check=True).stdout
     subprocess.run(["tar", "--extract", "--directory", folder], input=archive, check=True)
     for command in (
-        ["cmake", "--preset", "release"],
+        # In batches, if that commit has them, and with little optimisation: the build takes longer than the cases.
+        ["cmake", "--preset", "release", "-DRINGHOLD_TESTS=OFF", *QUICK_BUILD],
         ["cmake", "--build", "build", "--parallel", str(os.cpu_count()), "--target", "ringhold-dataserver", "ringhold-proxy"],
     ):
         done = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)

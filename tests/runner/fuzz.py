@@ -1,4 +1,4 @@
-"""The libFuzzer targets: each first over its seeds, then, as a slow case, for a while on what libFuzzer makes of them."""
+"""The libFuzzer targets: each first over its seeds, then for a while on what libFuzzer makes of them."""
 
 from process import run, run_side_by_side
 
@@ -16,9 +16,8 @@ def run_suite(plan, report):
         if not program.exists():
             report.failed(f"fuzz.{name}.built", 0, f"{program} was not built: is there a tests/fuzz/{name}.cmake?")
             continue
-        if plan.includes(is_slow=False):
-            replay_seeds(plan, report, name, program)
-        if plan.includes(is_slow=True) and report.wants(f"fuzz.{name}.explore"):
+        replay_seeds(plan, report, name, program)
+        if report.wants(f"fuzz.{name}.explore"):
             explorers[f"fuzz.{name}.explore"] = explore(plan, name, program, build)
     for case, outcome in zip(explorers, run_side_by_side(list(explorers.values()), seconds(plan) + 120, cwd=plan.root)):
         finish(report, case, outcome)

@@ -12,12 +12,14 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import turns
 from process import CORES, kill_group
 
 # A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
 GRACE_SECONDS = 45
-# Most cases wait for something most of the time.
+# Most cases wait for something most of the time, and quick ones bring little load.
 FILES_PER_CORE = 1.5
+QUICK_FILES_PER_CORE = 2
 # These start first, so that no core waits for one of them at the end.
 LONGEST_FILES = ("applications", "dashboard", "hostile", "resize", "debian_packages", "replicas_members", "waiting", "streams")
 # `tests/run sanitize` runs these under ThreadSanitizer: they use a proxy's threads, and those that write files.
@@ -36,7 +38,9 @@ def parts(plan):
 
 
 def run_suite(plan, report, meanwhile=lambda: None):
-    run_files(plan, report, {path: prefix for path, prefix in files_of(plan).items() if report.wants_any_of(prefix)}, meanwhile)
+    files = {path: prefix for path, prefix in files_of(plan).items() if report.wants_any_of(prefix)}
+    patterns = turns.patterns_of(plan, report, files)
+    run_files(plan, report, {path: prefix for path, prefix in files.items() if path in patterns}, patterns, meanwhile)
 
 
 class FirstTry:
@@ -62,11 +66,11 @@ def reason_in(output):
     return " ".join([*map(":".join, places[-1:]), *exceptions[:1]] or output.splitlines()[:1])[:300]
 
 
-def run_files(plan, report, files, meanwhile):
+def run_files(plan, report, files, patterns, meanwhile):
     """Side by side, each in the next lane that is free, and beside `meanwhile()`. Cases that measure, and second tries, run by
     themselves when all that has ended."""
     first_tries = {path: FirstTry(report) for path in files}
-    lanes = 1 if plan.sanitized else max(1, round(FILES_PER_CORE * CORES))
+    lanes = 1 if plan.sanitized else max(1, round((QUICK_FILES_PER_CORE if plan.length == "quick" else FILES_PER_CORE) * CORES))
     started = []
     free = queue.SimpleQueue()
     for lane in range(lanes):
@@ -75,7 +79,7 @@ def run_files(plan, report, files, meanwhile):
     def run_in_a_lane(file):
         lane = free.get()
         try:
-            run_file(plan, first_tries[file[0]], *file, "among-others", lane, started)
+            run_file(plan, first_tries[file[0]], *file, "among-others", lane, started, patterns[file[0]])
         finally:
             free.put(lane)
 
@@ -93,7 +97,7 @@ def run_files(plan, report, files, meanwhile):
         tries = {"among-others": first_tries[path]}
         if "alone=True" in path.read_text():
             tries["alone"] = FirstTry(report)
-            run_file(plan, tries["alone"], path, prefix, "alone")
+            run_file(plan, tries["alone"], path, prefix, "alone", only=patterns[path])
         for part, first in tries.items():
             if first.names:
                 run_file(plan, report, path, prefix, part, only=first.names)
@@ -111,7 +115,9 @@ def run_file(plan, report, path, prefix, part, lane="0/1", started=None, only=No
         "LSAN_OPTIONS": f"print_suppressions=0:suppressions={plan.root / 'tests' / 'runner' / 'leaks-of-others.txt'}",
         "PYTHONPATH": os.pathsep.join([str(path.parent), str(plan.root / "tests" / "integration")]),
         "PYTHONNOUSERSITE": "1",
-        "PYTHONDONTWRITEBYTECODE": "1",
+        # Each file's process would compile the harness again.
+        "PYTHONPYCACHEPREFIX": os.environ.get("PYTHONPYCACHEPREFIX", str(plan.build / "pycache")),
+        "PYTHONDONTWRITEBYTECODE": "",
     }
     command = [sys.executable, "-m", "harness.runner", str(path), prefix, part, *(report.only if only is None else only)]
     # Whatever is no report goes to a file of its own: in the same pipe, a thread's traceback could cut a report in two.

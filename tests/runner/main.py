@@ -21,6 +21,7 @@ import rotation
 import sim
 import style
 from report import Report, read_allowed_skips
+from turns import Turn
 
 # For each suite, the function that runs it and the one that lists its parts (see rotation.py).
 SUITES = {
@@ -47,6 +48,8 @@ class Plan:
     length: str  # one of LENGTHS
     background: bool = False  # the suite runs beside another, which goes first
     scale: float = 1  # of the rehearsal
+    turn: Turn = Turn()
+    has_canaries: bool = True
 
     @property
     def full(self):
@@ -98,6 +101,8 @@ def parse_arguments():
     parser.add_argument("--only", action="append", default=[])
     parser.add_argument("--minutes", type=float)
     parser.add_argument("--scale", type=float, default=1)
+    parser.add_argument("--turn", type=Turn.parse, default=Turn())
+    parser.add_argument("--no-canaries", action="store_true")
     parser.add_argument("--find-seeds", action="store_true")
     parser.add_argument("--allowed-skips", type=Path)
     parser.add_argument("--sums", type=Path)
@@ -108,7 +113,15 @@ def parse_arguments():
 
 def main():
     arguments = parse_arguments()
-    plan = Plan(Path(__file__).resolve().parents[2], arguments.build.resolve(), arguments.preset, arguments.length, scale=arguments.scale)
+    plan = Plan(
+        Path(__file__).resolve().parents[2],
+        arguments.build.resolve(),
+        arguments.preset,
+        arguments.length,
+        scale=arguments.scale,
+        turn=arguments.turn,
+        has_canaries=not arguments.no_canaries,
+    )
     report = Report(
         arguments.only,
         allowed_skips=arguments.allowed_skips and read_allowed_skips(arguments.allowed_skips),
@@ -119,6 +132,7 @@ def main():
     started = time.monotonic()
     # A sanitizer's finding ends the program; nothing else may hide it.
     os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
+    os.environ.setdefault("ASAN_OPTIONS", "handle_sigill=1")  # in test code, undefined behaviour is a trap
     os.environ.setdefault("TSAN_OPTIONS", "halt_on_error=1")
     # Asked to end, we end what we have started too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))

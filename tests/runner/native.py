@@ -1,4 +1,4 @@
-"""The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one, and none is slow."""
+"""The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one."""
 
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
@@ -28,6 +28,25 @@ LONG_WHEN_SANITIZED = (
     "edits: every table meets the quotas*",
     "effects: a log of the declared level *",
 )
+# `tests/run quick` leaves these to `tests/run slow`: each takes seconds of processor time, or waits as long for a real timer.
+SLOW_CASES = (
+    *LONG_WHEN_SANITIZED,
+    "memory: no command takes more than *",
+    "effects: a handler changes*",
+    "pops: what is too much for one reply *",
+    "SORT: patterns that lead to the same large value *",
+    "busy moves: *",
+    "regression: a close waits for as long as *",
+    "regression: a stream that was high *",
+    "stream: the peer's end waits until *",
+    "tls: a resumed session does not outlive *",
+    "watch: the directory may go and come back",
+)
+UNIT_FILTERS = {
+    "quick": [f"--test-case-exclude={','.join(SLOW_CASES)}"],
+    "slow": [f"--test-case={','.join(SLOW_CASES)}"],
+    "sanitize": [f"--test-case-exclude={','.join(LONG_WHEN_SANITIZED)}"],
+}
 
 
 def run_unit(plan, report):
@@ -35,7 +54,8 @@ def run_unit(plan, report):
 
 
 def run_golden(plan, report):
-    run_programs(plan, report, "golden")
+    if plan.includes(is_slow=False):
+        run_programs(plan, report, "golden")
 
 
 def parts(kind, plan):
@@ -43,8 +63,6 @@ def parts(kind, plan):
 
 
 def run_programs(plan, report, kind):
-    if not plan.includes(is_slow=False):
-        return
     is_for_threads = plan.length == "sanitize" and plan.preset == "tsan"
     programs = sorted(plan.bin.glob(THREADED_PROGRAM if is_for_threads else kind + "-*"))
     # A suite that lost its programs must not look like one that passed.
@@ -58,9 +76,9 @@ def run_programs(plan, report, kind):
 
 def run_program(plan, report, program, kind):
     prefix = f"{kind}.{program.name.removeprefix(kind + '-')}"
-    left_out = [f"--test-case-exclude={','.join(LONG_WHEN_SANITIZED)}"] if plan.length == "sanitize" and kind == "unit" else []
+    filters = UNIT_FILTERS.get(plan.length, []) if kind == "unit" else []
     outcome = run(
-        [program, "--reporters=xml", "--duration=true", *left_out],
+        [program, "--reporters=xml", "--duration=true", *filters],
         TIMEOUT_SECONDS * (4 if plan.sanitized else 1),
         cwd=plan.root,
         separate=True,
@@ -76,7 +94,7 @@ def run_program(plan, report, program, kind):
             report.failed(name, seconds, describe(case) + outcome.errors)
     # A crash, a sanitizer's finding or a time-out leaves the document unfinished, or the exit status unexplained.
     explained = any(case.find("OverallResultsAsserts").get("test_case_success") != "true" for case in cases)
-    if not cases or (not outcome.ok and not explained):
+    if (not cases and plan.length != "slow") or (not outcome.ok and not explained):
         last = f"after '{cases[-1].get('name')}'\n" if cases else ""
         report.broke(f"{prefix}.(program)", outcome.seconds, last + outcome.describe())
 

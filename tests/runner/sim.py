@@ -7,7 +7,7 @@ from process import run_side_by_side
 
 
 class Seeds(NamedTuple):
-    """How many seeds of a scenario make one case, and how many run at each length. A fifth of `standard` are quick."""
+    """How many seeds of a scenario make one case, and how many run at each length. A twentieth of `standard` are quick."""
 
     per_case: int
     standard: int
@@ -15,7 +15,7 @@ class Seeds(NamedTuple):
     sanitize: int
 
     def at(self, length):
-        quick = max(1, self.standard // 5)
+        quick = max(1, self.standard // 20)
         first, last = {"quick": (1, quick), "slow": (quick + 1, self.standard)}.get(length) or (1, getattr(self, length))
         return range(first, last + 1)
 
@@ -57,7 +57,7 @@ def run_suite(plan, report):
     run_replays(plan, report, program)
     if plan.full:
         run_large(plan, report, program)
-    if plan.includes(is_slow=True) and (report.wants_any_of("sim.canary.") or any(map(report.wants, canaries.parts(plan)))):
+    if plan.has_canaries and plan.includes(is_slow=True) and (report.wants_any_of("sim.canary.") or any(map(report.wants, canaries.parts(plan)))):
         canaries.run_cases(plan, report)
 
 
@@ -107,7 +107,7 @@ def run_large(plan, report, program):
 def run_replays(plan, report, program):
     seeds = [seed for seed in REPLAYED_SEEDS if plan.includes(is_slow=seed != REPLAYED_SEEDS[0])]
     replays = {f"sim.replay.{seed}": [program, "--seed", str(seed)] for seed in seeds}
-    if plan.includes(is_slow=False):
+    if plan.includes(is_slow=True):
         replays["sim.replay.large"] = large_command(program, LARGE_QUICK_SHARDS)
     replays = {name: command for name, command in replays.items() if report.wants(name)}
     outcomes = simulate(plan, [command for command in replays.values() for _ in range(2)], timeout=240)

@@ -12,7 +12,6 @@ from process import run
 CLANG_VERSION = 14
 # E203 and W503 contradict the form that the scripts have; E731: a lambda may have a name.
 FLAKE8_OPTIONS = ("--max-line-length=160", "--extend-ignore=E203,W503,E731")
-JAVASCRIPT = "style.javascript"  # a slow case, since it needs Node.js
 PYTHON_SCRIPT = re.compile(rb"#!.*\bpython")
 SHELL_SCRIPT = re.compile(rb"#!.*\b(ba)?sh\b")
 PRIVATE_KEY = re.compile(rb"-----BEGIN [A-Z ]*PRIVATE KEY-----")
@@ -25,17 +24,17 @@ def run_suite(plan, report):
     if plan.includes(is_slow=False):
         for name, find_offenders in searches(plan, files).items():
             check(report, name, find_offenders)
+    # What needs a tool is slow, so that `tests/run` need not install it.
+    if plan.includes(is_slow=True):
         for name, check_with_tool in TOOLS.items():
             if report.wants(name):
                 check_with_tool(plan, report, name, files)
-    if plan.includes(is_slow=True) and report.wants(JAVASCRIPT):
-        check_javascript(plan, report)
-    run_tidy(plan, report, tidy.LINT)
+        run_tidy(plan, report, tidy.LINT)
 
 
 def parts(plan):
     files = tracked_files(plan.root)
-    return [*searches(plan, files), *TOOLS, JAVASCRIPT, *tidy.cases(plan, tidy.LINT, files)]
+    return [*searches(plan, files), *TOOLS, *tidy.cases(plan, tidy.LINT, files)]
 
 
 def run_analyzer(plan, report):
@@ -111,7 +110,7 @@ def without_pragma_once(plan, sources):
 
 
 def headers_with_bugs(plan, sources):
-    """Only sources that include bug.h themselves are compiled a second time, with the bugs (cmake/ringhold.cmake)."""
+    """Only libraries whose sources include bug.h themselves are compiled a second time, with the bugs (cmake/ringhold.cmake)."""
     return [
         str(path.relative_to(plan.root))
         for path in sources
@@ -216,13 +215,13 @@ def check_types(plan, report, name, files):
     check(report, name, find_offenders)
 
 
-def check_javascript(plan, report):
+def check_javascript(plan, report, name, _files):
     """TypeScript's checker reads the dashboard's modules as they are: unknown names, wrong imports and calls, what is unused."""
     outcome = run(["tsc", "--project", "proxy/dashboard/jsconfig.json"], timeout=120, cwd=plan.root)
     if outcome.ok:
-        report.passed(JAVASCRIPT, outcome.seconds)
+        report.passed(name, outcome.seconds)
     else:
-        report.failed(JAVASCRIPT, outcome.seconds, outcome.output)
+        report.failed(name, outcome.seconds, outcome.output)
 
 
 def check_scripts(plan, report, name, files):
@@ -239,4 +238,10 @@ def check_scripts(plan, report, name, files):
         report.failed(name, outcome.seconds, outcome.output)
 
 
-TOOLS = {"style.clang_format": check_format, "style.shellcheck": check_scripts, "style.flake8": check_python, "style.mypy": check_types}
+TOOLS = {
+    "style.clang_format": check_format,
+    "style.shellcheck": check_scripts,
+    "style.flake8": check_python,
+    "style.mypy": check_types,
+    "style.javascript": check_javascript,
+}

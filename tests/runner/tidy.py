@@ -19,8 +19,6 @@ from process import CORES, run
 COMMITS = 100
 SOURCES_MAX = 40
 SOURCES_AT_ONCE = 12
-# The batches with the latest changes are quick, the others slow.
-QUICK_BATCHES = 2
 # The two uses of clang-tidy, as the names of their cases begin.
 LINT = "style.clang_tidy"
 ANALYZER = "analyzer"
@@ -47,8 +45,7 @@ def cases(plan, suite, sources):
         paths = [path for path in (str(plan.root / name) for name in last_changed(plan.root)) if path in paths][:SOURCES_MAX]
     folder = folder_of(plan, suite)
     (folder / "clean").mkdir(parents=True, exist_ok=True)
-    batches = enumerate(write_batches(folder, paths, commands).items())
-    return {f"{folder.name}.{name}": entry for place, (name, entry) in batches if plan.includes(is_slow=place >= QUICK_BATCHES)}
+    return {f"{folder.name}.{name}": entry for name, entry in write_batches(folder, paths, commands).items()}
 
 
 def header_filter(root, files):
@@ -117,10 +114,10 @@ def last_changed(root):
 
 def compile_commands(build):
     """Of each source, by its path: a target that it belongs to, and the first command that compiles it, without the precompiled
-    headers, which are another compiler's. Several sources may be compiled as one."""
+    headers and the choice of passes, which are another compiler's. Several sources may be compiled as one."""
     commands = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        command = re.sub(r" -Winvalid-pch| -munroll-only-small-loops| -include \S+", "", entry["command"])
+        command = re.sub(r" -Winvalid-pch| -fno-\S+| -Wno-maybe-uninitialized| -include \S+", "", entry["command"])
         target = re.search(r"([^/ ]+)\.dir/", command).group(1)
         for path in compiled_sources(entry["file"]):
             commands.setdefault(path, (target, {**entry, "file": path, "command": command.replace(entry["file"], path)}))
