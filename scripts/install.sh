@@ -6,7 +6,7 @@
 # What the build needs. Tests add theirs in tests/run.
 RINGHOLD_BUILD_PACKAGES=(
   c++=g++ cmake=cmake ninja=ninja-build pkg-config=pkg-config openssl=openssl
-  libssl-dev libuv1-dev nlohmann-json3-dev libcereal-dev libxxhash-dev liblz4-dev libcli11-dev libspdlog-dev libfmt-dev
+  libssl-dev libuv1-dev nlohmann-json3-dev libcereal-dev libxxhash-dev liblz4-dev libcli11-dev libfmt-dev
   libboost-dev libjemalloc-dev liblua5.1-0-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev
 )
 

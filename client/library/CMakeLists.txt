@@ -11,7 +11,7 @@ ringhold_library(rh_client_library
 
 # As it is installed: one archive that holds what it needs of the layers, so that a program which links it needs
 # OpenSSL and nothing else. Compiled apart, because it may become a part of shared libraries (PIC), has format/ in
-# place of fmt, and writes no log (quiet_log.cpp instead of base/log.cpp and spdlog).
+# place of fmt, and writes no log (quiet_log.cpp instead of base/log.cpp).
 if(RINGHOLD_SANITIZE OR RINGHOLD_FUZZERS)
   return()
 endif()

@@ -1,10 +1,11 @@
 #include "common/base/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
-
+#include <algorithm>
 #include <array>
-#include <memory>
+#include <atomic>
+#include <cstdio>
+#include <ctime>
+#include <string>
 #include <utility>
 
 #include "common/base/text.h"
@@ -19,32 +20,23 @@ constexpr std::array<std::pair<std::string_view, Level>, 5> kNames = {{{"debug",
                                                                        {"error", Level::kError},
                                                                        {"off", Level::kOff}}};
 
-spdlog::level::level_enum to_spdlog(Level level) {
-  switch (level) {
-    case Level::kDebug:
-      return spdlog::level::debug;
-    case Level::kInfo:
-      return spdlog::level::info;
-    case Level::kWarn:
-      return spdlog::level::warn;
-    case Level::kError:
-      return spdlog::level::err;
-    case Level::kOff:
-      return spdlog::level::off;
-  }
-  return spdlog::level::off;
+std::atomic<Level> least_logged_level = Level::kInfo;
+
+std::string_view level_in_line(Level level) {
+  if (level == Level::kWarn) return "warning";
+  return std::find_if(kNames.begin(), kNames.end(),
+                      [level](const auto& name) { return name.second == level; })
+      ->first;
 }
 
-// stdout belongs to the `ready` line, so the log goes to stderr.
-spdlog::logger& logger() {
-  static const std::shared_ptr<spdlog::logger> instance = [] {
-    auto made =
-        std::make_shared<spdlog::logger>("ringhold", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%e %l %v");
-    made->flush_on(spdlog::level::debug);
-    return made;
-  }();
-  return *instance;
+std::string local_time_text() {
+  std::timespec now{};
+  clock_gettime(CLOCK_REALTIME, &now);
+  std::tm parts{};
+  localtime_r(&now.tv_sec, &parts);
+  std::array<char, 32> text{};
+  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T", &parts);
+  return fmt::format("{}.{:03}", std::string_view(text.data(), size), now.tv_nsec / 1'000'000);
 }
 
 }  // namespace
@@ -60,13 +52,17 @@ bool set_level(std::string_view name) {
 }
 
 void set_level(Level level) {
-  logger().set_level(to_spdlog(level));
+  least_logged_level = level;
 }
 bool enabled(Level level) {
-  return logger().should_log(to_spdlog(level));
+  return level >= least_logged_level;
 }
 void write(Level level, std::string_view text) {
-  logger().log(to_spdlog(level), escape_controls(text));
+  if (!enabled(level)) return;
+  // stdout belongs to the `ready` line. A single call keeps the lines of several threads apart.
+  const std::string line =
+      fmt::format("{} {} {}\n", local_time_text(), level_in_line(level), escape_controls(text));
+  static_cast<void>(std::fputs(line.c_str(), stderr));
 }
 
 }  // namespace ringhold::log

@@ -37,7 +37,7 @@ def what_programs_load_is_found():
 
 
 # What other projects need not have.
-OURS_ALONE = ("CLI11", "cereal", "doctest", "fmt", "nlohmann_json", "spdlog")
+OURS_ALONE = ("CLI11", "cereal", "doctest", "fmt", "nlohmann_json")
 
 
 @case(timeout=240)
@@ -63,7 +63,7 @@ def another_project_takes_in_the_library():
         result = run(command, 200, env=trust)
         assert result.returncode == 0, result.stdout[-3000:] + result.stderr[-3000:]
     used = {line for file in build.rglob("*.d") for line in file.read_text().split() if line.startswith("/usr/include/")}
-    strangers = [path for path in used if re.match(r"/usr/include/(fmt|uv|nlohmann|spdlog|CLI|lz4|xxhash|cereal|boost)\b", path)]
+    strangers = [path for path in used if re.match(r"/usr/include/(fmt|uv|nlohmann|CLI|lz4|xxhash|cereal|boost)\b", path)]
     assert used and not strangers, strangers
     programs = [path.name for path in build.rglob("*") if path.is_file() and os.access(path, os.X_OK) and path.read_bytes()[:4] == b"\x7fELF"
                 and "CMakeFiles" not in path.parts]  # fmt: skip
