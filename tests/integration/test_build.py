@@ -1,9 +1,10 @@
-"""The build's structure, as CMake generates it for a copy of the sources. Nothing is compiled."""
+"""The build's structure, as CMake generates it for a copy of the sources. No program is compiled."""
 
 import json
 import os
 import re
 import shutil
+import subprocess
 import time
 from pathlib import Path
 
@@ -22,14 +23,24 @@ def must(*command, cwd):
     return result.stdout
 
 
-def configured_copy(preset, *options):
-    """Configured as cluster/up and tests/run do it."""
+def copy_of_sources():
     root = workspace.new_folder("sources").resolve()
     for name in FOLDERS:
         shutil.copytree(workspace.ROOT / name, root / name)
     for name in FILES:
         shutil.copy(workspace.ROOT / name, root)
-    must("bash", "-c", 'root=$PWD; source scripts/build.sh; configure "$@"', "bash", preset, "-DRINGHOLD_TESTS=OFF", *options, cwd=root)
+    return root
+
+
+def build_script(root, *words):
+    """Calls a function of scripts/build.sh."""
+    return must("bash", "-euc", 'root=$PWD; source scripts/build.sh; "$@"', "bash", *words, cwd=root)
+
+
+def configured_copy(preset, *options):
+    """Configured as cluster/up and tests/run do it."""
+    root = copy_of_sources()
+    build_script(root, "configure", preset, "-DRINGHOLD_TESTS=OFF", *options)
     return root
 
 
@@ -105,3 +116,71 @@ def a_layer_includes_only_what_it_links():
             if used and used not in linked[layer]:
                 wrong.append(f"{source.relative_to(root)} ({layer}) includes {header}.h ({used})")
     assert not wrong, "\n".join(wrong)
+
+
+@case(slow=True)
+def plain_cmake_optimises_and_needs_no_doctest():
+    root = copy_of_sources()
+    (root / "tests").symlink_to(workspace.ROOT / "tests")
+    must("cmake", "-B", "build", "-DCMAKE_DISABLE_FIND_PACKAGE_doctest=ON", cwd=root)
+    commands = [entry["command"] for entry in json.loads((root / "build/compile_commands.json").read_text())]
+    assert commands and not [command for command in commands if not re.search(r" -O[123] ", command)]
+    listed = must("ctest", "--test-dir", "build", "--show-only", cwd=root)
+    assert all(name in listed for name in ("golden-commands", "sim-raft", "unit-tests-need-doctest")), listed
+    build_script(root, "configure", "release")  # cluster/up takes over that tree, although it prefers another generator
+
+
+@case(slow=True)
+def a_missing_lua_names_the_option():
+    for option, advice in (("-DLUA_LIBRARY=OFF", "-DRINGHOLD_LUA_SOURCE_DIR=DIR"), ("-DRINGHOLD_LUA_SOURCE_DIR=docs", "does not hold the sources")):
+        refused = run(["cmake", "-B", workspace.new_folder("build"), option], 60, cwd=workspace.ROOT)
+        assert refused.returncode == 1 and advice in " ".join(refused.stderr.split()), refused
+
+
+@case(slow=True)
+def the_client_library_cannot_use_more_of_fmt_than_it_brings():
+    root = configured_copy("dev")
+    commands = json.loads((root / "build/dev/compile_commands.json").read_text())
+    [entry] = [entry for entry in commands if entry["file"].endswith("quiet_log.cpp")]
+
+    def errors(text):
+        Path(entry["file"]).write_text(f"#include <fmt/format.h>\n{text}\n")
+        return run(["sh", "-c", entry["command"] + " -fsyntax-only -Wfatal-errors"], cwd=entry["directory"]).stderr
+
+    assert not errors('auto text = fmt::format("{} {:02x}", "a", 1);')
+    assert "this_format_is_not_supported" in errors('auto text = fmt::format("{:>8}", 1);')
+    assert "may_include_only_fmt_format_h" in errors("#include <fmt/ranges.h>")
+
+
+# Stands in for the project. Its build ends when the file `go` has appeared, and copies that file if it is not empty.
+SLOW_PROJECT = """cmake_minimum_required(VERSION 3.22)
+project(slow NONE)
+add_custom_target(ringhold-transfer VERBATIM
+  COMMAND timeout 50 sh -c "until test -e go; do sleep 0.02; done" COMMAND test -s go COMMAND install go bin/ringhold-transfer)
+"""
+
+
+@case(variants={"succeeds": "#!/bin/sh\necho built\n", "fails": ""})
+def others_wait_for_a_build_in_the_background(program):
+    root = workspace.new_folder("with space")
+    shutil.copytree(workspace.ROOT / "scripts", root / "scripts")
+    shutil.copy(workspace.ROOT / "CMakePresets.json", root)
+    (root / "CMakeLists.txt").write_text(SLOW_PROJECT)
+    build_script(root, "configure", "release")
+    (root / "build/bin").mkdir()
+    shutil.copy(workspace.CLIENT, root / "build/bin")
+    build_script(root, "compile_in_background", "release", "ringhold-transfer")
+
+    pipes = {"cwd": root, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    with subprocess.Popen(["build/bin/ringhold", "backup", "dir"], **pipes) as client, subprocess.Popen(["cmake", "--build", "build"], **pipes) as build:
+        for process in (client, build):
+            assert process.stdout.readline().startswith("waiting until ringhold-transfer is built") and process.poll() is None
+        (root / "go").write_text(program)
+        (root / "go").rename(root / "build/go")
+        said = client.stdout.read()
+        assert build.wait(30) == 0, build.stdout.read()
+    if program:
+        assert (client.returncode, said) == (0, "built\n")
+    else:
+        assert client.returncode == 1 and "did not finish" in said, said
+        assert "FAILED" in (root / "build/bin/ringhold-transfer.building").read_text()

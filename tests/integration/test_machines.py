@@ -171,7 +171,9 @@ def fill_until_refused(server, sizes, total):
                 errors = [reply for _ in range(batch) if isinstance(reply := connection.reply(), ReplyError)]
                 if errors:
                     break
-            connection.command("DEL", *(f"{size}:{number}" for number in range(0, start, 2)))
+            # With this little memory, a request may have only 196,608 arguments.
+            for first in range(0, start, 100_000):
+                connection.command("DEL", *(f"{size}:{number}" for number in range(first, min(start, first + 100_000), 2)))
     return errors[0] if errors else None
 
 

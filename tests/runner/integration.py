@@ -17,6 +17,8 @@ from process import CORES, kill_group
 
 # A case has its own time limit; one that does not end even then is killed with its whole file after this much more.
 GRACE_SECONDS = 45
+# After its last case, a file removes its folder, which may hold several installations of Debian.
+CLEANUP_SECONDS = 300
 # Most cases wait for something most of the time, and quick ones bring little load.
 FILES_PER_CORE = 1.5
 QUICK_FILES_PER_CORE = 2
@@ -162,7 +164,7 @@ def follow(report, process):
             limit = time.monotonic() + event["timeout"] + GRACE_SECONDS
         else:
             running = None
-            limit = time.monotonic() + GRACE_SECONDS
+            limit = time.monotonic() + CLEANUP_SECONDS
             record(report, event)
     status = process.wait()
     return running, f"its process ended with status {status}" if running or status != 0 else None

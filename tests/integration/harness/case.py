@@ -55,8 +55,9 @@ def run_function(one):
 
 
 def only_for_slow_cases(tool):
-    """For what uses a tool that `tests/run quick` does not install. It fails even where the tool happens to be there."""
-    assert _running is None or _running.slow, f"a quick case must not need {tool}: declare it with slow=True"
+    """For what uses a tool that `tests/run quick` does not install. It fails even where the tool happens to be there.
+    In `all`, a quick case may have more variants, which may need it."""
+    assert FULL or _running is None or _running.slow, f"a quick case must not need {tool}: declare it with slow=True"
 
 
 class Notes(list):
@@ -79,7 +80,7 @@ def case(timeout=QUICK_TIMEOUT, full_only=False, variants=None, alone=False, slo
     Files run side by side; an `alone` case, which measures time or costs, runs when all others have ended.
 
     A slow case is left out of `tests/run quick`. Unless `slow` says otherwise, a case is slow if it is `alone` or has a longer
-    timeout than the default. Say slow=True if it takes more than about 5 s with all its variants."""
+    timeout than the default. Say slow=True if it takes more than about 3 s with all its variants."""
     if slow is None:
         slow = full_only or alone or timeout > QUICK_TIMEOUT
 
