@@ -54,7 +54,7 @@ def fill_hostile(node, draw):
 
 def define_hostile(node, draw):
     with node.connect("admin") as admin:
-        for _ in range(60):
+        for _ in range(100):  # about half of these are refused
             admin.command("ACL", "SETUSER", text(draw)[:40], "on", draw.choice((b"~", b"%R~", b"&", b"+select|")) + text(draw)[:40])
         assert admin.command("ACL", "SETUSER", "spring", b"~\xac\xed*") == "OK"
     return ask(node, "ACL LIST")
