@@ -73,7 +73,16 @@ endfunction()
 # more, in small batches, so that all cores share that work and the next edit nearby costs less.
 set(RINGHOLD_UNITY_AFTER_EDIT 8)
 set(RINGHOLD_WHOLE_BUILD ${PROJECT_BINARY_DIR}/whole-build)
-if(NOT EXISTS ${RINGHOLD_WHOLE_BUILD})
+# When more sources than this have changed, as after a pull, a new whole build is faster.
+set(RINGHOLD_EDITED_SOURCES_MAX 100)
+set(edited_count 0)
+file(GLOB_RECURSE all_sources client/*.cpp cluster/*.cpp common/*.cpp dataserver/*.cpp proxy/*.cpp tests/*.cpp transfer/*.cpp)
+foreach(source ${all_sources})
+  if(${source} IS_NEWER_THAN ${RINGHOLD_WHOLE_BUILD})  # also if there has been none
+    math(EXPR edited_count "${edited_count} + 1")
+  endif()
+endforeach()
+if(edited_count GREATER RINGHOLD_EDITED_SOURCES_MAX)
   file(TOUCH ${RINGHOLD_WHOLE_BUILD})
 endif()
 

@@ -33,14 +33,13 @@ configure() {
   fi
   # A plain `cmake -B build` may have chosen make.
   if [[ -f $directory/CMakeCache.txt ]]; then generator=$(cached "$directory" CMAKE_GENERATOR); fi
-  local options=(-G "$generator")
-  if [[ $generator == Ninja ]]; then options+=("-DCMAKE_MAKE_PROGRAM=$root/scripts/ninja"); fi
+  local settings=(-G "$generator" "-DCMAKE_MAKE_PROGRAM=$(waiting_build_tool "$directory" "$generator")")
   # Sanitizers need more memory for a batch.
   if [[ ! -f $directory/CMakeCache.txt && $preset == *san && $(available_gigabytes) -lt $((4 * $(nproc))) ]]; then
-    options+=(-DRINGHOLD_UNITY=12 -DRINGHOLD_MERGE_LAYERS=OFF)
+    settings+=(-DRINGHOLD_UNITY=12 -DRINGHOLD_MERGE_LAYERS=OFF)
   fi
   if command -v ccache >/dev/null; then export CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER-ccache}; fi
-  if ! said=$(cd "$root" && cmake --preset "$preset" "${options[@]}" "$@" 2>&1); then
+  if ! said=$(cd "$root" && cmake --preset "$preset" "${settings[@]}" "$@" 2>&1); then
     echo "$said" >&2
     echo "cmake could not configure $directory; see above" >&2
     return 1
@@ -61,9 +60,10 @@ compile() {
 }
 
 # A build in the background writes its output to bin/PROGRAM.building, holds a lock on that file, and removes it if it
-# succeeds. The client waits for that lock, too (client/modes/transfer_mode.cpp).
+# succeeds. If it fails, it removes the outdated program. The client waits for that lock, too (client/modes/transfer_mode.cpp).
 
 # compile_in_background PRESET PROGRAM: the build outlives this script and its terminal.
+# shellcheck disable=SC2016,SC2094
 compile_in_background() {
   local directory log
   directory=$(build_directory "$1")
@@ -72,13 +72,12 @@ compile_in_background() {
     # The lock is taken before this function returns. If it is held already, the program is being built.
     flock --nonblock 9 || exit 0
     : >"$log"
-    # shellcheck disable=SC2016
-    RINGHOLD_IS_BACKGROUND_BUILD=1 setsid nice bash -c '"$@" 9>&- >>"$0" 2>&1 && rm "$0"' "$log" \
+    RINGHOLD_IS_BACKGROUND_BUILD=1 setsid nice bash -c 'if "$@" 9>&- >>"$0" 2>&1; then rm "$0"; else rm -f "${0%.building}"; fi' "$log" \
       cmake --build "$directory" --parallel "$(build_jobs)" --target "$2" </dev/null &>/dev/null &
   ) 9>>"$log"
 }
 
-# wait_for_background_build DIRECTORY: two builds must not run in one tree.
+# wait_for_background_build DIRECTORY: two builds in one tree would damage ninja's record of dependencies.
 wait_for_background_build() {
   local log lock
   for log in "$1"/bin/*.building; do
@@ -89,4 +88,20 @@ wait_for_background_build() {
     fi
     exec {lock}<&-
   done
+}
+
+# waiting_build_tool DIRECTORY GENERATOR: writes a script that waits for the background build and then runs ninja or make, and
+# prints its path. `cmake --build` runs it. It needs no file of the checkout, so it also works at an older commit.
+waiting_build_tool() {
+  local tool=make
+  if [[ $2 == Ninja* ]]; then tool=ninja; fi
+  mkdir -p "$1"
+  cat >"$1/waiting-$tool" <<END
+#!/usr/bin/env bash
+$(declare -f wait_for_background_build)
+[[ \${RINGHOLD_IS_BACKGROUND_BUILD:-} ]] || wait_for_background_build .
+exec $tool "\$@"
+END
+  chmod +x "$1/waiting-$tool"
+  echo "$1/waiting-$tool"
 }

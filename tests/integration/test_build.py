@@ -79,6 +79,16 @@ def an_edited_source_leaves_its_batch():
     [small] = first - compiled_together(root)
     assert "dataserver/session/server_info.cpp" in small
 
+    for source in (root / "dataserver").rglob("*.cpp"):
+        source.touch()
+    assert compiled_together(root) == whole, "after a pull, hundreds of sources are compiled one by one"
+
+
+@case(slow=True)
+def packages_are_built_with_line_numbers():
+    commands = json.loads((configured_copy("package") / "build/package/compile_commands.json").read_text())
+    assert commands and all(re.findall(r" -g\d?\b", entry["command"]) == [" -g1"] for entry in commands)
+
 
 def library_of(command):
     return re.search(r"([^/ ]+?)(_hot|_broken)?\.dir/", command).group(1)
@@ -169,6 +179,7 @@ def others_wait_for_a_build_in_the_background(program):
     build_script(root, "configure", "release")
     (root / "build/bin").mkdir()
     shutil.copy(workspace.CLIENT, root / "build/bin")
+    shutil.copy("/bin/true", root / "build/bin/ringhold-transfer")  # an earlier build's, which must not be used
     build_script(root, "compile_in_background", "release", "ringhold-transfer")
 
     pipes = {"cwd": root, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}

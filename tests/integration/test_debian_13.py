@@ -1,4 +1,4 @@
-"""What the README promises for Debian 13: `tests/run` installs what it needs, builds and passes."""
+"""What the README promises for Debian 13: `cluster/up` and `tests/run` install what they need, build and work."""
 
 import re
 import shutil
@@ -17,7 +17,10 @@ def the_quick_suites_pass_on_a_fresh_system():
     root = workspace.new_folder("debian") / "root"
     bootstrap("trixie", root)
     shutil.move(clean_checkout(0), root / "srv" / "ringhold")
-    result = run_inside(root, "cd /srv/ringhold; tests/run", MINUTES_MAX * 60)
+    port = workspace.free_port(5) + 1
+    # The backup has to wait for ringhold-transfer.
+    first_steps = f"cluster/up --shards 3 --port {port} --detach; build/bin/ringhold -p {port} backup /srv/archive; cluster/down"
+    result = run_inside(root, f"cd /srv/ringhold; {first_steps}; tests/run", MINUTES_MAX * 60)
     said = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
     assert result.returncode == 0, f"{result.stderr[-3000:]}\n{said}"
     assert re.search(r"^[1-9]\d* passed, 0 failed\Z", said, re.MULTILINE), said

@@ -13,7 +13,8 @@
 #include <type_traits>
 
 // The inline namespace keeps these symbols apart from those of an application's own fmt.
-namespace fmt::inline ringhold_subset {
+namespace fmt {
+inline namespace ringhold_subset {
 
 // A replacement field: {}, or an integer padded with zeros, such as {:04} and {:02x}.
 struct Field {
@@ -95,4 +96,5 @@ std::string format(format_string<Args...> format, Args&&... args) {
   return out;
 }
 
-}  // namespace fmt::inline ringhold_subset
+}  // namespace ringhold_subset
+}  // namespace fmt
