@@ -160,11 +160,12 @@ def each_seed_is_either_quick_or_slow():
     checkout = Checkout()
     checkout.write("build/bin/ringhold-sim", "#!/bin/sh\n").chmod(0o755)
 
-    def seeds(length):
-        ranges = (re.fullmatch(r"sim.raft.(\d+)-(\d+)", name) for name in passed(checkout.run("--only", "sim.raft.*", "sim", length=length)))
+    def seeds(length, *options):
+        ranges = (re.fullmatch(r"sim.raft.(\d+)-(\d+)", name) for name in passed(checkout.run(*options, "--only", "sim.raft.*", "sim", length=length)))
         return sorted(seed for found in ranges for seed in range(int(found[1]), int(found[2]) + 1))
 
     assert (quick := seeds("quick")) and quick + seeds("slow") == seeds("standard")
+    assert [seed for number in (1, 2, 3) for seed in seeds("slow", "--turn", f"{number}/3")] == seeds("slow")
 
 
 @case()

@@ -73,7 +73,7 @@ def seed_ranges(plan):
     """The simulator's arguments for each case, by its name."""
     ranges = {}
     for scenario, seeds in SCENARIOS.items():
-        wanted = seeds.at(plan.length)
+        wanted = plan.turn.share_of(seeds.at(plan.length))
         for first in wanted[:: seeds.per_case]:
             last = min(wanted[-1], first + seeds.per_case - 1)
             ranges[f"sim.{scenario}.{first}-{last}"] = ["--scenario", scenario, "--seeds", f"{first}..{last}"]

@@ -1,4 +1,4 @@
-"""tests/run slow --turn N/M: the files of slow integration cases take turns, except for the cases of .ci/every-run.txt."""
+"""tests/run slow --turn N/M: slow seeds and files of integration cases take turns, except for the cases of .ci/every-run.txt."""
 
 import zlib
 from typing import NamedTuple
@@ -16,6 +16,9 @@ class Turn(NamedTuple):
         """Each name is in exactly one turn, whatever other names there are."""
         return zlib.crc32(name.encode()) % self.count + 1 == self.number
 
+    def share_of(self, seeds):
+        return seeds[len(seeds) * (self.number - 1) // self.count : len(seeds) * self.number // self.count]
+
 
 def cases_of_every_run(root):
     """The lines of the list, as (file, function). The function may be `*`."""
@@ -25,7 +28,7 @@ def cases_of_every_run(root):
 
 def patterns_of(plan, report, files):
     """For each of `files` (path -> prefix of its cases) that has something to run in this turn, the patterns of these cases."""
-    patterns = {path: report.only for path, prefix in files.items() if plan.turn.has(prefix)}
+    patterns = {path: report.only for path in files if plan.turn.has(path.stem)}
     if plan.turn.count == 1:
         return patterns
     paths = {path.stem.removeprefix("test_"): path for path in files}
@@ -33,6 +36,6 @@ def patterns_of(plan, report, files):
         path = paths.get(file)
         if path is None or (function != "*" and f"\ndef {function}(" not in path.read_text()):
             report.broke(f"integration.{file}.{function}", 0, ".ci/every-run.txt names this case, which does not exist")
-        elif not plan.turn.has(files[path]):
+        elif not plan.turn.has(path.stem):
             patterns.setdefault(path, []).extend([files[path] + function, f"{files[path]}{function}.*"])
     return patterns
