@@ -1,4 +1,5 @@
 # ctest runs the unit tests, the golden scripts and the simulator. tests/run adds the suites that start real servers.
+add_subdirectory(sim)  # first, so that the build does not end with its long batches on one core
 find_package(doctest QUIET)
 if(doctest_FOUND)
   add_subdirectory(unit)
@@ -9,7 +10,6 @@ else()
   set_tests_properties(unit-tests-need-doctest PROPERTIES SKIP_REGULAR_EXPRESSION "left out")
 endif()
 add_subdirectory(golden)
-add_subdirectory(sim)
 if(RINGHOLD_FUZZERS)
   add_subdirectory(fuzz)
 endif()

@@ -124,7 +124,7 @@ def redis_py(place):
                 assert client.delete(*names) == 500
 
 
-@case(variants=ANYWHERE)
+@case(variants=ANYWHERE, slow=True)
 def redis_py_pipelines(place):
     with place() as node, node.redis() as client:
         for size in (1, 10, 3000):

@@ -177,7 +177,7 @@ class Prepared:
         return {path.name: (path.stat().st_ino, path.read_bytes()) for path in self.node.iterdir()}
 
 
-@case()
+@case(slow=True)
 def prepare_hands_the_servers_their_share():
     place = Prepared()
     first = place.run()

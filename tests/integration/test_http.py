@@ -138,7 +138,7 @@ def keys_of_every_byte(place):
         assert got.status == 201 and client.get(EVERY_BYTE) == b"all"
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def long_keys(place):
     with place() as node, node.redis(decode_responses=False) as client:
         for key in (b"k" * 10_240, b"\xfe" * 10_240, ("ü/" * 5_000).encode(), b"x" * 60_000):
@@ -161,7 +161,7 @@ def the_empty_key(place):
 # --- Values ---
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def values_of_all_kinds(place):
     values = [b"", b"\0", b"\r\n\r\n", b"HTTP/1.1 200 OK\r\n\r\n", b"0\r\n\r\n", EVERY_BYTE, EVERY_BYTE * 1000, b"12345"]
     values += [random.Random(size).randbytes(size) for size in (1, 1023, 1024, 1025, 16_383, 16_384, 16_385, 65_536, 100_000, MIB + 1)]
@@ -247,7 +247,7 @@ def every_method_on_every_type(place):
         assert not bad, "\n".join(bad)
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def head_is_get_without_the_body(place):
     with place() as node, node.redis() as client, connect(node) as connection:
         of_all_types(client)
@@ -301,7 +301,7 @@ def lists_and_hashes_as_json(place):
         assert json.loads(curl(node, "/key/many").body) == [str(number) for number in range(100_000)]
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def a_key_in_a_database(place):
     with place() as node, node.redis() as client, connect(node) as connection:
         def put(path, value):

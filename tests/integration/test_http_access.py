@@ -89,7 +89,7 @@ def passwords(place):
         assert curl(node, "/key/k").body == b"mine"
 
 
-@case(variants=BOTH)
+@case(variants=BOTH, slow=True)
 def unauthenticated_may_send_little(place):
     """Who has not said who they are does not get 512 MB of this server's memory."""
     with place("--client-auth", "optional", "--password-file", password_file()) as node:

@@ -57,7 +57,7 @@ IN_LINES = [
 ]
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def conditions(place):
     with place() as node, node.redis(decode_responses=False) as client, connect(node) as connection:
         bad = []

@@ -186,7 +186,7 @@ def answers_never_read(place):
             assert all(connection.answer().body == b"x" * MIB for _ in range(50))
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def endless_framing(place):
     """What stands between the bytes of a body (extensions, trailers, tiny chunks, empty lines) is refused or skipped, never kept."""
     head = request_bytes("PUT", "/key/k", fields={"Transfer-Encoding": "chunked"})
@@ -220,7 +220,7 @@ def endless_framing(place):
         expect_limit(not bad, "\n".join(bad))
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def slow_senders(place):
     """A byte now and then is served all the same."""
     with place() as node:

@@ -110,7 +110,7 @@ def a_download_goes_on_where_it_broke_off(place):
                 assert done.returncode == 0 and file.read_bytes() == value, (name, have, done, file.stat().st_size)
 
 
-@case(variants=PLACES)
+@case(variants=PLACES, slow=True)
 def an_upload_of_a_part_replaces_nothing(place):
     value = b"the whole value, at its full length"
     folder = workspace.new_folder("uploads")

@@ -20,7 +20,7 @@ MB = 1_000_000
 APPEND_ONLY = ("--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", 0)
 
 
-@case(timeout=120, variants=RELEASES, slow=False)
+@case(timeout=120, variants=RELEASES, slow=True)
 def rdb(release):
     """The file, the same gzipped, and the directory that it is in."""
     with RealRedis(release) as source, ReplicatedCluster(1, 2) as durable, Cluster(3) as caches:

@@ -66,7 +66,7 @@ def the_importer_is_no_replica_to_rely_on():
         importer.terminate()
 
 
-@case()
+@case(slow=True)
 def a_source_that_lists_no_databases():
     with RealRedis() as source, without_keyspace(source) as proxy, standalone() as target:
         send(source, *plain_keys(300))
@@ -98,7 +98,7 @@ def the_rights_of_the_manual_are_enough():
         compare(target, source)
 
 
-@case()
+@case(slow=True)
 def a_cluster_whose_certificate_has_no_address():
     folder, port = workspace.new_folder("tls"), workspace.free_port()
     key, cert = folder / "key.pem", folder / "cert.pem"

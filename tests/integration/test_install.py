@@ -28,7 +28,7 @@ def regression_packages_that_dpkg_never_heard_of_are_missing():
     assert asked == ["no-such-package-1", "no-such-2"], asked
 
 
-@case()
+@case(slow=True)
 def what_programs_load_is_found():
     packages = ask("runtime_packages", workspace.CLIENT, workspace.PROXY, workspace.DATASERVER)
     assert any(name.startswith("libssl3") for name in packages) and any(name.startswith("libuv1") for name in packages), packages

@@ -183,7 +183,7 @@ def of_evicted_keys(make):
         note(f"{len(told)} keys")
 
 
-@case(timeout=60)
+@case(timeout=60, slow=True)
 def after_a_failover():
     """Who listened before hears of the new leader's keys, each once."""
     with ReplicatedCluster(3, 1) as cluster, cluster.proxy.redis() as client:

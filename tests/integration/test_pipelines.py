@@ -23,7 +23,7 @@ def exchange(connection, commands):
     return [connection.reply() for _ in commands]
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def large_replies_before_large_requests(place):
     """GET, LRANGE and HGETALL of 8 MB, each with a SET of 8 MB behind it, in both protocols."""
     value, items = b"x" * LARGE, [b"%07d" % i * 100 for i in range(LARGE // 700)]
@@ -65,7 +65,7 @@ def many_small_commands(place):
         expect_limit(waited < (5 if SANITIZED else 1), waited)
 
 
-@case(timeout=60, variants=BOTH)
+@case(timeout=60, variants=BOTH, slow=True)
 def values_of_a_kilobyte(place):
     """80,000 GETs: 80 MB of replies, and then 100 MB of SETs behind them."""
     count = 8000 if SANITIZED else 80_000

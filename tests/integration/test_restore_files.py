@@ -12,7 +12,7 @@ from harness.transfer import Transfer, done, expect_words, refused
 BACKUPS = workspace.ROOT / "tests" / "golden" / "backups"
 
 
-@case(timeout=90, slow=False)
+@case(timeout=90, slow=True)
 def backups_of_each_format():
     """As a cache that starts from the file has them."""
     with ReplicatedCluster(1, 2) as target:

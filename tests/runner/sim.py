@@ -7,7 +7,7 @@ from process import run_side_by_side
 
 
 class Seeds(NamedTuple):
-    """How many seeds of a scenario make one case, and how many run at each length. A twentieth of `standard` are quick."""
+    """How many seeds of a scenario make one case, and how many run at each length. A hundredth of `standard` are quick, and at least one."""
 
     per_case: int
     standard: int
@@ -15,7 +15,7 @@ class Seeds(NamedTuple):
     sanitize: int
 
     def at(self, length):
-        quick = max(1, self.standard // 20)
+        quick = max(1, self.standard // 100)
         first, last = {"quick": (1, quick), "slow": (quick + 1, self.standard)}.get(length) or (1, getattr(self, length))
         return range(first, last + 1)
 
