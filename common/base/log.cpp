@@ -30,7 +30,7 @@ std::string_view level_in_line(Level level) {
 }
 
 std::string local_time_text() {
-  std::timespec now{};
+  timespec now{};
   clock_gettime(CLOCK_REALTIME, &now);
   std::tm parts{};
   localtime_r(&now.tv_sec, &parts);
