@@ -10,6 +10,7 @@ import ssl
 import threading
 import time
 
+from harness import tcp
 from harness.case import FULL, SANITIZED, case, expect_limit, note
 from harness.cluster import Cluster, keys_of
 from harness.replicas import ReplicatedCluster
@@ -42,6 +43,12 @@ def is_error(reply, start):
 
 def is_refused(reply):
     return reply == CLOSED or is_error(reply, "OOM not enough --buffer-memory")
+
+
+def bytes_on_their_way(clients):
+    ports = {client.socket.getsockname()[1] for client in clients}
+    ends = list(tcp.established())
+    return sum(end.unsent for end in ends if end.port in ports) + sum(end.unread for end in ends if end.peer_port in ports)
 
 
 def names(prefix, count, length=1):
@@ -125,6 +132,7 @@ def requests(pick):
             senders = [connect() for _ in range(count)]
             for sender in senders:
                 attempt(lambda: sender.send(unfinished))
+            eventually(lambda: not bytes_on_their_way(senders), "the server has read what was sent", 30)
             time.sleep(0.3)  # from now on they count as holding it for long
             assert connect().command("SET", "passing", b"y" * (BUFFERS // 32)) == "OK"
             replies = [attempt(lambda: (sender.send(b"\r\n"), sender.reply())[1]) for sender in senders]
