@@ -1,6 +1,7 @@
 // Settings of the whole process: signals and the limit of open files.
 #pragma once
 
+#include <sched.h>
 #include <uv.h>
 
 #include <functional>
@@ -18,7 +19,12 @@ int descriptor_limit();
 
 // The cores that this process may run on: at least one.
 inline unsigned usable_cores() {
+#if UV_VERSION_HEX >= 0x012C00  // 1.44
   return uv_available_parallelism();
+#else
+  cpu_set_t cores{};
+  return sched_getaffinity(0, sizeof(cores), &cores) == 0 ? static_cast<unsigned>(CPU_COUNT(&cores)) : 1;
+#endif
 }
 
 // SignalWatch: calls functions on the loop when signals arrive.
