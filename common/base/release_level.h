@@ -30,6 +30,9 @@
 //      transactions across shards: ATOMIC; their steps in the log; locks and outcomes in snapshots
 //  14  JSON documents; the writes of Redis 8.8 and Valkey 9.1, with which streams have producers and released
 //      entries; snapshots of backup format 7
+//  15  a stamped command never takes effect after a later one of its client; bounds and deadlines of the
+//      copies in transactions across shards; geo results that do not depend on the processor; what a load or
+//      a dropped tenant deletes is kept; JSON filters on objects; corrected results of Redis 7.4's commands
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -86,7 +89,13 @@ inline constexpr ReleaseLevel kLevelOfEvents = 13;
 inline constexpr ReleaseLevel kLevelOfLocks = 13;
 inline constexpr ReleaseLevel kLevelOfJson = 14;
 inline constexpr ReleaseLevel kLevelOfRedis88 = 14;
+inline constexpr ReleaseLevel kLevelOfOrderedStamps = 15;
+inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
+inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
+inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
+inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
+inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
 
-inline constexpr ReleaseLevel kOwnLevel = 14;
+inline constexpr ReleaseLevel kOwnLevel = 15;
 
 }  // namespace ringhold
