@@ -20,6 +20,7 @@
 #include "common/cli/memory_budget.h"
 #include "common/cli/password_file.h"
 #include "common/cli/server_flags.h"
+#include "common/disk/file_access.h"
 #include "common/disk/uv_disk.h"
 #include "common/loop/cgroup.h"
 #include "common/loop/graceful_stop.h"
@@ -70,7 +71,7 @@ struct Flags : ServerFlags {
 // Empty: this server keeps nothing on a disk.
 std::string data_folder(const Flags& flags) {
   if (!flags.data_dir.empty() || flags.backup.empty()) return flags.data_dir;
-  const std::string folder = std::filesystem::path(flags.backup).parent_path();
+  const std::string folder = std::filesystem::path(follow_links(flags.backup)).parent_path();
   return folder.empty() ? "." : folder;
 }
 

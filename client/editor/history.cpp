@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/base/text_file.h"
+#include "common/disk/file_access.h"
 
 namespace ringhold::client {
 
@@ -25,8 +26,10 @@ class File {
   File(const std::string& path, int flags) : fd_(::open(path.c_str(), flags | O_CLOEXEC, kOwnerOnly)) {
     struct stat status {};
     if (fd_ < 0) return;
-    // A directory, a pipe or a device is no history; and what was readable to others is no longer.
-    if (fstat(fd_, &status) != 0 || !S_ISREG(status.st_mode) || fchmod(fd_, kOwnerOnly) != 0) close();
+    // A directory, a pipe or a device is no history. One that is open to everybody was left so by a umask.
+    if (fstat(fd_, &status) != 0 || !S_ISREG(status.st_mode) ||
+        ((status.st_mode & S_IRWXO) != 0 && fchmod(fd_, kOwnerOnly) != 0))
+      close();
   }
   ~File() { close(); }
   File(const File&) = delete;
@@ -144,7 +147,8 @@ void History::append_to_file(std::string_view line) {
 
 // Written aside and renamed, so that a program that ends meanwhile leaves one or the other.
 void History::shorten_file() {
-  const std::string aside = file_ + ".new";
+  const std::string target = follow_links(file_);
+  const std::string aside = target + ".new";
   std::string content;
   for (const std::string& line : lines_) {
     if (fits_into_file(line)) content += line + '\n';
@@ -156,7 +160,8 @@ void History::shorten_file() {
       return;
     }
   }
-  if (std::rename(aside.c_str(), file_.c_str()) == 0) lines_in_file_ = lines_.size();
+  copy_access(target, aside);
+  if (std::rename(aside.c_str(), target.c_str()) == 0) lines_in_file_ = lines_.size();
 }
 
 }  // namespace ringhold::client

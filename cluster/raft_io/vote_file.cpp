@@ -13,6 +13,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/checksum.h"
+#include "common/reactor/file_replacement.h"
 #include "common/wire/codec.h"
 
 namespace ringhold::raft_io {
@@ -100,18 +101,17 @@ void VoteFile::save(const raft::Vote& vote, std::uint32_t segment, DiskDone done
 }
 
 void VoteFile::write_anew(const std::string& copy) {
-  const std::string aside = path_ + ".new";
-  const auto opened = [this, aside, copy](Result<std::unique_ptr<WritableFile>> file) {
+  const FileReplacement replacement(disk_, path_);
+  const auto opened = [this, replacement, copy](Result<std::unique_ptr<WritableFile>> file) {
     if (!file.ok()) return end(file.error());
     file_ = std::move(*file);
     file_->write_synced(
-        0, SharedBytes(whole_file(copy)), guard_.wrap([this, aside](const Result<void>& written) {
+        0, SharedBytes(whole_file(copy)), guard_.wrap([this, replacement](const Result<void>& written) {
           if (!written.ok()) return end(written);
-          disk_.rename_file(aside, path_,
-                            guard_.wrap([this](Result<void> renamed) { end(std::move(renamed)); }));
+          replacement.commit(guard_.wrap([this](Result<void> renamed) { end(std::move(renamed)); }));
         }));
   };
-  disk_.create_file(aside, guard_.wrap(opened));
+  disk_.create_file(replacement.aside(), guard_.wrap(opened));
 }
 
 void VoteFile::write_copy(std::uint64_t offset, const std::string& copy, std::function<void()> next) {

@@ -1,6 +1,6 @@
 // FileSaver: replaces a file atomically, so that readers see either the old or the new content.
 //
-//   PATH.new created ─▶ written and synced ─▶ renamed over PATH
+//   PATH.new created ─▶ written and synced ─▶ renamed over PATH (see FileReplacement)
 //
 // If anything fails, PATH is unchanged. If the saver is destroyed during a save, `done` is not called.
 #pragma once
@@ -22,9 +22,8 @@ class FileSaver {
 
   // One save at a time. `done` is called in a later turn.
   void save(const std::string& path, std::string content, DiskDone done);
-  // The same for a file that belongs to people: a symbolic link at `path` stays one, and the file that it
-  // leads to keeps its owner, group and mode. (The others are for their owner alone.) `is_unchanged` is
-  // asked just before the rename; if it says no, somebody has saved the file meanwhile, and the save fails.
+  // The same for a file that people edit, too. `is_unchanged` is asked just before the rename; if it says no,
+  // somebody has saved the file meanwhile, and the save fails.
   void replace(const std::string& path, std::string content, std::function<bool()> is_unchanged,
                DiskDone done);
 
@@ -34,7 +33,7 @@ class FileSaver {
 
   Disk& disk_;
   DiskDone done_;
-  std::function<bool()> is_unchanged_;  // empty: the file is not one of people
+  std::function<bool()> is_unchanged_;  // empty: nobody else writes the file
   std::unique_ptr<WritableFile> file_;
   Guard guard_;
 };

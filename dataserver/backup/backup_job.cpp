@@ -13,12 +13,6 @@
 
 namespace ringhold {
 
-namespace {
-
-constexpr const char* kNewSuffix = ".new";
-
-}  // namespace
-
 BackupJob::BackupJob(World world, Store& store, Options options)
     : world_(world),
       store_(store),
@@ -115,7 +109,8 @@ void BackupJob::clear_some() {
 void BackupJob::create() {
   state_ = State::kCreating;
   if (options_.open_stream) return on_created(options_.open_stream());
-  world_.disk.create_file(options_.path + kNewSuffix, guarded(&BackupJob::on_created));
+  replacement_ = FileReplacement(world_.disk, options_.path);  // a link may lead elsewhere by now
+  world_.disk.create_file(replacement_.aside(), guarded(&BackupJob::on_created));
 }
 
 void BackupJob::on_created(Result<std::unique_ptr<WritableFile>> file) {
@@ -383,7 +378,7 @@ void BackupJob::read_back_some() {
       is_reading_ = true;
       const std::size_t bytes = granted_.count() > 0 ? set_aside_bytes_max() / 2 : limits::kBackupReadBytes;
       spend_time(began);
-      return world_.disk.read_range(options_.path + kNewSuffix, read_back_->offset(), bytes,
+      return world_.disk.read_range(replacement_.aside(), read_back_->offset(), bytes,
                                     guarded(&BackupJob::on_read));
     }
     if (const Result<void> good = read_back_->step(); !good) {
@@ -411,15 +406,16 @@ void BackupJob::name() {
   state_ = State::kNaming;
   const auto take_place = [this] {
     const auto finish = [this](const Result<void>& outcome) { outcome ? end({}) : fail(outcome.error()); };
-    world_.disk.rename_file(options_.path + kNewSuffix, options_.path, guard_.wrap(finish));
+    replacement_.commit(guard_.wrap(finish));
   };
-  if (!world_.disk.file_exists(options_.path)) return take_place();
+  const std::string& path = replacement_.target();
+  if (!world_.disk.file_exists(path)) return take_place();
   const auto go_on_anyway = [take_place](const Result<void>& outcome) {
     // A new backup matters more than keeping the previous one.
     if (!outcome) log::warn("cannot keep the previous backup: {}", outcome.error().message);
     take_place();
   };
-  world_.disk.link_file(options_.path, options_.path + kPreviousBackupSuffix, guard_.wrap(go_on_anyway));
+  world_.disk.link_file(path, path + kPreviousBackupSuffix, guard_.wrap(go_on_anyway));
 }
 
 // --- the end ---
@@ -431,7 +427,7 @@ void BackupJob::fail(const Error& why) {
   state_ = State::kNaming;  // nothing more is written
   // The next attempt makes this file again: it must not lose it to our removal.
   const Error failure{fmt::format("the backup failed, and the previous one was kept: {}", why.message)};
-  world_.disk.remove_file(options_.path + kNewSuffix,
+  world_.disk.remove_file(replacement_.aside(),
                           guard_.wrap([this, failure](const Result<void>& /*outcome*/) { end(failure); }));
 }
 

@@ -30,6 +30,7 @@
 
 #include "common/base/guard.h"
 #include "common/process/backup_state.h"
+#include "common/reactor/file_replacement.h"
 #include "common/reactor/world.h"
 #include "dataserver/backup/backup_file.h"
 #include "dataserver/backup/backup_records.h"
@@ -172,6 +173,7 @@ class BackupJob final : private BackupObserver {
   Pace pace_ = Pace::kGentle;
   std::vector<Done> waiting_;
   std::unique_ptr<Timer> timer_;
+  FileReplacement replacement_{world_.disk, options_.path};
   std::unique_ptr<WritableFile> file_;
   std::optional<ChunkWriter> writer_;
   std::unique_ptr<ReadBack> read_back_;

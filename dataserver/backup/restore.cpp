@@ -92,7 +92,7 @@ Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const Ba
 }
 
 std::string advice_on_backup(Disk& disk, const std::string& path, const BackupProgress& progress) {
-  const std::string previous = path + kPreviousBackupSuffix;
+  const std::string previous = disk.follow_links(path) + kPreviousBackupSuffix;
   const bool is_there = disk.file_exists(previous);
   if (is_there && read_into(disk, previous, Restorer(), progress, /*with_advice=*/false))
     return fmt::format(

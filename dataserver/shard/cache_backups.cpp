@@ -48,7 +48,7 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
 // starts nevertheless; if the file cannot be written either, the first backup reports it.
 Result<void> CacheBackups::lock() {
   const std::string& path = options_.backup_file;
-  Result<LockAttempt> attempt = world_.disk.lock_file(path + ".lock");
+  Result<LockAttempt> attempt = world_.disk.lock_file(world_.disk.follow_links(path) + ".lock");
   if (!attempt) {
     log::warn("cannot lock {}, so a second server could overwrite it: {}", path, attempt.error().message);
     return {};

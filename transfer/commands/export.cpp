@@ -8,6 +8,7 @@
 
 #include "common/base/database_name.h"
 #include "common/base/text.h"
+#include "common/reactor/file_replacement.h"
 #include "transfer/archive/archiver.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
@@ -186,17 +187,14 @@ Result<Report> export_to(const Context& context, const std::string& path) {
 Result<Report> run_export(const Context& context) {
   Tasks& tasks = context.tasks;
   Disk& disk = tasks.world().disk;
-  const std::string path = disk.follow_links(context.request.places.front());
-  const std::string unfinished = path + ".unfinished";
+  const FileReplacement replacement(disk, context.request.places.front(), ".unfinished");
+  const std::string& path = replacement.target();
+  const std::string& unfinished = replacement.aside();
   if (const Result<void> free = check_destination(context, path); !free) return free.error();
   Result<Report> report = export_to(context, unfinished);
   // Somebody may have made the file meanwhile.
   Result<void> placed = report ? check_destination(context, path) : report.error();
-  if (placed) {
-    if (disk.file_exists(path)) disk.copy_access(path, unfinished);
-    placed =
-        tasks.await<Result<void>>([&](auto done) { disk.rename_file(unfinished, path, std::move(done)); });
-  }
+  if (placed) placed = tasks.await<Result<void>>([&](auto done) { replacement.commit(std::move(done)); });
   if (placed) return report;
   static_cast<void>(
       tasks.await<Result<void>>([&](auto done) { disk.remove_file(unfinished, std::move(done)); }));

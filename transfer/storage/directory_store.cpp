@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "common/reactor/file_replacement.h"
 #include "transfer/base/limits.h"
 
 namespace ringhold::transfer {
@@ -48,7 +49,7 @@ class DirectoryStore final : public ObjectStore {
   Result<void> check_root();
   Result<bool> exists(const std::string& name, PathInfo::Kind expected);
   Result<void> make_folder(const std::string& folder);
-  Result<void> write_and_rename(const std::string& temporary, const std::string& path, std::string bytes);
+  Result<void> write_and_rename(const FileReplacement& replacement, std::string bytes);
 
   template <typename Start>
   Result<void> on_disk(Start&& start) {
@@ -114,16 +115,15 @@ Result<void> DirectoryStore::make_folder(const std::string& folder) {
   return check_root();
 }
 
-Result<void> DirectoryStore::write_and_rename(const std::string& temporary, const std::string& path,
-                                              std::string bytes) {
+Result<void> DirectoryStore::write_and_rename(const FileReplacement& replacement, std::string bytes) {
   auto created = tasks_.await<Result<std::unique_ptr<WritableFile>>>(
-      [&](auto done) { disk_.create_file(temporary, done); });
+      [&](auto done) { disk_.create_file(replacement.aside(), done); });
   if (!created) return created.error();
   WritableFile& file = **created;
   if (auto written = on_disk([&](auto done) { file.append(std::move(bytes), done); }); !written)
     return written;
   if (auto synced = on_disk([&](auto done) { file.sync(done); }); !synced) return synced;
-  return on_disk([&](auto done) { disk_.rename_file(temporary, path, done); });
+  return on_disk([&](auto done) { replacement.commit(done); });
 }
 
 Result<void> DirectoryStore::put(const std::string& name, std::string bytes) {
@@ -132,12 +132,13 @@ Result<void> DirectoryStore::put(const std::string& name, std::string bytes) {
     return Error{fmt::format("{} would be larger than {} bytes, the limit", path, limits::kObjectBytesMax)};
   }
   if (Result<void> root = check_root(); !root) return root;
-  const std::string temporary = fmt::format("{}{}{:016x}", path, kTemporaryMark, tasks_.world().rng.next());
+  const FileReplacement replacement(disk_, path,
+                                    fmt::format("{}{:016x}", kTemporaryMark, tasks_.world().rng.next()));
   Result<void> outcome = make_folder(folder_of(name));
-  if (outcome) outcome = write_and_rename(temporary, path, std::move(bytes));
+  if (outcome) outcome = write_and_rename(replacement, std::move(bytes));
   if (outcome) return check_root();
   // A full disk gets its room back. If this fails too, the first error is the one that matters.
-  (void)on_disk([&](auto done) { disk_.remove_file(temporary, done); }).ok();
+  (void)on_disk([&](auto done) { disk_.remove_file(replacement.aside(), done); }).ok();
   return Error{
       fmt::format("{}; check that {} is writable and has free space", outcome.error().message, root_)};
 }

@@ -217,6 +217,19 @@ std::string content_of(const std::string& path) {
   return out.str();
 }
 
+TEST_CASE("History: a shortened file keeps its link, and its group's rights") {
+  namespace fs = std::filesystem;
+  const Folder folder;
+  const std::string real = folder.file() + "-real";
+  std::ofstream(real) << std::string(5000, '\n') << "last\n";
+  fs::permissions(real, fs::perms{0640});
+  fs::create_symlink(real, folder.file());
+  const History history(folder.file());
+  CHECK(fs::is_symlink(folder.file()));
+  CHECK(content_of(real) == "last\n");
+  CHECK(fs::status(real).permissions() == fs::perms{0640});
+}
+
 TEST_CASE("History: outlives the program, in a file of one's own") {
   const Folder folder;
   {

@@ -50,7 +50,9 @@ TEST_CASE("disk: what replaces a person's file gets its mode, and links lead to 
   fs::create_symlink("theirs", d.path("link"));
   fs::create_symlink("nothing", d.path("broken"));
   CHECK(fs::path(d.disk.follow_links(d.path("link"))).filename() == "theirs");
-  CHECK(d.disk.follow_links(d.path("broken")) == d.path("broken"));
+  CHECK(d.disk.follow_links(d.path("broken")) == d.path("nothing"));
+  fs::create_symlink("/dev/null", d.path("device"));
+  CHECK(d.disk.follow_links(d.path("device")) == d.path("device"));
   auto file = d.file("new");
   d.disk.copy_access(d.path("missing"), d.path("new"));
   CHECK(mode_of(d.path("new")) == 0600);
