@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "common/base/limits.h"
+#include "dataserver/shard/limits.h"
 
 namespace ringhold {
 
@@ -23,6 +24,9 @@ Housekeeping::Housekeeping(const World& world, LocalShard& shard, const LoadGaug
 
 void Housekeeping::tick() {
   shard_.memory().sample();
+  // A follower may still have to apply old entries.
+  shard_.store().age_slice(shard_.leads() ? shard_.log_time() : shard_.clock().reclaim_time(),
+                           limits::kAgeSliceKeys);
   if (!expiry_timer_->active()) expire();
   if (!free_timer_->active()) free_memory();
 }

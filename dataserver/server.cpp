@@ -98,6 +98,7 @@ class DataServer::Impl final : private AcceptHandler,
     if (events_ != nullptr) events_->log().set_name("data server " + process_.facts.advertise.text());
     process_.usage.sample(*options_.probe, options_.process_memory, world_.clock.turn_time());
     schedule_tick();
+    if (cache_ != nullptr) cache_->follow_clock(/*sends_keys=*/false);
     if (backups_ != nullptr) backups_->begin();
     if (topology_.remembered() != nullptr) identity_.mode = "cluster";
     const auto report = [this, ready](const Result<void>& outcome) {
@@ -177,7 +178,8 @@ class DataServer::Impl final : private AcceptHandler,
     process_.audit.tick(world_.clock.turn_time());
     if (replica() != nullptr) replica()->tick();
     // A server that has just started may not know the clocks of the others yet.
-    if (shard_.leads()) shard_.clock().check_skew();
+    if (durable_ != nullptr && shard_.leads()) shard_.clock().check_skew();
+    if (cache_ != nullptr) cache_->follow_clock(migrator_.sends_keys());
     coordinator_.tick();
     shard_.locks().tick();
     migrator_.tick();

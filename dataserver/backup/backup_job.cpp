@@ -153,6 +153,7 @@ void BackupJob::begin_walk() {
 
 void BackupJob::take_point() {
   point_ = options_.log_time();
+  store_.age_keys(point_);
   held_databases_ = store_.held();
   stopped_slots_ = store_.stopped_slots();
   header_ = options_.about();
@@ -165,7 +166,7 @@ void BackupJob::take_point() {
 
 BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
   const UnixMs deadline = broken(Bug::kDeadlineLost) ? kNoDeadline : entry.deadline();
-  return {entry.type(), deadline, entry.idle_ms(point_) / 1000, database, entry.has_field_deadlines()};
+  return {entry.type(), deadline, entry.idle_s(point_), database, entry.has_field_deadlines()};
 }
 
 UnixMs BackupJob::due_at(const Entry& entry, Database database) const {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "dataserver/backup/backup_reading.h"
+#include "dataserver/backup/bounded_restorer.h"
 #include "dataserver/backup/restorer.h"
 
 namespace ringhold {
@@ -38,8 +39,8 @@ Result<BackupSummary> read_backup(std::unique_ptr<ReadableFile> file, const Take
 
 namespace {
 
-Result<BackupSummary> read_into(Disk& disk, const std::string& path, Restorer restorer,
-                                const BackupProgress& progress, bool with_advice) {
+Result<BackupSummary> read_records(Disk& disk, const std::string& path, const TakeRecord& take,
+                                   const BackupProgress& progress, bool with_advice) {
   if (disk.file_exists(path + "/raft/identity")) {
     return Error{
         fmt::format("{} is the --data-dir of a durable server, not a backup; its snapshots, "
@@ -48,18 +49,30 @@ Result<BackupSummary> read_into(Disk& disk, const std::string& path, Restorer re
   }
   Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
   if (!file) return file.error();
+  Result<BackupSummary> summary = read_backup(std::move(*file), take, progress);
+  if (summary || !with_advice) return summary;
+  return Error{fmt::format("the backup {} cannot be used: {}; {}", path, summary.error().message,
+                           advice_on_backup(disk, path, progress))};
+}
+
+Result<BackupSummary> read_into(Disk& disk, const std::string& path, Restorer restorer,
+                                const BackupProgress& progress, bool with_advice) {
   const TakeRecord take = [&restorer](const BackupRecord& record, bool first, bool last) {
     restorer.free_dropped(std::numeric_limits<std::size_t>::max());
     return restorer.take(record, first, last);
   };
-  Result<BackupSummary> summary = read_backup(std::move(*file), take, progress);
-  if (summary) {
-    summary->expired = restorer.expired();
-    return summary;
-  }
-  if (!with_advice) return summary;
-  return Error{fmt::format("the backup {} cannot be used: {}; {}", path, summary.error().message,
-                           advice_on_backup(disk, path, progress))};
+  Result<BackupSummary> summary = read_records(disk, path, take, progress, with_advice);
+  if (summary) summary->expired = restorer.expired();
+  return summary;
+}
+
+Error does_not_fit(const std::string& path, EvictionPolicy policy, std::uint64_t bytes) {
+  // The tables' free buckets are not counted yet.
+  const std::uint64_t megabytes = (bytes + bytes / 8) / limits::kMiB + 1;
+  return Error{fmt::format(
+      "the backup {} does not fit: the keys that may not be evicted under {} need --max-memory {}mb; "
+      "raise that, change --eviction, or move the file away to start empty",
+      path, name_of(policy), megabytes)};
 }
 
 }  // namespace
@@ -85,6 +98,26 @@ Result<BackupHeader> read_backup_header(Disk& disk, const std::string& path) {
 Result<BackupSummary> restore_backup(Disk& disk, const std::string& path, Store& store, UnixMs now,
                                      const BackupProgress& progress) {
   return read_into(disk, path, Restorer(store, now), progress, /*with_advice=*/true);
+}
+
+Result<BackupSummary> restore_backup_within(const RestoreBound& bound, Disk& disk, const std::string& path,
+                                            Store& store, UnixMs now, const BackupProgress& progress) {
+  if (bound.bytes_max == 0) return restore_backup(disk, path, store, now, progress);
+  std::set<NamedKey> too_large;
+  const auto read = [&]() -> Result<BackupSummary> {
+    BoundedRestorer restorer(store, now, bound, too_large);
+    Result<BackupSummary> summary = read_records(
+        disk, path, std::bind_front(&BoundedRestorer::take, &restorer), progress, /*with_advice=*/true);
+    if (!summary) return summary;
+    if (const std::uint64_t needed = restorer.finish(); needed != 0)
+      return does_not_fit(path, bound.policy, needed);
+    summary->expired = restorer.expired();
+    return summary;
+  };
+  if (Result<BackupSummary> summary = read(); !summary || too_large.empty()) return summary;
+  // Other keys have made room for values that did not fit in the end.
+  store.flush();
+  return read();
 }
 
 Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress) {

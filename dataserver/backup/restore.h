@@ -47,6 +47,15 @@ Result<BackupHeader> read_backup_header(Disk& disk, const std::string& path);
 // the store is incomplete and must not be used. Errors name the file and say what to do.
 Result<BackupSummary> restore_backup(Disk& disk, const std::string& path, Store& store, UnixMs now,
                                      const BackupProgress& progress);
+// The same for a cache with a memory bound: keys that do not fit are evicted.
+struct RestoreBound {
+  std::uint64_t bytes_max = 0;  // 0: there is none
+  // Keys that may not be evicted are loaded up to this, since a server with that bound may have held as much.
+  std::uint64_t ceiling = 0;
+  EvictionPolicy policy = EvictionPolicy::kNone;
+};
+Result<BackupSummary> restore_backup_within(const RestoreBound& bound, Disk& disk, const std::string& path,
+                                            Store& store, UnixMs now, const BackupProgress& progress);
 // Verifies the file like restore_backup, without loading it.
 Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress);
 // The end of an error message: what to do when `path` cannot be used. It recommends the previous backup only

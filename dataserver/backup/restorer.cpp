@@ -9,6 +9,7 @@ namespace ringhold {
 // Values that were good when they were written are good now, whatever --value-bytes-max says.
 Restorer::Restorer(Store& store, UnixMs now) : store_(store), now_(now) {
   store_.set_value_bytes_max(limits::kStringBytesMax);
+  if (store_.size() == 0 && now != 0) store_.restart_aging(now);
 }
 
 Restorer::Restorer(std::uint64_t seed)
@@ -40,7 +41,7 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   Place place = store_.find(key, 0, Use::kWrite);
   if (!place) return Error{"a list, set, sorted set or hash without content"};
   if (record.deadline != kNoDeadline) store_.set_deadline(key, place, record.deadline);
-  place.entry->touch(now_ - std::int64_t{record.idle_s} * 1000);
+  place.entry->set_idle_s(record.idle_s, now_);
   if (!keeps) store_.erase(key, place);
   return {};
 }

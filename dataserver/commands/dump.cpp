@@ -269,11 +269,6 @@ std::optional<UnixMs> restored_deadline(CommandContext& context, bool is_absolut
   return std::nullopt;
 }
 
-void mark_unused(Entry& entry, std::int64_t seconds, UnixMs now) {
-  constexpr std::int64_t kSecondsMax = 40LL * 24 * 3600;  // longer ones are not told apart: Entry::idle_ms
-  entry.touch(now - std::min(seconds, kSecondsMax) * 1000);
-}
-
 void dump(CommandContext& context) {
   const std::string_view key = context.args[1];
   const Place place = find(context, key, Use::kRead);
@@ -321,7 +316,7 @@ void restore(CommandContext& context) {
       return context.reply.ok();
     }
     if (*deadline != kNoDeadline) context.store.set_deadline(key, place, *deadline);
-    mark_unused(*place.entry, options->idle_seconds, context.now);
+    place.entry->set_idle_s(options->idle_seconds, context.now);
     if (options->frequency && context.store.counts_uses())
       place.entry->touch(context.now, *options->frequency);
   }

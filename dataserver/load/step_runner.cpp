@@ -121,7 +121,7 @@ class StepRunner {
     if (about.type == ValueType::kString && operation.items.size() == 1) {
       store_.set_string(key, place, StringValue::encode(operation.items.front()), about.deadline,
                         context_.now);
-      place.entry->touch(last_used(about));
+      place.entry->set_idle_s(about.idle_s, context_.now);
       return {};
     }
     if (place) store_.erase(key, place, KeyEvent::kOverwritten);
@@ -188,11 +188,9 @@ class StepRunner {
     Place place = store_.find(key, context_.now, Use::kWrite);
     if (!place) return Error{"it has no content"};
     if (about.deadline != place.entry->deadline()) store_.set_deadline(key, place, about.deadline);
-    place.entry->touch(last_used(about));
+    place.entry->set_idle_s(about.idle_s, context_.now);
     return {};
   }
-
-  UnixMs last_used(const BackupKey& about) const { return context_.now - std::int64_t{about.idle_s} * 1000; }
 
   Result<void> check_keys(const CommandRow& row, const StepOperation& operation) {
     if (changes_functions(row))

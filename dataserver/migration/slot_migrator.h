@@ -32,6 +32,7 @@ class SlotMigrator final : public ShardObserver {
   void on_moves_changed() override;
   // Every limits::kHousekeepingInterval.
   void tick();
+  bool sends_keys() const { return attempt_.shipment != nullptr; }
   // Why the migration is stuck; empty if it is not, or there is none.
   std::string why_waiting() const;
   // Those of the target, too: its answers say why it is not ready.

@@ -64,6 +64,8 @@ class ReplyRecords {
 
   // Sets log time, and removes outdated records.
   void advance(UnixMs now);
+  // The time of a cache was set back.
+  void on_time_set_back() { swept_at_ = 0; }
   // Whether advance() would remove any.
   bool has_expired(UnixMs now) const;
   // Call it before look_up(). A session is a proxy's until it is given another kind.

@@ -37,6 +37,7 @@ class ShardState {
   CommandContext begin_command(Args args, Database database, bool is_write, UnixMs now, Seed seed,
                                ReplyWriter& reply) {
     if (is_write) changed_keys_.begin_command(now);
+    store_.age_keys(now);
     store_.select(database);
     return {.args = args,
             .reply = reply,

@@ -276,7 +276,7 @@ bool SlotMoves::take_record(BackupRecord& record, bool is_first, bool is_last, c
   if (!place) return false;
   if (record.deadline != kNoDeadline)
     keys.set_deadline(key, place, shifted_deadline(record.deadline, arriving.later, store_.level()));
-  place.entry->touch(arriving.log_time - std::int64_t{record.idle_s} * 1000);
+  place.entry->set_idle_s(record.idle_s, arriving.log_time);
   return true;
 }
 

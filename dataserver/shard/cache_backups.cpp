@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/store/time_step.h"
 
 namespace ringhold {
 
@@ -18,6 +19,12 @@ Result<TopologyPtr> topology_in(const BackupHeader& header) {
   Result<Topology> topology = decode_topology(header.topology);
   if (!topology) return Error{"its topology is invalid: " + topology.error().message};
   return std::make_shared<const Topology>(std::move(*topology));
+}
+
+// By the wall clock; nullopt if that has gone back since.
+std::optional<UnixMs> age_of_backup(const BackupHeader& header, UnixMs now) {
+  if (header.created_ms > static_cast<std::uint64_t>(now)) return std::nullopt;
+  return now - static_cast<UnixMs>(header.created_ms);
 }
 
 }  // namespace
@@ -62,6 +69,22 @@ Result<void> CacheBackups::lock() {
   return {};
 }
 
+// Before the keys: it says which of them may be evicted, and by which time they expire.
+Result<void> CacheBackups::take_header(const BackupHeader& header) {
+  if (ShardState::is_cache_state(header.snapshot) && !shard_.state().decode_cache_state(header.snapshot))
+    return Error{"its state is invalid"};
+  const Result<TopologyPtr> topology = topology_in(header);
+  if (!topology) return topology.error();
+  remembered_ = *topology;
+  // Tenants may have been dropped since.
+  if (remembered_ != nullptr) shard_.store().set_tenants(TenantTable::of_users(remembered_->users));
+  // If the file is from the future, one of the two clocks is wrong: see ClockSteps.
+  const UnixMs now = world_.clock.wall_ms();
+  if (header.log_time > now + limits::kClockSkewMax.count())
+    shard_.clock().set(header.log_time + age_of_backup(header, now).value_or(0));
+  return {};
+}
+
 Result<void> CacheBackups::read_file() {
   const std::string& path = options_.backup_file;
   const MonoTime started = world_.clock.now();
@@ -73,27 +96,33 @@ Result<void> CacheBackups::read_file() {
               bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
   };
   // Its errors come again below, with advice.
-  if (const Result<BackupHeader> header = read_backup_header(world_.disk, path);
-      header && ShardState::is_cache_state(header->snapshot) &&
-      !shard_.state().decode_cache_state(header->snapshot)) {
-    return Error{fmt::format("the backup {} cannot be used: its state is invalid; {}", path,
+  const Result<BackupHeader> header = read_backup_header(world_.disk, path);
+  if (const Result<void> taken = header ? take_header(*header) : Result<void>(); !taken) {
+    return Error{fmt::format("the backup {} cannot be used: {}; {}", path, taken.error().message,
                              advice_on_backup(world_.disk, path, {}))};
   }
-  const auto summary = restore_backup(world_.disk, path, shard_.store(), shard_.log_time(), log_progress);
+  Store& store = shard_.store();
+  const MemoryLimit& memory = shard_.memory();
+  const TimeStep step{.from = shard_.log_time(), .to = world_.clock.wall_ms()};
+  const auto summary =
+      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(), memory.eviction()}, world_.disk,
+                            path, store, step.from, log_progress);
   if (!summary) return summary.error();
-  const Result<TopologyPtr> topology = topology_in(summary->header);
-  if (!topology) {
-    return Error{fmt::format("the backup {} cannot be used: {}; {}", path, topology.error().message,
-                             advice_on_backup(world_.disk, path, {}))};
+  // The file's time was ahead of its own server's clock, too.
+  if (step.from > step.to && age_of_backup(summary->header, step.to)) {
+    step_time_back(store, step);
+    shard_.clock().set(step.to);
   }
-  remembered_ = *topology;
-  // Tenants may have been dropped since.
-  if (remembered_ != nullptr) shard_.store().set_tenants(TenantTable::of_users(remembered_->users));
-  keys_loaded_ = summary->keys - summary->expired;
+  keys_loaded_ = store.size();
   keys_expired_ = summary->expired;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);
   log::info("{}: {} keys restored in {} ms; {} more had expired", path, keys_loaded_, took.count(),
             keys_expired_);
+  const std::uint64_t evicted = summary->keys - keys_loaded_ - keys_expired_;
+  store.reset_stats();
+  store.count_evicted(evicted);
+  if (evicted > 0)
+    log::warn("{}: {} keys were evicted, because they do not fit into --max-memory", path, evicted);
   return {};
 }
 

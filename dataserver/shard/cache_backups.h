@@ -43,6 +43,7 @@ class CacheBackups final : public ShardBackups {
  private:
   Result<void> lock();
   Result<void> read_file();
+  Result<void> take_header(const BackupHeader& header);
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
 
   World world_;

@@ -57,6 +57,17 @@ bool CacheShard::evict() {
                             memory_.evictable()) > 0;
 }
 
+void CacheShard::follow_clock(bool sends_keys) {
+  const auto step = steps_.on_reading({world_.clock.turn_time(), log_time(), world_.clock.wall_ms()});
+  if (!step || sends_keys || state_.moves().unsettled().any() || state_.locks().any() || work_.is_busy() ||
+      store_.backup_running())
+    return;
+  log::warn("the clock was set back by {} ms; keys keep their times to live", step->from - step->to);
+  step_time_back(store_, *step);
+  clock_.set(step->to);
+  state_.records().on_time_set_back();
+}
+
 void CacheShard::adopt_topology(const TopologyPtr& before) {
   const std::uint64_t keys = store_.size();
   state_.apply_topology(placement_.topology().current(), served_shard());

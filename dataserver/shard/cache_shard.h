@@ -2,6 +2,7 @@
 #pragma once
 
 #include "dataserver/shard/cache_backups.h"
+#include "dataserver/shard/clock_steps.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
@@ -40,6 +41,9 @@ class CacheShard final : public LocalShard {
   bool evict() override;
 
   void adopt_topology(const TopologyPtr& before) override;
+  // Sets the time back if ClockSteps says so, once nothing is under way that depends on it. Call it at the
+  // start, and every limits::kHousekeepingInterval. `sends_keys`: slots are being copied to another shard.
+  void follow_clock(bool sends_keys);
 
  private:
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
@@ -47,6 +51,7 @@ class CacheShard final : public LocalShard {
   const Shard* listed_shard() const;
 
   const UnixMs started_at_;
+  ClockSteps steps_;
   std::unique_ptr<CacheBackups> backups_;  // null without --backup
 };
 

@@ -13,4 +13,11 @@ inline constinit Knob kLogMemoryBytes = 32 * kMiB;
 // After that, a majority is enough.
 inline constexpr auto kVotersPatience = std::chrono::seconds(3);
 
+// How long a cache waits before it follows a clock that has gone back, unless that undoes a jump. If it
+// followed a clock that is behind for a moment, keys would expire when that is corrected.
+inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
+
+// Of each Store::age_slice: a round over a billion keys takes two of the four days that it has.
+inline constexpr std::size_t kAgeSliceKeys = 512;
+
 }  // namespace ringhold::limits

@@ -26,6 +26,11 @@ UnixMs ShardClock::reclaim_time() {
   return replica_ == nullptr || broken(Bug::kReclaimedByClock) ? turn_time() : replica_->log_time();
 }
 
+std::chrono::milliseconds ShardClock::ahead() const {
+  if (is_durable_) return log_clock_.ahead();
+  return std::chrono::milliseconds(std::max<UnixMs>(latest_ - clock_.wall_ms(), 0));
+}
+
 void ShardClock::check_skew() {
   turn_time();
   const bool is_ahead = ahead() > limits::kClockSkewMax / (is_ahead_ ? 2 : 1);

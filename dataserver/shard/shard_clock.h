@@ -1,4 +1,5 @@
-// ShardClock: the time by which a shard's keys expire. It never goes back. See LogClock.
+// ShardClock: the time by which a shard's keys expire. It never goes back by itself: see LogClock.
+// That of a cache is set back together with the times of its keys: see CacheShard::follow_clock.
 #pragma once
 
 #include <chrono>
@@ -29,9 +30,14 @@ class ShardClock {
   UnixMs fresh() { return at(clock_.now()); }
   // Keys whose deadline is not after this may be removed: no command will meet them.
   UnixMs reclaim_time();
+  // A cache's time goes on from `time`, or from the wall clock's if that is later.
+  void set(UnixMs time) {
+    latest_ = time;
+    log_clock_ = {};
+  }
   // How far the time is ahead of all clocks because one of them was wrong; normally 0.
-  std::chrono::milliseconds ahead() const { return log_clock_.ahead(); }
-  // Logs when the time gets ahead of the clocks, and when that is over.
+  std::chrono::milliseconds ahead() const;
+  // Logs when the time gets ahead of the clocks, and when that is over. For durable shards.
   void check_skew();
 
  private:

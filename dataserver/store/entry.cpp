@@ -39,14 +39,6 @@ std::string_view StringValue::integer_text(std::int64_t value, IntText& scratch)
 
 // --- reading ---
 
-std::uint8_t Entry::frequency(UnixMs now) const {
-  constexpr std::uint64_t kPeriodMs = 1U << 16U;
-  const std::uint64_t count = (last_used_ & kHasFrequency) != 0 ? last_used_ >> 1U & 0xFFU : kFirstFrequency;
-  // Periods begin at fixed times, so that the count also falls for a key that is used in each of them.
-  const std::uint64_t periods = (last_used_ % kPeriodMs + idle_ms(now)) / kPeriodMs;
-  return static_cast<std::uint8_t>(count - std::min(count, periods));
-}
-
 std::int64_t Entry::integer() const {
   std::int64_t value = 0;
   std::memcpy(&value, base() + payload_at(), sizeof(value));

@@ -168,19 +168,23 @@ class Entry {
     flags_ = static_cast<std::uint8_t>(marked ? flags_ | kMarkFlag : flags_ & ~kMarkFlag);
   }
 
-  // When a command last used the key: milliseconds modulo 2^32, a wheel of 49 days. If the lowest bit is
-  // set, the next 8 bits are the key's frequency, and the time is only good to half a second.
+  // When a command last used the key, in one of three forms, by the lowest 9 bits:
+  //   even       milliseconds modulo 2^32, which go round in 49 days
+  //   odd, > 1   the same, good to half a second; bits 1 to 8 are the key's frequency
+  //   1          coarse: periods of 65 s, which go round in 17 years; the frequency is 0
+  // Store::age_keys gives keys the coarse form before the others go round.
   std::uint32_t last_used() const { return last_used_; }
-  // For how long no command has used it. A clock that was set back must not make a key look unused for weeks.
-  std::uint32_t idle_ms(UnixMs now) const {
-    constexpr std::uint32_t kSetBackMax = 3600U * 1000;
-    const std::uint32_t idle = static_cast<std::uint32_t>(now) - last_used_;
-    return idle > ~kSetBackMax ? 0 : idle;
-  }
+  static constexpr std::int64_t kDayMs = std::int64_t{24} * 3600 * 1000;
+  static constexpr std::int64_t kFineIdleMaxMs = 40 * kDayMs;
+  // For how long no command has used it.
+  std::int64_t idle_ms(UnixMs now) const;
+  std::uint32_t idle_s(UnixMs now) const { return static_cast<std::uint32_t>(idle_ms(now) / 1000); }
+  // The key was last used at that time, in the form that fits its age at `now`.
+  void set_last_use(UnixMs time, UnixMs now);
+  // More than 15 years count as that.
+  void set_idle_s(std::int64_t seconds, UnixMs now);
   void touch(UnixMs now) { last_used_ = static_cast<std::uint32_t>(now) & ~kHasFrequency; }
-  void touch(UnixMs now, std::uint8_t frequency) {
-    last_used_ = (static_cast<std::uint32_t>(now) & ~0x1FFU) | std::uint32_t{frequency} << 1U | kHasFrequency;
-  }
+  void touch(UnixMs now, std::uint8_t frequency);
   // Redis's LFU counter: it grows ever more slowly with the key's uses, and falls by one about every minute.
   // It begins above 0, so that a new key has some minutes to be used.
   static constexpr std::uint8_t kFirstFrequency = 5;

@@ -290,6 +290,21 @@ class Store {
   ScanPosition scan(ScanPosition position, std::size_t count, Visit&& visit,
                     std::uint32_t end = kAllSlots) const;
 
+  // Calls visit(Slot, Place) for all keys at once. It may change a key, but neither add nor remove one.
+  template <typename Visit>
+  void for_each_place(Visit&& visit);
+
+  // Keeps Entry::idle_ms right up to `now`; call it before keys are used or ranked at a new time. It has work
+  // only if time has jumped by days, provided that age_slice, which looks at about `count` keys, is called
+  // at intervals.
+  void age_keys(UnixMs now) {
+    if (now > ages_valid_until_) [[unlikely]]
+      age_all_keys(now);
+  }
+  void age_slice(UnixMs now, std::size_t count);
+  // Precondition: the last use of every key has the form that fits its age at `now`.
+  void restart_aging(UnixMs now);
+
   // Removes due keys, looking at up to `budget` keys. Costs next to nothing while none is due.
   ExpirySlice expire_slice(UnixMs now, std::size_t budget);
   // False: expire_slice does nothing, and due keys go when they are met. For tests.
@@ -304,6 +319,12 @@ class Store {
   }
   // Removes keys until live_bytes(which) is at most `bytes_max` or `keys_max` are gone, and returns how many.
   std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which = {});
+  // The same at once, and in the policy's exact order, for which it looks at all keys. Returns the lowest
+  // rank that had to go; 0 if all that may be evicted were not enough. Precondition: live_bytes() >
+  // bytes_max.
+  std::uint64_t evict_exactly(UnixMs now, std::uint64_t bytes_max, EvictionPolicy policy);
+  // The key with the highest rank goes first; nullopt: the policy may not evict this one.
+  std::optional<std::uint64_t> rank_of(Slot slot, const Entry& entry, UnixMs now, EvictionPolicy policy);
   // Keys that evict_slice would remove to free `bytes`; they stay.
   std::vector<NamedKey> pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
                                      Evictable which = {});
@@ -538,6 +559,8 @@ class Store {
   // Removes up to `count_max` due fields of a hash that is not due itself, and returns how many.
   std::size_t expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max);
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
+  void age_key(Entry& entry, UnixMs now) const;
+  [[gnu::noinline, gnu::cold]] void age_all_keys(UnixMs now);
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
   std::uint64_t evictable_by_database(Evictable which) const;
@@ -588,6 +611,12 @@ class Store {
   ReleaseLevel level_ = kOwnLevel;
   FlushWitness* flush_witness_ = nullptr;
   std::map<Slot, UnixMs> stopped_;
+  UnixMs ages_valid_until_ = 0;  // 0: no time is known yet
+  struct Aging {
+    UnixMs began;
+    ScanPosition next;
+  };
+  std::optional<Aging> aging_;  // the round of age_slice
 };
 
 // What every command does is inlined into it, but for hashing and probing.
@@ -641,6 +670,15 @@ void Store::walk_some(std::size_t count, Visit&& visit) {
     ++visited;  // an empty slot is work, too
   }
   walk_ = {};
+}
+
+template <typename Visit>
+void Store::for_each_place(Visit&& visit) {
+  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {
+    const EntryTable& table = slots_[slot].table;
+    for (auto* bucket = table.first(); bucket != nullptr; bucket = table.next(bucket))
+      visit(Slot{static_cast<std::uint16_t>(slot)}, Place{EntryTable::entry_of(*bucket), bucket});
+  }
 }
 
 template <typename Make>

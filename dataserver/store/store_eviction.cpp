@@ -1,5 +1,6 @@
 // The part of Store that makes room. See eviction.h.
 #include <algorithm>
+#include <queue>
 #include <set>
 #include <utility>
 
@@ -16,14 +17,14 @@ bool may_evict(const Entry& entry, Evictable which) {
 
 // The key with the highest rank goes first.
 std::uint64_t eviction_rank(const Entry& entry, EvictionPolicy policy, UnixMs now, RandomSequence& chance) {
-  const std::uint32_t idle = entry.idle_ms(now);
+  const auto idle = static_cast<std::uint64_t>(entry.idle_ms(now));
   switch (policy) {
     case EvictionPolicy::kAllKeysLru:
     case EvictionPolicy::kVolatileLru:
       return broken(Bug::kNewestEvicted) ? ~idle : idle;
     case EvictionPolicy::kAllKeysLfu:
     case EvictionPolicy::kVolatileLfu:
-      return ~std::uint64_t{entry.frequency(now)} << 32U | idle;
+      return ~std::uint64_t{entry.frequency(now)} << 48U | idle;
     case EvictionPolicy::kVolatileTtl:
       return ~static_cast<std::uint64_t>(entry.deadline());
     case EvictionPolicy::kAllKeysRandom:
@@ -126,6 +127,7 @@ void Store::sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool)
 }
 
 std::optional<std::pair<HashedKey, Place>> Store::take_victim(UnixMs now, Evictable which) {
+  age_keys(now);
   EvictionPool& pool = eviction_pools_[which.database];
   if (std::exchange(pool.policy, which.policy) != which.policy) pool.clear();
   sample_for_eviction(now, which, pool);
@@ -152,6 +154,45 @@ std::size_t Store::evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t 
   }
   stats_.evicted += evicted;
   return evicted;
+}
+
+std::optional<std::uint64_t> Store::rank_of(Slot slot, const Entry& entry, UnixMs now,
+                                            EvictionPolicy policy) {
+  const Evictable which{policy};
+  if (policy == EvictionPolicy::kNone || is_loading() || !may_evict(entry, which) ||
+      !may_evict_from(slot.value, which))
+    return std::nullopt;
+  return eviction_rank(entry, policy, now, chance_);
+}
+
+std::uint64_t Store::evict_exactly(UnixMs now, std::uint64_t bytes_max, EvictionPolicy policy) {
+  struct Victim {
+    std::uint64_t rank;
+    const Entry* entry;
+    Slot slot;
+    bool operator<(const Victim& other) const { return rank > other.rank; }
+  };
+  if (evictable({policy}) == 0) return 0;
+  const std::uint64_t excess = live_bytes() - bytes_max;
+  // The highest ranks so far that free enough, with the lowest on top.
+  std::priority_queue<Victim> victims;
+  std::uint64_t bytes = 0;
+  for_each_place([&](Slot slot, Place place) {
+    const std::optional<std::uint64_t> rank = rank_of(slot, *place.entry, now, policy);
+    if (!rank || (bytes >= excess && *rank <= victims.top().rank)) return;
+    victims.push({*rank, place.entry, slot});
+    bytes += place.entry->bytes();
+    for (; bytes - victims.top().entry->bytes() >= excess; victims.pop())
+      bytes -= victims.top().entry->bytes();
+  });
+  const std::uint64_t lowest = bytes >= excess ? victims.top().rank : 0;
+  stats_.evicted += victims.size();
+  for (; !victims.empty(); victims.pop()) {
+    const HashedKey key = hash_anew(victims.top().entry->key(), database_of(victims.top().slot));
+    auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
+    erase(key, {EntryTable::entry_of(*bucket), bucket}, KeyEvent::kEvicted);
+  }
+  return lowest;
 }
 
 std::vector<NamedKey> Store::pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,

@@ -63,14 +63,15 @@ const StreamConsumer* StreamGroup::consumer(std::string_view name) const {
 }
 
 const StreamConsumer& StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now) {
-  return *add_consumer(heap, name, now, by_number_.empty() ? 1 : by_number_.rbegin()->first + 1);
+  std::uint32_t number = highest_number() + 1;
+  while (number == PendingEntry::kReleased || has_consumer(number)) ++number;
+  return *add_consumer(heap, name, now, number);
 }
 
 const StreamConsumer* StreamGroup::add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
                                                 std::uint32_t number) {
-  if (consumers_.contains(name) ||
-      number <= (by_number_.empty() ? PendingEntry::kReleased : by_number_.rbegin()->first))
-    return nullptr;
+  const std::uint32_t above = highest_number() == UINT32_MAX ? PendingEntry::kReleased : highest_number();
+  if (consumers_.contains(name) || number <= above || has_consumer(number)) return nullptr;
   heap.enter(bytes_of(name));
   const auto added =
       consumers_.emplace(std::string(name), StreamConsumer{number, now, ItemsById(heap)}).first;

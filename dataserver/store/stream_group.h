@@ -39,7 +39,7 @@ struct PendingEntry {
 };
 
 struct StreamConsumer {
-  std::uint32_t number;  // within the group, ascending
+  std::uint32_t number;  // within the group; ascending, until the numbers run out
   UnixMs seen_at;
   ItemsById pending;
 };
@@ -68,6 +68,7 @@ class StreamGroup {
   // Precondition: there is none of that name.
   const StreamConsumer& add_consumer(CountedHeap& heap, std::string_view name, UnixMs now);
   // The same with its number, which has to be larger than 0 and that of any other; null: it is not.
+  // While a consumer has the largest possible number, any free one will do.
   const StreamConsumer* add_consumer(CountedHeap& heap, std::string_view name, UnixMs now,
                                      std::uint32_t number);
   // Precondition: has_consumer(consumer)
@@ -101,6 +102,7 @@ class StreamGroup {
   static IdleOrder idle_order(const PendingEntry& entry) {
     return {!entry.is_released(), entry.delivered_at, entry.id};
   }
+  std::uint32_t highest_number() const { return by_number_.empty() ? 0 : by_number_.rbegin()->first; }
   void put_any_pending(CountedHeap& heap, const PendingEntry& entry);
   void index(CountedHeap& heap, const PendingEntry& entry);
   void unindex(CountedHeap& heap, const PendingEntry& entry);

@@ -19,8 +19,6 @@ namespace {
 constexpr std::uint64_t kStandInMark = std::numeric_limits<std::uint64_t>::max();
 // Causes differ by the names of types and commands. From here on, they are told apart only by their reason.
 constexpr std::size_t kMisfitCausesMax = 256;
-// Entry::idle_ms tells no longer times apart.
-constexpr std::uint32_t kIdleSecondsMax = 40 * 24 * 3600;
 // An even number, so that pairs stay together.
 constexpr std::size_t kCopiedItemsMax = 1024;
 
@@ -119,7 +117,7 @@ Result<void> ScratchKeys::add(const Record& record) {
   Place place = store.find(key, now_, Use::kWrite);
   if (!place) return {};
   if (record.deadline != kNoDeadline) store.set_deadline(key, place, record.deadline);
-  place.entry->touch(now_ - UnixMs{std::min(record.idle_s, kIdleSecondsMax)} * 1000);
+  place.entry->set_idle_s(record.idle_s, now_);
   return {};
 }
 

@@ -25,7 +25,7 @@ class KeyYielder {
                .key = entry.key(),
                .type = entry.type(),
                .deadline = entry.has_deadline() ? std::max<UnixMs>(entry.deadline(), 1) : kNoDeadline,
-               .idle_s = entry.idle_ms(now_) / 1000,
+               .idle_s = entry.idle_s(now_),
                .has_field_deadlines = entry.has_field_deadlines()};
     const VisitItem visit = [this](std::string_view item) { add(item); };
     if (entry.is_large_string()) {

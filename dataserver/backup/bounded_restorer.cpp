@@ -1,0 +1,62 @@
+#include "dataserver/backup/bounded_restorer.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "common/base/limits.h"
+
+namespace ringhold {
+
+// Whether the record is a part of a value that was evicted before it was whole.
+bool BoundedRestorer::is_dropped(const BackupRecord& record, const HashedKey& key, bool last) {
+  if (growing_.empty() && too_large_.empty()) return false;
+  const NamedKey name{record.database, record.key};
+  const bool was_growing = last ? growing_.erase(name) > 0 : growing_.contains(name);
+  return too_large_.contains(name) || (was_growing && store_.peek(key) == nullptr);
+}
+
+Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool last) {
+  store_.free_slice(SIZE_MAX);
+  store_.select(record.database);
+  const HashedKey key = store_.hash(record.key);
+  if (is_dropped(record, key, last)) return {};
+  if (needed_bytes_ != 0 && !first && !record.items.empty()) drop_checked_items(store_, key);
+  const Entry* before = first ? nullptr : store_.peek(key);
+  const std::uint64_t bytes_before = before != nullptr ? store_.entry_bytes(*before) : 0;
+  if (Result<void> taken = restorer_.take(record, first, last); !taken) return taken;
+  if (last && needed_bytes_ == 0 && store_.live_bytes() <= bound_.bytes_max) return {};
+
+  Place place = store_.find(key, 0, Use::kWrite);
+  if (!place) return {};
+  // A value needs its rank before it is whole.
+  if (place.entry->deadline() != record.deadline) store_.set_deadline(key, place, record.deadline);
+  place.entry->set_idle_s(record.idle_s, now_);
+  if (!last) growing_.insert({record.database, record.key});
+  const std::optional<std::uint64_t> rank = store_.rank_of(key.slot, *place.entry, now_, bound_.policy);
+  if (needed_bytes_ != 0) {
+    if (!rank) needed_bytes_ += store_.entry_bytes(*place.entry) - bytes_before;
+    if (rank || last) store_.erase(key, place);
+  } else if (rank && place.entry->bytes() > bound_.bytes_max) {
+    if (!first) too_large_.insert({record.database, record.key});
+    store_.erase(key, place);
+  } else if (rank && *rank >= evicted_rank_ && store_.live_bytes() > bound_.bytes_max) {
+    store_.erase(key, place);
+  } else if (store_.live_bytes() > kept_bytes_ + kept_bytes_ / limits::kOverMemoryPart) {
+    evict();
+  }
+  return {};
+}
+
+void BoundedRestorer::evict() {
+  evicted_rank_ = store_.evict_exactly(now_, bound_.bytes_max, bound_.policy);
+  kept_bytes_ = std::max(store_.live_bytes(), bound_.bytes_max);
+  if (kept_bytes_ > bound_.ceiling) needed_bytes_ = kept_bytes_;
+}
+
+std::uint64_t BoundedRestorer::finish() {
+  if (needed_bytes_ == 0 && store_.live_bytes() > bound_.bytes_max) evict();
+  store_.free_slice(SIZE_MAX);
+  return needed_bytes_;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,29 @@
+#include "dataserver/shard/clock_steps.h"
+
+#include <cstdlib>
+
+#include "dataserver/shard/limits.h"
+
+namespace ringhold {
+
+std::optional<TimeStep> ClockSteps::on_reading(const Reading& now) {
+  constexpr UnixMs kSkewMs = limits::kClockSkewMax.count();
+  const auto continued = [&now](const Reading& from) {
+    return from.time + (now.at - from.at) / std::chrono::milliseconds(1);
+  };
+  const UnixMs jumped = last_ ? now.time - continued(*last_) : 0;
+  if (jumped > kSkewMs) jump_ = Jump{*last_, last_->time + jumped - 1};
+  if (last_ && now.time < last_->time) jump_.reset();
+  last_ = now;
+  if (now.time - now.wall <= kSkewMs) {
+    behind_since_.reset();
+    return std::nullopt;
+  }
+  if (jump_ && std::abs(now.wall - continued(jump_->before)) <= kSkewMs)
+    return TimeStep{now.time, now.wall, jump_->landed_at};
+  if (!behind_since_) behind_since_ = now.at;
+  if (now.at - *behind_since_ < limits::kClockBehindPatience) return std::nullopt;
+  return TimeStep{now.time, now.wall};
+}
+
+}  // namespace ringhold

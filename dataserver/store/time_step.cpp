@@ -1,0 +1,84 @@
+#include "dataserver/store/time_step.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/hash_editor.h"
+#include "dataserver/store/store.h"
+#include "dataserver/store/streams.h"
+
+namespace ringhold {
+
+namespace {
+
+UnixMs stepped(UnixMs time, const TimeStep& step) {
+  return time < step.wrong_since ? time : std::max<UnixMs>(time - (step.from - step.to), 1);
+}
+
+void step_fields(Store& store, const HashedKey& key, Place place, const TimeStep& step) {
+  std::vector<std::pair<std::string, UnixMs>> fields;
+  FieldDeadlines(*place.entry)
+      .for_each([&](std::string_view field, std::string_view /*value*/, UnixMs deadline) {
+        if (deadline != kNoDeadline) fields.emplace_back(field, stepped(deadline, step));
+      });
+  hashes::HashEditor hash(store, key, place);
+  for (const auto& [field, deadline] : fields) hash.set_deadline(field, deadline);
+}
+
+void step_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, const TimeStep& step) {
+  for (const auto& [name, consumer] : group.consumers())
+    group.set_seen_at(consumer.number, stepped(consumer.seen_at, step));
+  std::vector<PendingEntry> entries;
+  group.pending().walk(0, ListEnd::kBack, [&entries](const ItemById& item) {
+    entries.push_back(StreamGroup::read_pending(item));
+    return true;
+  });
+  for (PendingEntry& entry : entries) {
+    entry.delivered_at = stepped(entry.delivered_at, step);
+    stream.put_pending(heap, group, entry);
+  }
+}
+
+void step_value(Store& store, Slot slot, Place place, const TimeStep& step) {
+  const bool is_stream = place.entry->type() == ValueType::kStream;
+  if (!is_stream && first_deadline(*place.entry) == kNoDeadline) return;
+  const std::string name(place.entry->key());  // the entry may move
+  store.select(database_of(slot));
+  const HashedKey key = store.hash(name);
+  if (place.entry->has_deadline()) store.set_deadline(key, place, stepped(place.entry->deadline(), step));
+  if (place.entry->has_field_deadlines()) return step_fields(store, key, place, step);
+  if (!is_stream) return;
+  // At time 0, so that it does not expire in the middle of the walk.
+  streams::Stream(store, name, 0, Use::kWrite).edit([&step](CountedHeap& heap, StreamValue& stream) {
+    for (const auto& [group_name, group] : stream.groups()) step_group(heap, stream, *group, step);
+  });
+}
+
+}  // namespace
+
+void step_time_back(Store& store, const TimeStep& step) {
+  // Under LFU, the time of a use is only good to this.
+  constexpr UnixMs kUseErrorMs = 512;
+  store.age_keys(step.from);
+  store.for_each_place([&](Slot slot, Place place) {
+    UnixMs used = step.from - place.entry->idle_ms(step.from);
+    const std::uint8_t frequency = place.entry->frequency(used);
+    if (used + kUseErrorMs >= step.wrong_since) {
+      step_value(store, slot, place, step);
+      used -= step.from - step.to;
+    }
+    Entry& entry = *EntryTable::entry_of(*place.bucket);
+    used = std::min(used, step.to);
+    const bool keeps_frequency =
+        frequency > Entry::kFirstFrequency && step.to - used <= Entry::kFineIdleMaxMs;
+    keeps_frequency ? entry.touch(used, frequency) : entry.set_last_use(used, step.to);
+  });
+  store.select({});
+  store.restart_aging(step.to);
+  store.note_change();
+}
+
+}  // namespace ringhold
