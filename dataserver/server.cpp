@@ -33,6 +33,7 @@
 #include "dataserver/session/parameters.h"
 #include "dataserver/session/peer_session.h"
 #include "dataserver/session/server_info.h"
+#include "dataserver/session/shutdown_command.h"
 #include "dataserver/shard/cache_shard.h"
 #include "dataserver/shard/durable_shard.h"
 #include "dataserver/transactions/coordinator.h"
@@ -125,9 +126,7 @@ class DataServer::Impl final : private AcceptHandler,
            (core == nullptr || core->membership().members().size() == 1);
   }
   const BackupJob* backup_job() const { return backups_ != nullptr ? backups_->job() : nullptr; }
-  bool has_unsaved_changes() const {
-    return backup_job() != nullptr && backup_job()->figures().changes_since > 0;
-  }
+  bool has_unsaved_changes() const { return backup_job() != nullptr && backups_->has_unsaved_changes(); }
 
   // --- events ---
 
@@ -187,6 +186,8 @@ class DataServer::Impl final : private AcceptHandler,
     process_.copy = archive_.progress();
     process_.usage.sample(*options_.probe, options_.process_memory, world_.clock.turn_time());
     process_.usage.set_copied(coordinator_.large_copy());
+    if (const ShardBackups* backups = shard_.backups())
+      process_.usage.set_backup_failure(backups->state().failure);
     if (events_ != nullptr) events_->tick();
     update_role();
     shard_.placement().log_topology(shard_.identity());
@@ -196,6 +197,7 @@ class DataServer::Impl final : private AcceptHandler,
     for (const std::uint64_t id : with_slow_replies_) sessions_.at(id)->report_held();
     if (joiner_ != nullptr) joiner_->tick();
     bootstrap_search_.tick();
+    if (shutdown_command_.discards() && listener_ == nullptr) stop_if_done();
     report_waits();
   }
 
@@ -292,8 +294,8 @@ class DataServer::Impl final : private AcceptHandler,
 
   // --- commands about the server ---
 
-  void request_shutdown() override {
-    if (shutdown_) shutdown_();
+  void request_shutdown(const ShutdownOptions& options, const ShutdownDone& done) override {
+    shutdown_command_.execute(options, done);
   }
 
   UserKeeper& user_keeper() override { return users_; }
@@ -350,11 +352,13 @@ class DataServer::Impl final : private AcceptHandler,
   }
 
   void stop_if_done() {
-    if (!stopped_ || !sessions_.empty() || !peers_.empty()) return;
+    const bool abandons_script = shutdown_command_.discards() && shard_.work().is_long();
+    if (!stopped_ || (!abandons_script && (!sessions_.empty() || !peers_.empty()))) return;
     std::function<void()> done = std::exchange(stopped_, nullptr);
     archive_.release_all();
     if (events_ != nullptr && options_.is_durable()) return events_->finish(std::move(done));
-    has_unsaved_changes() ? backups_->finish(done) : world_.scheduler.defer(std::move(done));
+    backup_job() != nullptr && backups_->is_outdated() ? backups_->finish(done)
+                                                       : world_.scheduler.defer(std::move(done));
   }
 
   World world_;
@@ -416,6 +420,9 @@ class DataServer::Impl final : private AcceptHandler,
   WaitReport waits_{world_.clock};
   const std::unique_ptr<Timer> tick_timer_ = world_.scheduler.make_timer([this] { tick(); });
   std::function<void()> shutdown_;
+  ShutdownCommand shutdown_command_{shard_, backups_, [this] {
+                                      if (shutdown_) shutdown_();
+                                    }};
   std::function<void(const std::string& why)> fault_;
   std::function<void()> stopped_;
 

@@ -70,7 +70,8 @@ std::vector<std::uint32_t> key_positions_so_far(std::span<const std::string_view
 
 bool may_block(std::span<const std::string> args) {
   const CommandRow* row = args.empty() ? nullptr : find_row(args[0]);
-  return row != nullptr && (row->has(kBlocking) || row->has(kMayBlock) || row->id == CommandId::kSave);
+  return row != nullptr && (row->has(kBlocking) || row->has(kMayBlock) || row->id == CommandId::kSave ||
+                            row->id == CommandId::kShutdown);
 }
 
 bool bears_password(std::span<const std::string> args) {

@@ -41,12 +41,16 @@ void warn_of_leader(const ShardStatus& shard, Warnings& out) {
 
 void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, Warnings& out) {
   const auto warn = [&](std::string_view kind, const std::string& what) {
-    out.push_back({kind, fmt::format("{} of shard {} {}", replica.addr, shard.name, what)});
+    out.push_back({kind, fmt::format("{}{} {}", replica.addr,
+                                     shard.name.empty() ? "" : " of shard " + shard.name, what)});
   };
   if (replica.state != "up" && replica.state != "unknown") warn("replica-down", "is " + replica.state);
   if (replica.state == "up" && replica.role == "learner") warn("learner", "has no vote yet");
   if (replica.has_lost_directory)
     warn("directory", "has lost its data directory, and takes no writes: see its log");
+  if (replica.state == "up" && replica.usage && !replica.usage->process.backup_failure.empty())
+    warn("backup", fmt::format("cannot write its {}: {}", replica.term == 0 ? "backup" : "snapshot",
+                               replica.usage->process.backup_failure));
   if (replica.differs) warn("differs", "has other keys than its shard's other replicas: see its log");
   if (replica.is_draining) warn("draining", "is drained, until it restarts or `ringhold cluster undrain`");
   if (replica.usage && replica.usage->process.copied.bytes > 0)
@@ -55,6 +59,13 @@ void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, War
   if (replica.disk_free_bytes < replica.disk_size_bytes / 10)
     warn("disk", fmt::format("has only {}% of its disk left",
                              100 * replica.disk_free_bytes / replica.disk_size_bytes));
+}
+
+void warn_of_servers(const ShardStatus& shard, Warnings& out) {
+  for (const ReplicaStatus& replica : shard.replicas) warn_of_replica(shard, replica, out);
+  if (shard.time_ahead_ms > 0)
+    out.push_back({"time", fmt::format("the expiry time of {} is ahead of the clock",
+                                       shard.name.empty() ? "this server" : "shard " + shard.name)});
 }
 
 void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
@@ -158,12 +169,8 @@ std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
     warnings.push_back({"no-topology", "there is no topology yet"});
   for (const ShardStatus& shard : status.shards) warn_of_leader(shard, warnings);
   warn_of_work(status, warnings);
-  for (const ShardStatus& shard : status.shards) {
-    for (const ReplicaStatus& replica : shard.replicas) warn_of_replica(shard, replica, warnings);
-    if (shard.time_ahead_ms > 0)
-      warnings.push_back(
-          {"time", fmt::format("the expiry time of shard {} is ahead of the clock", shard.name)});
-  }
+  for (const ShardStatus& shard : status.shards) warn_of_servers(shard, warnings);
+  if (status.lone_cache) warn_of_servers(*status.lone_cache, warnings);
   for (const TenantStatus& tenant : status.tenants) warn_of_quota(tenant, warnings);
   warn_of_waits(status.long_waits, warnings);
   warn_of_placement(status.shards, warnings);

@@ -91,9 +91,11 @@ void write_usage(WireWriter& out, const ServerUsage& usage, const TransferFigure
   out.varint(usage.copied.bytes);
   out.bytes(usage.copied.name);
   out.u8(transfers.copy ? 1 : 0);
-  if (!transfers.copy) return;
-  out.varint(transfers.copy->bytes);
-  out.varint(transfers.copy->total_bytes);
+  if (transfers.copy) {
+    out.varint(transfers.copy->bytes);
+    out.varint(transfers.copy->total_bytes);
+  }
+  out.bytes(usage.backup_failure);
 }
 
 ServerUsage read_usage(WireReader& in, TransferFigures& transfers) {
@@ -105,6 +107,7 @@ ServerUsage read_usage(WireReader& in, TransferFigures& transfers) {
   usage.copied.bytes = in.varint();
   usage.copied.name = in.bytes();
   if (in.u8() != 0) transfers.copy = CopyProgress{in.varint(), in.varint()};
+  if (in.left() > 0) usage.backup_failure = in.bytes();
   return usage;
 }
 

@@ -28,6 +28,7 @@ struct ServerUsage {
   std::uint64_t memory_limit_bytes = 0;  // of its cgroup; 0: none
   std::uint64_t machine_memory_bytes = 0;
   CopiedKey copied = {};
+  std::string backup_failure = {};  // BackupState::failure, of a backup or a snapshot
   bool operator==(const ServerUsage&) const = default;
 };
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace ringhold {
 
@@ -19,6 +20,7 @@ struct BackupState {
   std::uint64_t bytes = 0;          // of the last successful one
   std::uint64_t keys_loaded = 0;    // at the start
   std::uint64_t keys_expired = 0;   // that were not loaded, because they had expired
+  std::string failure = {};         // why none can be written; empty once one has succeeded
 };
 
 }  // namespace ringhold

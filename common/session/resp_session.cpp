@@ -340,13 +340,21 @@ std::function<void(const std::string& reply)> RespSession::reply_later() {
   });
 }
 
-// As in Redis there is no reply: the connection closes when the process has stopped.
-void RespSession::shut_down(Args args, const std::function<void()>& on_request) {
-  if (const Result<void> understood = check_shutdown_arguments(args); !understood)
-    return replies_.error(understood.error().message);
-  replies_.write();
-  client_.close_after_reply = true;
-  if (on_request) world().scheduler.defer(on_request);
+// As in Redis, a process that stops sends no reply, and closes the connection.
+void RespSession::shut_down(Args args, const ShutdownHandler& handler) {
+  const Result<ShutdownOptions> options = parse_shutdown(args);
+  if (!options) return replies_.error(options.error().message);
+  replies_.hold();
+  const ShutdownDone done =
+      guard_.wrap([this, ticket = replies_.defer(), aborts = options->abort](const Result<void>& outcome) {
+        if (outcome && !aborts) client_.close_after_reply = true;
+        replies_.complete_with(ticket, [&](ReplyWriter& writer) {
+          if (!outcome) writer.error(outcome.error().message);
+          if (outcome && aborts) writer.ok();
+        });
+        replies_.release();
+      });
+  world().scheduler.defer([handler, asked = *options, done] { handler(asked, done); });
 }
 
 void RespSession::fail_protocol() {

@@ -12,6 +12,7 @@
 #include "common/base/guard.h"
 #include "common/reactor/read_ahead.h"
 #include "common/session/request_runner.h"
+#include "common/session/shutdown_arguments.h"
 
 namespace ringhold {
 
@@ -85,7 +86,7 @@ class RespSession : public SessionBackend,
   MonoTime fresh_time() const { return timer_.read_at(); }
   // Within execute(): DEBUG SLEEP and SHUTDOWN, for both kinds of process.
   void sleep(Args args);
-  void shut_down(Args args, const std::function<void()>& on_request);
+  void shut_down(Args args, const ShutdownHandler& handler);
 
   // Within execute(): defers the reply, and holds later commands until the returned function gets it.
   std::function<void(const std::string& reply)> reply_later();

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <charconv>
 
 #include "common/base/limits.h"
@@ -10,20 +9,28 @@
 
 namespace ringhold {
 
-Result<void> check_shutdown_arguments(std::span<const std::string_view> args) {
-  const auto has = [options = args.subspan(1)](std::string_view word) {
-    return std::any_of(options.begin(), options.end(),
-                       [word](std::string_view option) { return equals_ignore_case(option, word); });
-  };
+Result<ShutdownOptions> parse_shutdown(std::span<const std::string_view> args) {
+  ShutdownOptions options;
   for (const std::string_view arg : args.subspan(1)) {
-    const bool known = equals_ignore_case(arg, "save") || equals_ignore_case(arg, "nosave") ||
-                       equals_ignore_case(arg, "now") || equals_ignore_case(arg, "force") ||
-                       equals_ignore_case(arg, "abort");
-    if (!known) return Error{"ERR syntax error"};
+    if (equals_ignore_case(arg, "save")) {
+      options.save = true;
+    } else if (equals_ignore_case(arg, "nosave")) {
+      options.nosave = true;
+    } else if (equals_ignore_case(arg, "force")) {
+      options.force = true;
+    } else if (equals_ignore_case(arg, "abort")) {
+      options.abort = true;
+    } else if (!equals_ignore_case(arg, "now")) {
+      return Error{"ERR syntax error"};
+    }
   }
-  const bool aborts = has("abort");
-  if ((has("save") && has("nosave")) || (aborts && args.size() > 2)) return Error{"ERR syntax error"};
-  return aborts ? Result<void>(Error{"ERR No shutdown in progress."}) : Result<void>();
+  if ((options.save && options.nosave) || (options.abort && args.size() > 2))
+    return Error{"ERR syntax error"};
+  return options;
+}
+
+Error shutdown_refused(std::string_view why) {
+  return Error{fmt::format("ERR Errors trying to SHUTDOWN. Check logs. The server goes on: {}", why)};
 }
 
 Result<std::chrono::microseconds> parse_sleep(std::span<const std::string_view> args) {

@@ -49,6 +49,13 @@ void BackupJob::start(Pace pace, Done done) {
   begin();
 }
 
+void BackupJob::cancel(const Error& why) {
+  if (!running() || state_ == State::kNaming) return;
+  ++attempt_;
+  restart_ = is_reading_ = false;
+  fail(why);
+}
+
 void BackupJob::grant(std::chrono::microseconds time) {
   // Clients wait for a step.
   constexpr std::chrono::microseconds kGrantMax = std::chrono::milliseconds(500);
@@ -426,6 +433,7 @@ void BackupJob::fail(const Error& why) {
   give_up_work();
   file_.reset();
   state_ = State::kNaming;  // nothing more is written
+  figures_.failure = why.message;
   // The next attempt makes this file again: it must not lose it to our removal.
   const Error failure{fmt::format("the backup failed, and the previous one was kept: {}", why.message)};
   world_.disk.remove_file(replacement_.aside(),
@@ -459,6 +467,7 @@ void BackupJob::end(const Result<void>& outcome) {
   figures_.last_ok = outcome.ok();
   if (outcome.ok()) {
     ++figures_.done;
+    figures_.failure.clear();
     figures_.last_success_s = world_.clock.wall_ms() / 1000;
     figures_.bytes = writer_->bytes();
     changes_at_last_ = changes_at_start_;

@@ -78,6 +78,8 @@ class BackupJob final : private BackupObserver {
   // `done` is called once, in a later turn. If a job is already running, it continues (with the faster pace
   // of the two), and its end is reported to all callers.
   void start(Pace pace, Done done);
+  // The running job, if any, fails for that reason, unless its file is being put into place already.
+  void cancel(const Error& why);
   // Lets the job's next steps work for so long in all, and write or read more at once. Without that, a job
   // gets about a millisecond in each turn, however long the turns of others are.
   void grant(std::chrono::microseconds time);

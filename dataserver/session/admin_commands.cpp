@@ -109,7 +109,14 @@ void AdminCommands::execute_backup(const Request& request) {
   if (backups == nullptr)
     return replies.error("ERR this server makes no backups: start it with --backup FILE");
   if (id == CommandId::kLastsave) return replies.write().integer(backups->state().last_success_s);
-  if (id == CommandId::kSave) return backups->save(request.guard.watch(), defer_outcome(request));
+  if (id == CommandId::kSave) {
+    replies.hold();  // or the client's later writes would get into the file
+    return backups->save(request.guard.watch(),
+                         [&replies, answer = defer_outcome(request)](const Result<void>& outcome) {
+                           answer(outcome);
+                           replies.release();
+                         });
+  }
   if (args.size() > 2 || (args.size() == 2 && !equals_ignore_case(args[1], "schedule")))
     return replies.error("ERR syntax error");
   backups->start() ? replies.write().simple("Background saving started")

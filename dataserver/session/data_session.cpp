@@ -78,6 +78,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   // These have to show what this client has written before.
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
     return true;
+  if (row.id == CommandId::kShutdown && submitted_ > 0) return true;
   if (is_forwarding &&
       (cluster_.must_wait(row) || (row.routing == Routing::kScatter && !nothing_to_overtake())))
     return true;
@@ -125,7 +126,8 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
   if (row.id == CommandId::kPing) return replies().error(kBusy);
   if (waits_for_copies(row)) return cluster_.wait(row, args, shard_.is_durable());
   if (row.id == CommandId::kDebugSleep) return sleep(args);
-  if (row.id == CommandId::kShutdown) return shut_down(args, [&host = host_] { host.request_shutdown(); });
+  if (row.id == CommandId::kShutdown)
+    return shut_down(args, std::bind_front(&DataSessionHost::request_shutdown, &host_));
   if (changes_users(row))
     return host_.user_keeper().change(UsersCommand::of(row, args, client(), environment().users),
                                       reply_later());

@@ -21,7 +21,7 @@ class DataSession;
 // What a session needs from its server.
 class DataSessionHost : public SessionOwner {
  public:
-  virtual void request_shutdown() = 0;
+  virtual void request_shutdown(const ShutdownOptions& options, const ShutdownDone& done) = 0;
   virtual UserKeeper& user_keeper() = 0;
   // From now on the session needs report_held() at intervals: other clients' writes make such a reply grow.
   virtual void on_slow_reply(DataSession& session) = 0;

@@ -1,6 +1,7 @@
 #include "dataserver/session/server_info.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/admin/cluster_metrics.h"
 #include "cluster/admin/load_status.h"
@@ -187,7 +188,8 @@ std::vector<ReplicaStatus> ServerInfo::replica_statuses() const {
 ClusterStatus ServerInfo::cluster_status() const {
   ClusterStatus status = status_of_topology(shard_.placement().topology().current().get());
   // Without a topology, there is only this shard.
-  if (status.shards.empty() && replica() != nullptr)
+  const bool is_lone_cache = status.shards.empty() && durable_ == nullptr;
+  if (is_lone_cache || (status.shards.empty() && replica() != nullptr))
     status.shards.push_back({.name = process_.facts.shard, .slots = kSlotCount});
   for (ShardStatus& shard : status.shards) {
     if (shard_.placement().topology().current() != nullptr &&
@@ -202,8 +204,9 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.use = {stats.hits, stats.misses, stats.expired, stats.evicted};
     shard.replicas = replica_statuses();
     for (ReplicaStatus& own : shard.replicas) {
-      if (process_.usage.usage() && own.addr == shard_.placement().self().text())
-        own.usage = {*process_.usage.usage(), *shard.bytes, *shard.max_bytes};
+      if (own.addr != shard_.placement().self().text()) continue;
+      own.has_lost_directory = shard_.has_lost_directory();
+      if (process_.usage.usage()) own.usage = {*process_.usage.usage(), *shard.bytes, *shard.max_bytes};
     }
     shard.copy = transfers().copy;
     shard.release_level = shard_.log_level();
@@ -212,6 +215,7 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.left_out_users = shard_.state().loader().left_out_users();
     if (shard_.clock().ahead() > limits::kClockSkewMax) shard.time_ahead_ms = shard_.clock().ahead().count();
   }
+  if (is_lone_cache) status.lone_cache = std::exchange(status.shards, {}).front();
   if (replica() != nullptr) status.flushes = replica()->flush_figures();
   add_long_waits(status, shard_.placement().self().text(), shard_.placement().ownership().shard(),
                  process_.waits.waits());

@@ -32,6 +32,11 @@ class UsageGauge {
   void set_copied(CopiedKey key) {
     if (usage_) usage_->copied = std::move(key);
   }
+  // Likewise.
+  void set_backup_failure(const std::string& why) {
+    constexpr std::size_t kBytesMax = 500;  // it is in every pong
+    if (usage_) usage_->backup_failure = why.substr(0, kBytesMax);
+  }
   // Nullopt if the probe knows nothing, as in the simulator.
   const std::optional<ServerUsage>& usage() const { return usage_; }
 

@@ -27,6 +27,8 @@ std::optional<UnixMs> age_of_backup(const BackupHeader& header, UnixMs now) {
   return now - static_cast<UnixMs>(header.created_ms);
 }
 
+constexpr const char* kStopsWithoutSaving = "the server is stopping without a save";
+
 }  // namespace
 
 Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
@@ -52,12 +54,14 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
 }
 
 // Two servers with one backup file would overwrite each other's data. If locking is impossible, the server
-// starts nevertheless; if the file cannot be written either, the first backup reports it.
+// starts nevertheless.
 Result<void> CacheBackups::lock() {
   const std::string& path = options_.backup_file;
-  Result<LockAttempt> attempt = world_.disk.lock_file(world_.disk.follow_links(path) + ".lock");
+  const std::string lock_path = world_.disk.follow_links(path) + ".lock";
+  Result<LockAttempt> attempt = world_.disk.lock_file(lock_path);
   if (!attempt) {
     log::warn("cannot lock {}, so a second server could overwrite it: {}", path, attempt.error().message);
+    if (!world_.disk.file_exists(lock_path)) lock_failure_ = attempt.error().message;
     return {};
   }
   if (attempt->lock == nullptr) {
@@ -113,6 +117,7 @@ Result<void> CacheBackups::read_file() {
     step_time_back(store, step);
     shard_.clock().set(step.to);
   }
+  was_read_ = true;
   keys_loaded_ = store.size();
   keys_expired_ = summary->expired;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);
@@ -131,10 +136,24 @@ void CacheBackups::begin() {
   if (remembered != nullptr && shard_.placement().remember(remembered)) backed_up_ = remembered->version;
   if (options_.backup_interval.count() <= 0) return;
   timer_ = world_.scheduler.make_timer([this] {
-    if (job_->figures().changes_since > 0) job_->start(BackupJob::Pace::kGentle, {});
+    if (is_outdated()) job_->start(BackupJob::Pace::kGentle, {});
     timer_->start(options_.backup_interval);
   });
   timer_->start(options_.backup_interval);
+}
+
+bool CacheBackups::is_outdated() {
+  if (is_closed_) return false;
+  const BackupState now = state();
+  const bool had_file = was_read_ || now.done > 0;
+  if (now.changes_since == 0 && had_file && !world_.disk.file_exists(options_.backup_file))
+    shard_.store().note_change();
+  return has_unsaved_changes() || !now.failure.empty();
+}
+
+void CacheBackups::close() {
+  is_closed_ = true;
+  job_->cancel(Error{kStopsWithoutSaving});
 }
 
 // A new topology counts as a change, so that the next backup has it.
@@ -156,19 +175,25 @@ BackupHeader cache_backup_header(LocalShard& shard) {
 
 BackupState CacheBackups::state() const {
   BackupState state = job_->figures();
+  if (state.done == 0 && state.failure.empty()) state.failure = lock_failure_;
   state.keys_loaded = keys_loaded_;
   state.keys_expired = keys_expired_;
   return state;
 }
 
 bool CacheBackups::start() {
-  if (job_->running()) return false;
+  if (job_->running() || is_closed_) return false;
   job_->start(BackupJob::Pace::kGentle, {});
   return true;
 }
 
 // A backup in progress may have passed the keys that the caller has just changed: then another one follows.
 void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
+  if (is_closed_) {
+    return world_.scheduler.defer([caller, done] {
+      if (!caller.expired()) done(Error{kStopsWithoutSaving});
+    });
+  }
   if (!awaited_since_) awaited_since_ = world_.clock.turn_time();
   job_->start(BackupJob::Pace::kHurry, [this, changes, caller, done](const Result<void>& outcome) {
     awaited_since_.reset();

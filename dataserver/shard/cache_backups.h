@@ -28,6 +28,12 @@ class CacheBackups final : public ShardBackups {
   // Writes backups until nothing is unsaved or the attempts are used up. `done` is called in a later
   // callback.
   void finish(const std::function<void()>& done);
+  // Leaves the file as it is: cancels the backup in progress, and begins no other.
+  void close();
+  // These two are false after close(). The second also looks whether the file has gone, or the last attempt
+  // has failed.
+  bool has_unsaved_changes() const { return !is_closed_ && job_->figures().changes_since > 0; }
+  bool is_outdated();
 
   BackupState state() const override;
   bool start() override;
@@ -58,6 +64,9 @@ class CacheBackups final : public ShardBackups {
   std::uint64_t keys_loaded_ = 0;
   std::uint64_t keys_expired_ = 0;         // and therefore not loaded
   std::optional<MonoTime> awaited_since_;  // by SAVE, the backup that is being written
+  std::string lock_failure_;               // why not even the lock file could be created
+  bool was_read_ = false;
+  bool is_closed_ = false;
   int attempts_left_ = limits::kLastBackupAttempts;
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 std::string why_not(std::vector<std::string_view> args) {
   args.insert(args.begin(), "shutdown");
-  const Result<void> checked = check_shutdown_arguments(args);
+  const Result<ShutdownOptions> checked = parse_shutdown(args);
   return checked ? "" : checked.error().message;
 }
 
@@ -21,7 +21,7 @@ TEST_CASE("SHUTDOWN takes the words that Redis takes together") {
   CHECK(why_not({"save", "nosave"}) == "ERR syntax error");
   CHECK(why_not({"soon"}) == "ERR syntax error");
   CHECK(why_not({"now", "abort"}) == "ERR syntax error");
-  CHECK(why_not({"abort"}) == "ERR No shutdown in progress.");
+  CHECK(why_not({"abort"}).empty());
 }
 
 }  // namespace

@@ -1,0 +1,47 @@
+#include "dataserver/session/shutdown_command.h"
+
+#include <string>
+
+#include "common/base/log.h"
+#include "common/command/lookup_error.h"
+
+namespace ringhold {
+
+void ShutdownCommand::execute(const ShutdownOptions& options, const ShutdownDone& done) {
+  if (options.abort) {
+    if (waiting_.empty()) return done(Error{kNoShutdownToAbort});
+    answer_all(shutdown_refused("another client has sent SHUTDOWN ABORT"));
+    return done({});
+  }
+  if (!options.nosave && shard_.work().is_long()) return done(Error{std::string(kBusy)});
+  waiting_.push_back(done);
+  is_forced_ = is_forced_ || options.force;
+  if (options.nosave) return stop(/*discards=*/true);
+  if (!options.save && (file_ == nullptr || !file_->is_outdated())) return stop(/*discards=*/false);
+  ShardBackups* backups = shard_.backups();
+  if (backups == nullptr) return on_saved(Error{"it has no file to save to"});
+  backups->save(saving_.watch(), [this](const Result<void>& outcome) { on_saved(outcome); });
+}
+
+void ShutdownCommand::on_saved(const Result<void>& outcome) {
+  if (outcome) return stop(/*discards=*/false);
+  log::warn("SHUTDOWN cannot save, and {}: {}", is_forced_ ? "is forced" : "is refused",
+            outcome.error().message);
+  if (is_forced_) return stop(/*discards=*/true);
+  answer_all(shutdown_refused(outcome.error().message + "; SHUTDOWN NOSAVE stops it without saving"));
+}
+
+void ShutdownCommand::answer_all(const Result<void>& outcome) {
+  saving_ = Guard();
+  is_forced_ = false;
+  for (const ShutdownDone& done : std::exchange(waiting_, {})) done(outcome);
+}
+
+void ShutdownCommand::stop(bool discards) {
+  discards_ = discards_ || discards;
+  if (discards && file_ != nullptr) file_->close();
+  answer_all({});
+  stop_();
+}
+
+}  // namespace ringhold
