@@ -1,31 +1,11 @@
 """Wall clocks that jump: keys live as long as they should, and whoever is wrong does not lead."""
 
-import struct
-
-from harness import preload, workspace
 from harness.case import case, note
+from harness.clocks import Clocks
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
 HOUR = 3600
-
-
-class Clocks:
-    """One for each replica."""
-
-    def __init__(self, *names):
-        folder = workspace.new_folder("clocks")
-        self.files = {name: folder / name for name in names}
-        for name in names:
-            self.shift(name, 0)
-
-    def env(self):
-        preloaded = preload.environment("shifted_clock.c", "timed_waits.c")
-        return {name: {**preloaded, "SHIFTED_CLOCK": str(path)} for name, path in self.files.items()}
-
-    def shift(self, name, seconds):
-        with open(self.files[name], "r+b" if self.files[name].exists() else "wb") as file:
-            file.write(struct.pack("=q", seconds))
 
 
 @case(timeout=90, variants={"ahead": HOUR, "behind": -HOUR})

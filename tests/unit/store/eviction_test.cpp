@@ -252,6 +252,28 @@ TEST_CASE("eviction: a frequency starts at 5, grows slowly and fades") {
   CHECK_FALSE(store.counts_uses());
 }
 
+TEST_CASE("eviction: idle times and frequencies stay right for ten years") {
+  constexpr UnixMs kStart = 1'700'000'000'000;
+  for (const UnixMs step : {Entry::kDayMs, UnixMs{1} << 32U}) {
+    for (const EvictionPolicy policy : {EvictionPolicy::kAllKeysLru, EvictionPolicy::kAllKeysLfu}) {
+      Store store({});
+      store.count_all_uses(is_lfu(policy));
+      store.age_keys(kStart);
+      for (int i = 0; i < 100; ++i) strings::set(store, "old", "value", {}, kStart);
+      const Entry& old = *store.peek(store.hash("old"));
+      UnixMs now = kStart;
+      while (now < kStart + 3653 * Entry::kDayMs) {
+        now += step;
+        store.age_slice(now, 1);
+        strings::set(store, "new", "value", {}, now - 100'000);
+        REQUIRE(std::abs(old.idle_ms(now) - (now - kStart)) < 66'000);
+        REQUIRE(old.frequency(now) == 0);
+      }
+      CHECK(store.pick_victims(now, 1, 1, {policy}).at(0).name == "old");
+    }
+  }
+}
+
 TEST_CASE("eviction: within one database, and for the shard without the spared ones") {
   Store store({});
   for (const Database database : {Database{0}, Database{1}, Database{2}}) fill_database(store, database, 200);

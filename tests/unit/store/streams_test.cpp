@@ -29,6 +29,17 @@ void free_all(Store& store) {
   }
 }
 
+TEST_CASE("a group whose consumers have used up their numbers takes free ones") {
+  CountedHeap heap;
+  StreamGroup group(heap);
+  CHECK(group.add_consumer(heap, "first", kStreamTime).number == 1);
+  REQUIRE(group.add_consumer(heap, "last", kStreamTime, UINT32_MAX) != nullptr);
+  CHECK(group.add_consumer(heap, "next", kStreamTime).number == 2);
+  CHECK(group.add_consumer(heap, "twice", kStreamTime, 2) == nullptr);
+  std::size_t steps = SIZE_MAX;
+  group.free_some(heap, steps);
+}
+
 TEST_CASE("items by ID: as a map has them, however long") {
   TestRandom random(1);
   CountedHeap heap;
