@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/compatibility.h"
 #include "common/base/glob.h"
 #include "common/base/text.h"
 #include "common/command/command_traits.h"
@@ -182,7 +183,11 @@ void handle_command_list(ConnectionContext& context) {
   ReplyWriter& reply = context.reply;
   if (args.size() == 2) return write_names(reply, [](const CommandRow& /*row*/) { return true; });
   if (args.size() != 5 || !equals_ignore_case(args[2], "FILTERBY")) return reply.error(kSyntaxError);
-  if (equals_ignore_case(args[3], "MODULE")) return reply.array(0);  // there are no modules
+  if (equals_ignore_case(args[3], "MODULE")) {
+    return write_names(reply, [is_json = args[4] == kJsonModuleName](const CommandRow& row) {
+      return is_json && row.group == CommandGroup::kJson;
+    });
+  }
   if (equals_ignore_case(args[3], "ACLCAT")) {
     return write_names(reply, [category = '@' + to_lower(args[4])](const CommandRow& row) {
       const Names categories = acl_categories(row);

@@ -80,5 +80,9 @@ inline bool takes_newer_options(const CommandContext& context) {
 inline bool takes_newest_options(const CommandContext& context) {
   return context.store.level() >= kLevelOfRedis88;
 }
+// Whether results are those of Redis 7.4 where earlier levels had those of another version.
+inline bool has_redis74_results(const CommandContext& context) {
+  return context.store.level() >= kLevelOfRedis74Results;
+}
 
 }  // namespace ringhold

@@ -12,6 +12,12 @@ namespace ringhold {
 
 namespace {
 
+constexpr std::string_view kFieldsMisplaced =
+    "ERR Mandatory argument FIELDS is missing or not at the right position";
+constexpr std::string_view kFieldsMiscounted =
+    "ERR The `numfields` parameter must match the number of arguments";
+constexpr std::string_view kNoFieldsToExpire = "ERR Parameter `numFields` should be greater than 0";
+
 std::optional<UnixMs> field_deadline_argument(CommandContext& context, std::string_view text, TimeUnit unit,
                                               TimeBase base) {
   const auto time = integer_argument(context, text);
@@ -36,7 +42,7 @@ class FieldOptionParser {
     if (equals_ignore_case(word, "fields")) {
       if (parsed_.fields.empty() && rest_.size() < 2)
         return fail(context_, "ERR FIELDS requires at least numfields and one field argument");
-      return take_fields(1, "ERR Parameter `numFields` should be greater than 0");
+      return take_fields(1, kNoFieldsToExpire);
     }
     bool* flag = parsed_.rule.flag_of(word);
     if (flag == nullptr) return fail_at(word);
@@ -118,26 +124,35 @@ class FieldOptionParser {
   bool has_several_rules_ = false;
 };
 
+// What Redis 7.4 says about the wrong words after the time of HEXPIRE. It expects them in one order.
+std::string_view hexpire_mistake(std::span<const std::string_view> words) {
+  if (FieldArguments().rule.flag_of(words.front()) != nullptr) words = words.subspan(1);
+  if (!equals_ignore_case(words[0], "fields")) return kFieldsMisplaced;
+  return parse_int64(words[1]).value_or(0) < 1 ? kNoFieldsToExpire : kFieldsMiscounted;
+}
+
 }  // namespace
 
 std::optional<std::span<const std::string_view>> plain_field_arguments(CommandContext& context) {
-  if (!equals_ignore_case(context.args[2], "fields"))
-    return refuse(context, "ERR Mandatory argument FIELDS is missing or not at the right position");
+  if (!equals_ignore_case(context.args[2], "fields")) return refuse(context, kFieldsMisplaced);
   const auto count =
       bounded_argument(context, context.args[3], 1, "ERR Number of fields must be a positive integer");
   if (!count) return std::nullopt;
   const auto fields = context.args.subspan(4);
   if (static_cast<std::size_t>(*count) == fields.size()) return fields;
-  return refuse(context, "ERR The `numfields` parameter must match the number of arguments");
+  return refuse(context, kFieldsMiscounted);
 }
 
 std::optional<FieldArguments> hexpire_arguments(CommandContext& context, TimeUnit unit, TimeBase base) {
   FieldOptionParser parser(context);
   if (!parser.take_time(unit, base)) return std::nullopt;
-  while (!parser.at_end()) {
-    if (!parser.take_expire_option()) return std::nullopt;
-  }
-  return parser.finish();
+  const std::size_t start = context.reply.out().size();
+  bool is_valid = true;
+  while (is_valid && !parser.at_end()) is_valid = parser.take_expire_option();
+  std::optional<FieldArguments> parsed = is_valid ? parser.finish() : std::nullopt;
+  if (parsed || !has_redis74_results(context)) return parsed;
+  context.reply.out().truncate(start);
+  return refuse(context, hexpire_mistake(context.args.subspan(3)));
 }
 
 std::optional<FieldArguments> field_access_arguments(CommandContext& context, FieldAccess access) {

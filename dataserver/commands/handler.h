@@ -53,6 +53,8 @@ struct CommandContext {
   bool clustered = false;
   // Called by a script, which should not see a random order.
   bool in_script = false;
+  // A Redis has executed it, perhaps an older one that refuses less.
+  bool is_imported = false;
   // Records changes for WATCH; null: every key counts as changed.
   ChangedKeys* changed = nullptr;
   // Runs scripts; null: none can run here.

@@ -28,7 +28,9 @@ void reply_field(CommandContext& context, std::string_view name, Number number) 
 // How many entries the group has yet to get; none: nobody knows.
 std::optional<std::uint64_t> lag_of(const StreamValue& stream, const StreamGroup& group) {
   const std::uint64_t added = stream.marks.added;
-  if (added == 0) return 0;
+  if (added == 0 || stream.size() == 0) return 0;
+  // What was removed before the group read it is not to come.
+  if (std::max(group.last, stream.marks.max_deleted) < stream.first_id()) return stream.size();
   if (group.read != StreamGroup::kNotKnown && !stream.has_gap_from(group.last))
     return added - static_cast<std::uint64_t>(group.read);
   const auto read = stream.count_up_to(group.last);

@@ -93,8 +93,13 @@ void reply_claims(CommandContext& context, BoundedReply& bound, const StreamPart
                [&](const ItemById& entry) { return reply_one(entry, {}); });
 }
 
-void note_read(const StreamValue& stream, StreamGroup& group, const StreamId& id) {
-  if (group.read != StreamGroup::kNotKnown && !stream.has_gap_from(id)) {
+void note_read(const CommandContext& context, const StreamValue& stream, StreamGroup& group,
+               const StreamId& id) {
+  // Earlier levels count on although entries were removed between the group's last one and this one.
+  const bool may_have_skipped = has_redis74_results(context)
+                                    ? group.last < stream.first_id() || stream.has_gap_from(group.last)
+                                    : stream.has_gap_from(id);
+  if (group.read != StreamGroup::kNotKnown && !may_have_skipped) {
     ++group.read;
   } else {
     const auto count = stream.count_up_to(id);
@@ -121,7 +126,7 @@ void note_delivered(CommandContext& context, const StreamRead& arguments, Stream
     }
     if (part.is_history) return;
     for (const StreamId& id : ids_of(stream.entries(), part.from, part.count)) {
-      note_read(stream, *part.group, id);
+      note_read(context, stream, *part.group, id);
       if (!arguments.acknowledges)
         part.group->put_pending(heap, {.id = id, .consumer = consumer->number, .delivered_at = context.now});
     }

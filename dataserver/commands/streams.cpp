@@ -161,6 +161,8 @@ void xsetid(CommandContext& context) {
   if (!stream.exists()) return context.reply.error(errors::kNoSuchKey);
   if (reply_if_wrong_type(context, stream)) return;
   const StreamValue& value = stream.value();
+  if (*last < value.marks.max_deleted && has_redis74_results(context) && !context.is_imported)
+    return context.reply.error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (value.size() > 0 && *last < value.top_id())
     return context.reply.error("ERR The ID specified in XSETID is smaller than the target stream top item");
   if (value.size() > 0 && added && static_cast<std::uint64_t>(*added) < value.size())

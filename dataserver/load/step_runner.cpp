@@ -222,6 +222,7 @@ class StepRunner {
                        .now = context_.now,
                        .seed = context_.seed.split(),
                        .clustered = context_.clustered && !operation.about.database.is_whole(),
+                       .is_imported = true,
                        .functions = context_.functions,
                        .bounds = {.memory_ceiling = context_.bounds.memory_ceiling,
                                   .recorded_reply_bytes_max = limits::kRequestBytesMax}};

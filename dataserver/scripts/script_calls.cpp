@@ -11,7 +11,6 @@
 #include "common/command/effects.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
-#include "common/command/wait_time.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/nested_command.h"
@@ -113,9 +112,6 @@ void ScriptCalls::select(std::string_view number, ReplyWriter& reply) {
 std::string_view ScriptCalls::refused(const CommandRow& row, std::span<const std::string_view> args) {
   if (row.has(kNoScript) || row.has(kInternal)) return kNotAllowed;
   if (database_.is_for_tenants() && !row.is_open_to_tenants()) return kNotAllowed;
-  if (row.has(kMayBlock) && asks_to_wait(args))
-    return row.is_write() ? "ERR xreadgroup command is not allowed with BLOCK option from scripts"
-                          : "ERR xread command is not allowed with BLOCK option from scripts";
   const bool is_about_keys = row.is_for_shards();
   if (!is_at_home_ && is_about_keys && row.group != CommandGroup::kScripting) return kForeignDatabase;
   // It would clear what others have on this shard.

@@ -159,6 +159,7 @@ std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& r
                          .store = call.store,
                          .now = now_,
                          .seed = std::uint64_t{0},
+                         .is_imported = true,
                          .scripts = needs_lua ? &scripts_ : nullptr,
                          .functions = &functions_,
                          .bounds = {.recorded_reply_bytes_max = limits::kRequestBytesMax}};

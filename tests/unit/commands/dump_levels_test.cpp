@@ -30,6 +30,7 @@ struct ShardAtLevel {
     ReplyWriter reply(out, RespVersion::k2);
     CommandContext context{args, reply, store, 1700000000000, 1};
     context.functions = &functions;
+    context.is_imported = is_imported;
     context.bounds.memory_ceiling = memory_ceiling;
     store_handler(find_command(args).row->id)(context);
     return std::string(out.view().substr(0, out.size() - 2));
@@ -41,7 +42,31 @@ struct ShardAtLevel {
   Store store{StoreOptions()};
   FunctionLibraries functions;
   std::uint64_t memory_ceiling = 0;
+  bool is_imported = false;
 };
+
+TEST_CASE("XSETID goes below a deleted entry only in an older log, or in an import") {
+  for (const ReleaseLevel level : {kLevelOfRedis88, kLevelOfRedis74Results}) {
+    ShardAtLevel shard(level);
+    shard.reply_to({"XADD", "s", "9", "f", "v"});
+    shard.reply_to({"XDEL", "s", "9"});
+    CHECK((shard.reply_to({"XSETID", "s", "8"}) == "+OK") == (level == kLevelOfRedis88));
+    shard.is_imported = true;
+    CHECK(shard.reply_to({"XSETID", "s", "8"}) == "+OK");
+  }
+}
+
+TEST_CASE("XREADGROUP counts the entries that were trimmed unread, except in an older log") {
+  for (const ReleaseLevel level : {kLevelOfRedis88, kLevelOfRedis74Results}) {
+    ShardAtLevel shard(level);
+    for (const char* id : {"1", "2", "3", "4"}) shard.reply_to({"XADD", "s", id, "f", "v"});
+    shard.reply_to({"XGROUP", "CREATE", "s", "g", "1", "ENTRIESREAD", "1"});
+    shard.reply_to({"XTRIM", "s", "MAXLEN", "1"});
+    shard.reply_to({"XREADGROUP", "GROUP", "g", "c", "STREAMS", "s", ">"});
+    CHECK(shard.reply_to({"XINFO", "GROUPS", "s"})
+              .ends_with(level == kLevelOfRedis88 ? ":2\r\n$3\r\nlag\r\n:2" : ":4\r\n$3\r\nlag\r\n:0"));
+  }
+}
 
 TEST_CASE("RESTORE: newer versions, further forms and streams wait for their level") {
   struct Case {
