@@ -41,27 +41,34 @@ bool FunctionLibraries::is_unchanged_since(std::string_view name, std::uint64_t 
 }
 
 void FunctionLibraries::set(const std::string& name, std::string code) {
-  remove(name);
+  erase(name);
   bytes_ += name.size() + code.size();
   codes_.emplace(name, std::move(code));
   versions_.emplace(name, ++version_);
+  names_.emplace(version_, name);
 }
 
 bool FunctionLibraries::remove(std::string_view name) {
+  if (!erase(name)) return false;
+  last_removal_ = ++version_;
+  return true;
+}
+
+bool FunctionLibraries::erase(std::string_view name) {
   const auto found = codes_.find(name);
   if (found == codes_.end()) return false;
   bytes_ -= found->first.size() + found->second.size();
-  versions_.erase(found->first);
+  names_.erase(versions_.extract(found->first).mapped());
   codes_.erase(found);
-  ++version_;
   return true;
 }
 
 void FunctionLibraries::clear() {
   codes_.clear();
   versions_.clear();
+  names_.clear();
   bytes_ = 0;
-  ++version_;
+  last_removal_ = ++version_;
 }
 
 void FunctionLibraries::write(WireWriter& out) const {

@@ -29,6 +29,10 @@ class FunctionLibraries {
   std::uint64_t version() const { return version_; }
   // Whether there is such a library, and it has not been set again after that version.
   bool is_unchanged_since(std::string_view name, std::uint64_t version) const;
+  // The names of the libraries, by the version at which each was set.
+  const std::map<std::uint64_t, std::string>& by_version() const { return names_; }
+  // The version at which a name last disappeared.
+  std::uint64_t last_removal() const { return last_removal_; }
 
   void set(const std::string& name, std::string code);
   bool remove(std::string_view name);  // false: there is none
@@ -42,10 +46,14 @@ class FunctionLibraries {
   void on_arrival(std::string_view written, bool had_slots);
 
  private:
+  bool erase(std::string_view name);
+
   Codes codes_;
   std::map<std::string, std::uint64_t, std::less<>> versions_;  // when each was set
+  std::map<std::uint64_t, std::string> names_;
   std::size_t bytes_ = 0;
   std::uint64_t version_ = 0;
+  std::uint64_t last_removal_ = 0;
 };
 
 }  // namespace ringhold

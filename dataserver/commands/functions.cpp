@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -15,6 +15,7 @@
 #include "common/command/script_names.h"
 #include "common/formats/dump_payload.h"
 #include "dataserver/commands/arguments.h"
+#include "dataserver/commands/function_index.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/store.h"
 
@@ -67,21 +68,6 @@ Result<NewLibraries> read_restored(std::span<const std::string_view> args, const
   return added;
 }
 
-// By the names of functions, as they are called.
-using Owners = std::map<std::string, std::string>;
-
-// An error's text, or none.
-std::string add_functions(const std::string& library, std::string_view code, ScriptRunner& scripts,
-                          Owners& owners) {
-  const auto functions = scripts.functions_of(code);
-  if (!functions) return functions.error().message;
-  for (const LibraryFunction& function : *functions) {
-    if (!owners.emplace(to_lower(function.name), library).second)
-      return fmt::format("ERR Function {} already exists", function.name);
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<NewLibraries> read_new_libraries(const CommandRow& row, std::span<const std::string_view> args,
@@ -99,15 +85,17 @@ Result<NewLibraries> read_new_libraries(const CommandRow& row, std::span<const s
 
 std::string check_new_libraries(const NewLibraries& added, const FunctionLibraries& old,
                                 ScriptRunner& scripts) {
-  Owners owners;
-  if (!added.replaces_all) {
-    for (const auto& [name, code] : old.all()) {
-      // What is there was checked when it came.
-      if (!added.codes.contains(name)) add_functions(name, code, scripts, owners);
+  const FunctionIndex* const present = added.replaces_all ? nullptr : &scripts.index_of(old);
+  std::set<std::string> names;
+  for (const auto& [library, code] : added.codes) {
+    const auto functions = scripts.functions_of(code);
+    if (!functions) return functions.error().message;
+    for (const LibraryFunction& function : *functions) {
+      const auto other = present != nullptr ? present->find(function.name) : FunctionIndex::Found();
+      const bool is_taken = other.function != nullptr && !added.codes.contains(other.library);
+      if (is_taken || !names.insert(to_lower(function.name)).second)
+        return fmt::format("ERR Function {} already exists", function.name);
     }
-  }
-  for (const auto& [name, code] : added.codes) {
-    if (std::string why = add_functions(name, code, scripts, owners); !why.empty()) return why;
   }
   return {};
 }
@@ -144,16 +132,17 @@ std::optional<std::vector<std::string>> add_libraries(CommandContext& context) {
 void reply_library(CommandContext& context, const std::string& name, const std::string& code,
                    bool with_code) {
   ReplyWriter& reply = context.reply;
-  const auto functions = context.scripts == nullptr ? Result<std::vector<LibraryFunction>>(Error{})
-                                                    : context.scripts->functions_of(code);
+  const auto functions = context.scripts == nullptr
+                             ? std::span<const LibraryFunction>()
+                             : context.scripts->index_of(*context.functions).functions_in(name);
   reply.map(with_code ? 4 : 3);
   reply.bulk("library_name");
   reply.bulk(name);
   reply.bulk("engine");
   reply.bulk("LUA");
   reply.bulk("functions");
-  reply.array(functions ? functions->size() : 0);
-  for (const LibraryFunction& function : functions ? *functions : std::vector<LibraryFunction>()) {
+  reply.array(functions.size());
+  for (const LibraryFunction& function : functions) {
     reply.map(3);
     reply.bulk("name");
     reply.bulk(function.name);
@@ -246,10 +235,7 @@ void function_stats(CommandContext& context) {
   std::size_t functions = 0;
   if (context.functions != nullptr && context.scripts != nullptr) {
     libraries = context.functions->all().size();
-    for (const auto& [name, code] : context.functions->all()) {
-      const auto found = context.scripts->functions_of(code);
-      functions += found ? found->size() : 0;
-    }
+    functions = context.scripts->index_of(*context.functions).size();
   }
   ReplyWriter& reply = context.reply;
   reply.map(2);

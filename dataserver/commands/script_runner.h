@@ -14,6 +14,8 @@
 
 namespace ringhold {
 
+class FunctionIndex;
+
 struct LibraryFunction {
   std::string name;
   std::optional<std::string> description;
@@ -40,6 +42,8 @@ class ScriptRunner {
   // The functions that a library registers, by name; an error (Redis's text) if its code makes no sense. At
   // any time.
   virtual Result<std::vector<LibraryFunction>> functions_of(std::string_view code) = 0;
+  // The functions of all these libraries; valid until they change. At any time.
+  virtual const FunctionIndex& index_of(const FunctionLibraries& libraries) = 0;
   virtual std::optional<RunningFunction> running_function() const = 0;
   // Ends the running script (SCRIPT KILL). Returns an error for the client, or an empty text on success.
   virtual std::string kill() = 0;

@@ -140,7 +140,7 @@ ScriptEngine::Known ScriptEngine::find(CommandContext& context) {
   const CommandId id = find_command(context.args).row->id;
   if (id == CommandId::kFcall || id == CommandId::kFcallRo) return find_function(context);
   // A library that was deleted may still hold much of Lua's memory.
-  if (!functions_.empty() && context.functions != nullptr) learn_functions(*context.functions);
+  if (!in_lua_.empty() && context.functions != nullptr) forget_changed_functions(*context.functions);
   const bool is_name = id == CommandId::kEvalsha || id == CommandId::kEvalshaRo;
   const Result<std::string> name =
       is_name ? Result<std::string>(to_lower(script)) : add_text(script, /*is_loaded=*/false);
@@ -181,46 +181,66 @@ Result<std::vector<LibraryFunction>> ScriptEngine::functions_of(std::string_view
   return registered_.emplace(name, std::move(functions)).first->second;
 }
 
-void ScriptEngine::learn_functions(const FunctionLibraries& libraries) {
+const FunctionIndex& ScriptEngine::index_of(const FunctionLibraries& libraries) {
+  index_.update(libraries);
+  return index_;
+}
+
+std::size_t ScriptEngine::count_functions(const FunctionLibraries& libraries) {
+  constexpr std::size_t kCompiledMax = 32;  // a few milliseconds
+  index_.update_some(libraries, kCompiledMax);
+  return index_.size();
+}
+
+// A library that is as it was keeps its local variables.
+void ScriptEngine::forget_changed_functions(const FunctionLibraries& libraries) {
   if (functions_from_ == &libraries && functions_version_ == libraries.version()) return;
-  // A library that is as it was keeps its local variables.
-  for (const auto& [name, function] : functions_) {
-    if (functions_from_ != &libraries || !libraries.is_unchanged_since(function.library, functions_version_))
-      interpreter().forget(function.script->name);
-  }
-  if (!functions_.empty()) interpreter().expect_garbage();
+  std::erase_if(in_lua_, [&](const auto& library) {
+    if (functions_from_ == &libraries && libraries.is_unchanged_since(library.first, functions_version_))
+      return false;
+    for (const std::string& name : library.second) interpreter().forget(name);
+    interpreter().expect_garbage();
+    return true;
+  });
   functions_.clear();
-  for (const auto& [library, code] : libraries.all()) {
-    const auto found = functions_of(code);
-    if (!found) continue;
-    for (const LibraryFunction& function : *found) {
-      const auto has = [&function](std::string_view flag) {
-        return std::find(function.flags.begin(), function.flags.end(), flag) != function.flags.end();
-      };
-      lua::Script script{.name = sha1_hex(code) + function.name,
-                         .function = function.name,
-                         .text = {},
-                         .has_flags = true,
-                         .may_write = !has("no-writes"),
-                         .may_run_without_memory = has("allow-oom")};
-      functions_.emplace(to_lower(function.name),
-                         KnownFunction{std::make_shared<const lua::Script>(std::move(script)), library});
-    }
-  }
   functions_from_ = &libraries;
   functions_version_ = libraries.version();
 }
 
+const ScriptEngine::KnownFunction* ScriptEngine::known_function(const FunctionLibraries& libraries,
+                                                                const std::string& name) {
+  forget_changed_functions(libraries);
+  if (const auto known = functions_.find(name); known != functions_.end()) return &known->second;
+  const FunctionIndex::Found found = index_of(libraries).find(name);
+  if (found.function == nullptr) return nullptr;
+  const auto& [library, code] = *libraries.all().find(found.library);
+  const std::string digest = sha1_hex(code);
+  if (const auto [names, is_new] = in_lua_.try_emplace(library); is_new) {
+    for (const LibraryFunction& function : index_.functions_in(library))
+      names->second.push_back(digest + function.name);
+  }
+  const auto has = [&flags = found.function->flags](std::string_view flag) {
+    return std::find(flags.begin(), flags.end(), flag) != flags.end();
+  };
+  lua::Script script{.name = digest + found.function->name,
+                     .function = found.function->name,
+                     .text = {},
+                     .has_flags = true,
+                     .may_write = !has("no-writes"),
+                     .may_run_without_memory = has("allow-oom")};
+  return &(functions_[name] = {std::make_shared<const lua::Script>(std::move(script)), library});
+}
+
 ScriptEngine::Known ScriptEngine::find_function(CommandContext& context) {
-  if (context.functions != nullptr) learn_functions(*context.functions);
-  const auto found = functions_.find(to_lower(context.args[1]));
-  if (context.functions == nullptr || found == functions_.end()) {
+  const KnownFunction* found =
+      context.functions != nullptr ? known_function(*context.functions, to_lower(context.args[1])) : nullptr;
+  if (found == nullptr) {
     context.reply.error("ERR Function not found");
     return nullptr;
   }
-  const Known& script = found->second.script;
+  const Known& script = found->script;
   if (!interpreter().has(script->name)) {
-    const std::string& code = context.functions->all().find(found->second.library)->second;
+    const std::string& code = context.functions->all().find(found->library)->second;
     std::vector<lua::Function> unused;
     if (const std::string why = interpreter().load_library(sha1_hex(code), code, unused); !why.empty()) {
       context.reply.error(why);

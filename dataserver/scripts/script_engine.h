@@ -18,7 +18,7 @@
 
 #include "common/base/script_cache.h"
 #include "common/base/tenants.h"
-#include "dataserver/commands/function_libraries.h"
+#include "dataserver/commands/function_index.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"
 #include "dataserver/scripts/script_calls.h"
@@ -63,8 +63,12 @@ class ScriptEngine final : public ScriptRunner {
   std::string kill() override;
   void end_now() override;
   Result<std::vector<LibraryFunction>> functions_of(std::string_view code) override;
+  const FunctionIndex& index_of(const FunctionLibraries& libraries) override;
   std::optional<RunningFunction> running_function() const override;
 
+  // For INFO, which must not wait for Lua: when many libraries have come at once, it takes several calls to
+  // count them all.
+  std::size_t count_functions(const FunctionLibraries& libraries);
   std::size_t scripts() const { return known_.size(); }
   std::size_t script_bytes() const { return known_.bytes(); }
   std::size_t memory_bytes() const { return held_.lua_bytes(); }
@@ -93,7 +97,13 @@ class ScriptEngine final : public ScriptRunner {
   // Null: it cannot be run, and the client has been told why.
   Known find(CommandContext& context);
   Known find_function(CommandContext& context);
-  void learn_functions(const FunctionLibraries& libraries);
+  struct KnownFunction {
+    Known script;
+    std::string library;
+  };
+  // Null if there is none of that name, which is in lower case.
+  const KnownFunction* known_function(const FunctionLibraries& libraries, const std::string& name);
+  void forget_changed_functions(const FunctionLibraries& libraries);
 
   Options options_;
   const ScriptCalls::Hooks* hooks_ = &hooks;  // in the engine of a tenant: those of the first engine
@@ -110,14 +120,14 @@ class ScriptEngine final : public ScriptRunner {
   End end_ = End::kNone;              // why the present script is to end
   RunningFunction running_function_;  // without its duration
   UnixMs running_since_ = 0;
-  struct KnownFunction {
-    Known script;
-    std::string library;
-  };
-  std::map<std::string, KnownFunction> functions_;     // by their names in lower case
-  const FunctionLibraries* functions_from_ = nullptr;  // what they are of
+  FunctionIndex index_{*this};
+  // The functions that have been called, by their names in lower case.
+  std::map<std::string, KnownFunction> functions_;
+  std::map<std::string, std::vector<std::string>> in_lua_;  // by library: Lua's names for its functions
+  const FunctionLibraries* functions_from_ = nullptr;       // what those two are of
   std::uint64_t functions_version_ = 0;
-  std::map<std::string, std::vector<LibraryFunction>> registered_;  // by the SHA-1 of a library's code
+  // The last results of functions_of, by the SHA-1 of the code: a library is checked, and then indexed.
+  std::map<std::string, std::vector<LibraryFunction>> registered_;
 };
 
 }  // namespace ringhold
