@@ -145,7 +145,7 @@ ByteBuffer* ReplyStream::message_buffer() {
 }
 
 void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
-  if (closed_ || size_of_pieces(pieces) == 0) return;
+  if (closed_ || drops_messages_ || size_of_pieces(pieces) == 0) return;
   ByteBuffer* waiting = message_buffer();
   if (!(waiting == nullptr ? stream_->send_shared(pieces) : reserve_held(size_of_pieces(pieces))))
     return close_for_memory();

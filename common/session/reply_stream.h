@@ -136,6 +136,8 @@ class ReplyStream {
   // The same; but so is a client that has left too much unread.
   void push(std::span<const std::string_view> pieces);
   std::size_t unsent_with_messages() const;
+  // From now on, the client gets only replies.
+  void drop_messages() { drops_messages_ = true; }
 
   // --- memory ---
   // Stream::reserve, for memory that counts as held until the owner next reports that.
@@ -203,6 +205,7 @@ class ReplyStream {
   std::size_t pushed_bytes_ = 0;  // at most so much of push() is unsent
   int holds_ = 0;
   bool ignores_reply_mode_ = false;
+  bool drops_messages_ = false;
   bool closed_ = false;
 };
 

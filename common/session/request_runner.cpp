@@ -310,7 +310,9 @@ void RequestRunner::publish(const CommandRow& row, Args args) {
   const char kind[] = {static_cast<char>(channel_kind(row)), '\0'};
   const CommandRow& sent = command_row(CommandId::kSendMessage);
   rewritten_.assign({sent.name, args[1], kind, args[2]});
+  if (subscriber_ != nullptr) subscriber_->on_publish(args[1], args[2]);
   dispatch(sent, rewritten_, row);
+  if (subscriber_ != nullptr) subscriber_->on_replies();  // it may have been answered at once
 }
 
 void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {

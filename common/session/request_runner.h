@@ -48,6 +48,7 @@ class RequestRunner {
   // Replies have left the queue.
   void on_replies() {
     if (tracker_ != nullptr) tracker_->on_replies();
+    if (subscriber_ != nullptr) subscriber_->on_replies();
   }
   // The session is ending: see BlockedCommand::finish.
   void finish();

@@ -67,11 +67,16 @@ void RespSession::on_users_changed(bool are_first) {
   const Role role = client_.role;
   const TenantId tenant = client_.tenant_id;
   const acl::UserPtr rules = client_.rules;
-  const bool stays = environment_.users.renew(client_, are_first);
+  bool stays = environment_.users.renew(client_, are_first);
   const bool keeps_rules =
       client_.rules == nullptr || (rules != nullptr && client_.rules->allows_all_of(*rules));
   if (client_.role < role || client_.tenant_id != tenant || !keeps_rules) on_rights_lost();
-  if (!runner_.on_users_changed()) return kill();
+  if (!runner_.on_users_changed()) {
+    const bool may_be_own_change = client_.last_command != nullptr && changes_users(*client_.last_command);
+    if (!may_be_own_change || client_.tenant_id != tenant) return kill();
+    replies_.drop_messages();
+    stays = false;
+  }
   if (http_ != nullptr) http_->doubt_credentials();
   // Commands that are under way are still answered.
   if (!stays) client_.close_after_reply = true;

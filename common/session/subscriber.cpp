@@ -5,6 +5,7 @@
 
 #include "common/acl/user.h"
 #include "common/base/bug.h"
+#include "common/base/checksum.h"
 #include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/resp/memory_errors.h"
@@ -161,6 +162,37 @@ void Subscriber::end_change() {
   replies_.send_messages(messages);
 }
 
+void Subscriber::on_publish(std::string_view channel, std::string_view text) {
+  // Within EXEC, all messages wait.
+  if (has_subscriptions() && !replies_.is_in_reply())
+    published_.push_back({replies_.queue().mark() + 1, checksum(text, checksum(channel)), {}});
+}
+
+void Subscriber::on_replies() {
+  while (!published_.empty() &&
+         (replies_.queue().empty() || replies_.queue().has_passed(published_.front().mark))) {
+    const ByteBuffer ready = std::move(published_.front().messages);
+    published_.pop_front();
+    delayed_bytes_ -= ready.size();
+    const std::string_view messages[] = {ready.view()};
+    replies_.send_messages(messages);
+  }
+}
+
+ByteBuffer* Subscriber::place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes) {
+  if (change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation)) return &change_->messages;
+  if (published_.empty()) return nullptr;
+  // Messages keep their order: it goes behind the last one that waits, or to its own PUBLISH after that.
+  const auto last = std::find_if(published_.rbegin(), published_.rend(),
+                                 [](const Published& one) { return !one.messages.empty(); });
+  const auto own = std::find_if(
+      last.base(), published_.end(),
+      [sum = checksum(text, checksum(channel))](const Published& one) { return one.checksum == sum; });
+  if (own == published_.end() && last == published_.rend()) return nullptr;
+  delayed_bytes_ += bytes;
+  return own != published_.end() ? &own->messages : &last->messages;
+}
+
 void Subscriber::on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) {
   const auto found = names_.find(id);
   if (replies_.is_closed() || found == names_.end()) return;
@@ -177,12 +209,13 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   const std::string_view pieces[] = {head.view(), text, "\r\n"};
   const std::size_t bytes = head.size() + text.size() + 2;
   stats_.record_output(bytes);
-  const std::size_t waiting =
-      bytes + replies_.unsent_with_messages() + (change_ != nullptr ? change_->messages.size() : 0);
+  const std::size_t waiting = bytes + delayed_bytes_ + replies_.unsent_with_messages() +
+                              (change_ != nullptr ? change_->messages.size() : 0);
   if (!is_too_slow_for(waiting)) {
-    if (change_ == nullptr || broken(Bug::kMessageBeforeConfirmation)) return replies_.send_messages(pieces);
+    ByteBuffer* const place = place_to_wait(channel, text, bytes);
+    if (place == nullptr) return replies_.send_messages(pieces);
     if (!replies_.reserve_held(bytes)) return replies_.close_for_memory();
-    for (const std::string_view piece : pieces) change_->messages.append(piece);
+    for (const std::string_view piece : pieces) place->append(piece);
     return;
   }
   log::warn("client {} id={}: closing the connection: it does not read its messages, and {} MiB are waiting",

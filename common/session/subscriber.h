@@ -3,8 +3,10 @@
 //
 // A change is confirmed once all responsible shards know it: after SUBSCRIBE the client receives every later
 // message, and after UNSUBSCRIBE no PUBLISH counts it. The client's commands and messages wait until then.
+// A message that the client has published itself, and those behind it, wait for the reply to that PUBLISH.
 #pragma once
 
+#include <list>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,12 +30,17 @@ class Subscriber final : private SubscriptionHandler {
   bool is_allowed_by(const acl::User& user) const;
   // Its names count in Upstream::subscribed_bytes.
   std::size_t held_bytes() const {
-    return change_ == nullptr ? 0 : change_->reply.capacity() + change_->messages.capacity();
+    return delayed_bytes_ +
+           (change_ == nullptr ? 0 : change_->reply.capacity() + change_->messages.capacity());
   }
   // Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.
   void reset();
+  // Call it before the client's PUBLISH is executed.
+  void on_publish(std::string_view channel, std::string_view text);
+  // Call it when replies have left the ReplyQueue.
+  void on_replies();
 
  private:
   // A change that is not confirmed yet.
@@ -46,6 +53,15 @@ class Subscriber final : private SubscriptionHandler {
     ByteBuffer messages;  // that have arrived meanwhile
   };
 
+  // A PUBLISH of this client that is under way.
+  struct Published {
+    Ticket mark = 0;             // ReplyQueue::mark, behind its reply
+    std::uint64_t checksum = 0;  // of channel and text
+    ByteBuffer messages;         // from its own on
+  };
+
+  // Where a message has to wait; null if it can be sent.
+  ByteBuffer* place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes);
   void subscribe(ChannelKind kind, Args names);
   void unsubscribe(ChannelKind kind, Args given);
   // Forgets a subscription here, if it exists.
@@ -75,6 +91,8 @@ class Subscriber final : private SubscriptionHandler {
   std::map<std::uint64_t, const ChannelName*> names_;  // the keys of ids_
   std::uint64_t next_id_ = 1;
   std::unique_ptr<Change> change_;
+  std::list<Published> published_;      // at most limits::kInFlightCommandsMax
+  std::size_t delayed_bytes_ = 0;       // of their messages
   std::optional<MonoTime> slow_since_;  // since when the client has been reading messages too slowly
 };
 
