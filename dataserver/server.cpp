@@ -32,6 +32,7 @@
 #include "dataserver/session/data_session.h"
 #include "dataserver/session/parameters.h"
 #include "dataserver/session/peer_session.h"
+#include "dataserver/session/script_reports.h"
 #include "dataserver/session/server_info.h"
 #include "dataserver/session/shutdown_command.h"
 #include "dataserver/shard/cache_shard.h"
@@ -60,10 +61,10 @@ class DataServer::Impl final : private AcceptHandler,
     add_parameters(process_, options_, shard_, notifications_);
     process_.config.add(tracked_keys_parameter(forwarder_.router().tracked_keys()));
     process_.config.add(process_.acl_log.length_parameter());
-    shard_.scripts().hooks.on_denial = [this](const acl::User& user, const acl::Denial& denial) {
-      process_.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},
-                              client_info_line({.user = user.name()}, {}), world_.clock.wall_ms());
-    };
+    report_script_calls(shard_, process_, world_.clock, [this](std::uint64_t id) {
+      const auto found = sessions_.find(id);
+      return found != sessions_.end() ? &found->second->client() : nullptr;
+    });
     dispatcher_.on_tracked = [this](Call& call, Origin from) {
       tracking_.on_command(call, from.tracking, from.client, from.link);
     };

@@ -249,6 +249,10 @@ StoreFigures Control::figures() const {
     sum.max_memory += server.pong->max_memory;
     is_bounded = is_bounded && server.pong->max_memory > 0;
     sum.eviction = more_lossy(sum.eviction, server.pong->eviction);
+    sum.timed_hashes += server.pong->timed_hashes;
+    // Each shard has all of these.
+    sum.libraries = std::max(sum.libraries, server.pong->libraries);
+    sum.functions = std::max(sum.functions, server.pong->functions);
     // Each is on one shard.
     sum.databases.insert(sum.databases.end(), server.pong->databases.begin(), server.pong->databases.end());
   }
@@ -257,6 +261,7 @@ StoreFigures Control::figures() const {
   sum.hits = use_.total().hits;
   sum.misses = use_.total().misses;
   sum.expired = use_.total().expired;
+  sum.expired_fields = use_.total().expired_fields;
   sum.evicted = use_.total().evicted;
   return sum;
 }

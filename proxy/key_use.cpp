@@ -7,7 +7,8 @@ namespace ringhold {
 namespace {
 
 constexpr std::uint64_t KeyFigures::*kFigures[] = {&KeyFigures::hits, &KeyFigures::misses,
-                                                   &KeyFigures::expired, &KeyFigures::evicted};
+                                                   &KeyFigures::expired, &KeyFigures::evicted,
+                                                   &KeyFigures::expired_fields};
 
 // A server that was restarted, or whose statistics were reset, counts from zero.
 bool has_begun_again(const KeyFigures& before, const KeyFigures& now) {

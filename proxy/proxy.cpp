@@ -247,6 +247,7 @@ class Proxy::Impl final : private WorkerHost {
     since_reset.hits -= at_reset_.hits;
     since_reset.misses -= at_reset_.misses;
     since_reset.expired -= at_reset_.expired;
+    since_reset.expired_fields -= at_reset_.expired_fields;
     since_reset.evicted -= at_reset_.evicted;
     return since_reset;
   }

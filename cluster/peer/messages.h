@@ -184,6 +184,7 @@ struct KeyFigures {
   std::uint64_t misses = 0;
   std::uint64_t expired = 0;
   std::uint64_t evicted = 0;
+  std::uint64_t expired_fields = 0;  // sent only with PongMessage::usage
   bool operator==(const KeyFigures&) const = default;
 };
 
@@ -268,6 +269,10 @@ struct PongMessage {
   FlushFigures flushes = {};
   // From kLevelOfEvents on. The keys of jobs and TransferFigures::copy are sent only with it.
   std::optional<ServerUsage> usage = {};
+  // Sent only with `usage`, as are the timed hashes of `databases`. Only a leader counts its functions.
+  std::uint64_t timed_hashes = 0;
+  std::uint64_t libraries = 0;
+  std::uint64_t functions = 0;
 };
 
 struct TopologyMessage {

@@ -111,6 +111,20 @@ ServerUsage read_usage(WireReader& in, TransferFigures& transfers) {
   return usage;
 }
 
+void write_contents(WireWriter& out, const PongMessage& pong) {
+  for (const std::uint64_t figure :
+       {pong.figures.expired_fields, pong.libraries, pong.functions, pong.timed_hashes})
+    out.varint(figure);
+  for (const DatabaseFigures& one : pong.databases) out.varint(one.timed_hashes);
+}
+
+void read_contents(WireReader& in, PongMessage& pong) {
+  for (std::uint64_t* figure :
+       {&pong.figures.expired_fields, &pong.libraries, &pong.functions, &pong.timed_hashes})
+    *figure = in.varint();
+  for (DatabaseFigures& one : pong.databases) one.timed_hashes = in.varint();
+}
+
 void write_site(WireWriter& out, const SiteFigures& site) {
   out.bytes(site.machine);
   out.bytes(site.zone);
@@ -223,6 +237,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   if (has_jobs) write_open_jobs(writer, message.transfers);
   if (has_flushes) write_flushes(writer, message.flushes);
   if (message.usage) write_usage(writer, *message.usage, message.transfers);
+  if (message.usage) write_contents(writer, message);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -280,6 +295,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.flushes = in.left() > 0 ? read_flushes(in) : FlushFigures{};
   message.usage.reset();
   if (in.left() > 0) message.usage = read_usage(in, message.transfers);
+  if (in.left() > 0) read_contents(in, message);
   return in.ok();
 }
 

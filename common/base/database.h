@@ -67,6 +67,7 @@ struct DatabaseFigures {
   std::uint64_t keys = 0;
   std::uint64_t expires = 0;  // keys with a deadline
   std::uint64_t bytes = 0;
+  std::uint64_t timed_hashes = 0;  // hashes in which a field has a deadline
   bool operator==(const DatabaseFigures&) const = default;
 };
 

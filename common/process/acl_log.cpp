@@ -21,6 +21,10 @@ void AclLog::record(const Event& event, std::string client, UnixMs now) {
     return std::tie(one.reason, one.context, one.object, one.user);
   };
   const std::scoped_lock lock(mutex_);
+  ++(event.reason == "auth"      ? counts_.auth
+     : event.reason == "command" ? counts_.command
+     : event.reason == "channel" ? counts_.channel
+                                 : counts_.key);
   const auto end = entries_.begin() + static_cast<std::ptrdiff_t>(std::min(kCompared, entries_.size()));
   const auto same = std::find_if(entries_.begin(), end, [&](const Entry& one) {
     return subject(one) == subject(entry) && now - one.updated_at <= kRecentMs;
@@ -64,6 +68,11 @@ void AclLog::write(ReplyWriter& reply, std::size_t count, UnixMs now) const {
 void AclLog::reset() {
   const std::scoped_lock lock(mutex_);
   entries_.clear();
+}
+
+AclLog::Counts AclLog::counts() const {
+  const std::scoped_lock lock(mutex_);
+  return counts_;
 }
 
 ConfigParameter AclLog::length_parameter() {

@@ -21,10 +21,19 @@ class AclLog {
     std::string_view object;
     std::string_view user;
   };
+  // How many events there have been since the start. A database counts as a key.
+  struct Counts {
+    std::uint64_t auth = 0;
+    std::uint64_t command = 0;
+    std::uint64_t key = 0;
+    std::uint64_t channel = 0;
+  };
+
   // `client`: its line of CLIENT LIST.
   void record(const Event& event, std::string client, UnixMs now);
   void write(ReplyWriter& reply, std::size_t count, UnixMs now) const;
   void reset();
+  Counts counts() const;
   // acllog-max-len. The log outlives it.
   ConfigParameter length_parameter();
 
@@ -45,6 +54,7 @@ class AclLog {
   std::deque<Entry> entries_;  // the newest first
   std::size_t length_max_ = 128;
   std::int64_t next_id_ = 0;
+  Counts counts_;
 };
 
 }  // namespace ringhold

@@ -20,6 +20,7 @@ namespace ringhold {
 namespace acl {
 class User;
 }
+class ClientNames;
 
 // How a client has got its rights.
 enum class Login : std::uint8_t {
@@ -66,6 +67,7 @@ struct ClientState {
   bool close_after_reply = false;     // QUIT, or killed
   bool is_waiting = false;            // for an element (BLPOP)
   bool is_paused = false;             // by CLIENT PAUSE, when its buffers were measured
+  bool has_timeout = false;           // its blocking command has one
   bool is_monitor = false;
   // CLIENT TRACKING
   std::uint8_t tracking = 0;  // TrackingFlags, for the present command; 0: it is off
@@ -84,8 +86,9 @@ struct ClientState {
   // Updated only for CLIENT LIST and INFO.
   std::size_t input_bytes = 0;
   std::size_t output_bytes = 0;
-  std::string blocked_on;    // BlockedCommand::keys_text
-  std::int64_t queued = -1;  // commands between MULTI and EXEC; -1: there was no MULTI
+  std::shared_ptr<const ClientNames> names;  // null: it has none; shared with copies of this state
+  std::string blocked_on;                    // BlockedCommand::keys_text
+  std::int64_t queued = -1;                  // commands between MULTI and EXEC; -1: there was no MULTI
 
   // A database's number, as the client sees it; and that of the selected one.
   int number_of(Database which) const {

@@ -11,6 +11,7 @@
 
 #include "common/base/compatibility.h"
 #include "common/base/text.h"
+#include "common/process/client_names.h"
 #include "common/process/info_writer.h"
 #include "common/process/memory_figures.h"
 #include "common/process/server_commands.h"
@@ -23,6 +24,20 @@ constexpr int kHz = 10;  // redis-cli and exporters want one; the expiry timer's
 
 std::int64_t uptime_seconds(const ProcessSnapshot& process) {
   return std::chrono::duration_cast<std::chrono::seconds>(process.now - process.facts.started_at).count();
+}
+
+// How many different names of this kind the process's clients have.
+std::size_t count_names(const ProcessSnapshot& process, ClientNames::Kind kind) {
+  std::size_t count = 0;
+  std::vector<std::uint64_t> checksums;
+  for (const ClientState& client : process.workers.clients) {
+    if (client.names == nullptr) continue;
+    const ClientNames::Names& names = (*client.names)[kind];
+    count += names.count;
+    checksums.insert(checksums.end(), names.checksums.begin(), names.checksums.end());
+  }
+  std::sort(checksums.begin(), checksums.end());
+  return count - static_cast<std::size_t>(checksums.end() - std::unique(checksums.begin(), checksums.end()));
 }
 
 void server_section(InfoWriter& out, const ProcessSnapshot& process) {
@@ -71,10 +86,18 @@ void clients_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("client_recent_max_input_buffer", input_max);
   out.field("client_recent_max_output_buffer", output_max);
   out.field("blocked_clients", waiting);
-  out.field("tracking_clients",
-            std::count_if(process.workers.clients.begin(), process.workers.clients.end(),
-                          [](const ClientState& client) { return client.tracking != 0; }));
-  out.field("clients_in_timeout_table", 0);
+  const auto count = [&](std::string_view name, bool (*test)(const ClientState&)) {
+    out.field(name, std::count_if(process.workers.clients.begin(), process.workers.clients.end(), test));
+  };
+  count("tracking_clients", [](const ClientState& one) { return one.tracking != 0; });
+  count("pubsub_clients", [](const ClientState& one) { return one.subscriptions() > 0; });
+  count("watching_clients", [](const ClientState& one) {
+    return one.names != nullptr && (*one.names)[ClientNames::kWatched].count > 0;
+  });
+  count("clients_in_timeout_table", [](const ClientState& one) { return one.is_waiting && one.has_timeout; });
+  out.field("total_watched_keys", count_names(process, ClientNames::kWatched));
+  out.field("total_blocking_keys", count_names(process, ClientNames::kAwaited));
+  out.field("total_blocking_keys_on_nokey", count_names(process, ClientNames::kAwaitedForGroup));
 }
 
 void memory_section(InfoWriter& out, const ProcessSnapshot& process) {
@@ -97,8 +120,8 @@ void memory_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("used_memory_vm_eval", process.store.lua_bytes);
   out.field("used_memory_scripts_eval", process.store.script_bytes);
   out.field("number_of_cached_scripts", process.store.scripts);
-  out.field("number_of_functions", 0);
-  out.field("number_of_libraries", 0);
+  out.field("number_of_functions", process.store.functions);
+  out.field("number_of_libraries", process.store.libraries);
   out.bytes("maxmemory", process.store.max_memory);
   out.field("maxmemory_policy", process.store.eviction);
   out.decimal("mem_fragmentation_ratio", memory.fragmentation_ratio(), 2);
@@ -151,7 +174,7 @@ void stats_section(InfoWriter& out, const ProcessSnapshot& process) {
   const TrafficRates rates = stats.rates();
   out.section("Stats");
   out.field("total_connections_received", stats.connections_received());
-  out.field("total_commands_processed", stats.traffic().commands);
+  out.field("total_commands_processed", stats.commands_processed());
   out.decimal("instantaneous_ops_per_sec", rates.commands, 0);
   out.field("total_net_input_bytes", stats.traffic().input_bytes);
   out.field("total_net_output_bytes", stats.traffic().output_bytes);
@@ -165,23 +188,16 @@ void stats_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("sync_full", 0);
   out.field("sync_partial_ok", 0);
   out.field("sync_partial_err", 0);
+  out.field("expired_subkeys", process.store.expired_fields);
   out.field("expired_keys", process.store.expired);
   out.field("evicted_keys", process.store.evicted);
-  out.field("evicted_clients", 0);
+  out.field("evicted_clients", process.workers.network.evictions);
   out.field("keyspace_hits", process.store.hits);
   out.field("keyspace_misses", process.store.misses);
   // Of this process's clients: who else listens, their shards know.
-  std::size_t channels = 0;
-  std::size_t patterns = 0;
-  std::size_t shard_channels = 0;
-  for (const ClientState& client : process.workers.clients) {
-    channels += client.channels;
-    patterns += client.patterns;
-    shard_channels += client.shard_channels;
-  }
-  out.field("pubsub_channels", channels);
-  out.field("pubsub_patterns", patterns);
-  out.field("pubsubshard_channels", shard_channels);
+  out.field("pubsub_channels", count_names(process, ClientNames::kChannel));
+  out.field("pubsub_patterns", count_names(process, ClientNames::kPattern));
+  out.field("pubsubshard_channels", count_names(process, ClientNames::kShardChannel));
   out.field("latest_fork_usec", 0);
   out.field("total_forks", 0);
   out.field("migrate_cached_sockets", 0);
@@ -198,6 +214,10 @@ void stats_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("unexpected_error_replies", stats.unexpected_errors());
   out.field("total_error_replies", stats.error_replies());
   out.field("client_output_buffer_limit_disconnections", process.workers.network.evictions);
+  out.field("acl_access_denied_auth", process.denials.auth);
+  out.field("acl_access_denied_cmd", process.denials.command);
+  out.field("acl_access_denied_key", process.denials.key);
+  out.field("acl_access_denied_channel", process.denials.channel);
 }
 
 void replication_section(InfoWriter& out, const ProcessSnapshot& process) {
@@ -256,7 +276,7 @@ std::map<std::string_view, CommandFigures> figures_by_name(const ServerStats& st
   std::map<std::string_view, CommandFigures> by_name;
   for (const CommandRow& row : command_rows()) {
     const CommandFigures& figures = stats.command(row.id);
-    if (figures.calls != 0 || figures.rejected_calls != 0) by_name[row.name].add(figures);
+    if (figures.as_redis().any()) by_name[row.name].add(figures);
   }
   return by_name;
 }
@@ -264,13 +284,13 @@ std::map<std::string_view, CommandFigures> figures_by_name(const ServerStats& st
 void commandstats_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.section("Commandstats");
   for (const auto& [name, figures] : figures_by_name(process.workers.stats)) {
+    const CallCounts counts = figures.as_redis();
+    const std::uint64_t usec = counts.calls == 0 ? 0 : figures.latency.usec;
     const double usec_per_call =
-        figures.calls == 0 ? 0
-                           : static_cast<double>(figures.latency.usec) / static_cast<double>(figures.calls);
-    out.field(
-        fmt::format("cmdstat_{}", name),
-        fmt::format("calls={},usec={},usec_per_call={:.2f},rejected_calls={},failed_calls={}", figures.calls,
-                    figures.latency.usec, usec_per_call, figures.rejected_calls, figures.failed_calls));
+        counts.calls == 0 ? 0 : static_cast<double>(usec) / static_cast<double>(counts.calls);
+    out.field(fmt::format("cmdstat_{}", name),
+              fmt::format("calls={},usec={},usec_per_call={:.2f},rejected_calls={},failed_calls={}",
+                          counts.calls, usec, usec_per_call, counts.rejected_calls, counts.failed_calls));
   }
 }
 
@@ -300,8 +320,8 @@ void keyspace_section(InfoWriter& out, const ProcessSnapshot& process) {
     for (const DatabaseFigures& one : all) {
       if (one.database != database || one.keys == 0) continue;
       out.field(fmt::format("db{}", number),
-                fmt::format("keys={},expires={},avg_ttl={}", one.keys, one.expires,
-                            one.expires > 0 ? store.avg_ttl_ms : 0));
+                fmt::format("keys={},expires={},avg_ttl={},subexpiry={}", one.keys, one.expires,
+                            one.expires > 0 ? store.avg_ttl_ms : 0, one.timed_hashes));
     }
   }
 }

@@ -18,11 +18,15 @@
 namespace ringhold {
 
 std::vector<DatabaseFigures> all_databases(const StoreFigures& store) {
-  DatabaseFigures spread{.keys = store.keys, .expires = store.expires, .bytes = store.used_bytes};
+  DatabaseFigures spread{.keys = store.keys,
+                         .expires = store.expires,
+                         .bytes = store.used_bytes,
+                         .timed_hashes = store.timed_hashes};
   for (const DatabaseFigures& one : store.databases) {
     spread.keys -= std::min(spread.keys, one.keys);
     spread.expires -= std::min(spread.expires, one.expires);
     spread.bytes -= std::min(spread.bytes, one.bytes);
+    spread.timed_hashes -= std::min(spread.timed_hashes, one.timed_hashes);
   }
   std::vector<DatabaseFigures> all = {spread};
   all.insert(all.end(), store.databases.begin(), store.databases.end());
@@ -31,7 +35,9 @@ std::vector<DatabaseFigures> all_databases(const StoreFigures& store) {
 namespace {
 
 void info(ServerCommandContext& context) {
-  context.reply.verbatim(info_text(context.process, context.args.subspan(1)));
+  ProcessSnapshot process = context.process;
+  if (!process.is_of_tenant) process.denials = context.users.log().counts();
+  context.reply.verbatim(info_text(process, context.args.subspan(1)));
 }
 
 // In Redis's words.

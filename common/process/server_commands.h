@@ -56,6 +56,11 @@ struct StoreFigures {
   // At a proxy only: the resident memory of the shards' leaders, and the most that used_bytes has been.
   std::uint64_t resident_bytes = 0;
   std::uint64_t peak_bytes = 0;
+
+  std::uint64_t timed_hashes = 0;  // see DatabaseFigures
+  std::uint64_t expired_fields = 0;
+  std::uint64_t libraries = 0;
+  std::uint64_t functions = 0;
 };
 
 // The whole databases that have keys, and in front of them database 0, which has the rest.
@@ -148,6 +153,7 @@ struct ProcessSnapshot {
   bool is_of_tenant = false;       // see TenantView
   const Tenant* tenant = nullptr;  // set with is_of_tenant, like the next
   TenantMeter::Stats tenant_use = {};
+  AclLog::Counts denials = {};
 };
 
 // What the caller must do after the call, on every loop of the process, before the client's next command.

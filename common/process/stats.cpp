@@ -49,6 +49,16 @@ bool has_room_for(std::string_view word, std::size_t counted_words) {
          std::find(std::begin(kOwnWords), std::end(kOwnWords), word) != std::end(kOwnWords);
 }
 
+// Whether the error says that the command was turned away, rather than that it went wrong.
+bool is_refusal(const CommandRow& row, std::string_view error) {
+  constexpr std::string_view kWords[] = {"BUSY",  "CLUSTERDOWN", "CROSSSLOT", "LOADING",
+                                         "MOVED", "NOPERM",      "READONLY",  "TRYAGAIN"};
+  const std::string_view word = error_word(error);
+  if (word == "OOM") return !is_script(row) && !runs_scripts(row);  // else it is that of one of its calls
+  return error.starts_with("EXECABORT Transaction discarded because of: ") ||
+         std::find(std::begin(kWords), std::end(kWords), word) != std::end(kWords);
+}
+
 }  // namespace
 
 void CommandFigures::add(const CommandFigures& other) {
@@ -56,6 +66,16 @@ void CommandFigures::add(const CommandFigures& other) {
   rejected_calls += other.rejected_calls;
   failed_calls += other.failed_calls;
   latency.add(other.latency);
+  refused_calls += other.refused_calls;
+  in_scripts.calls += other.in_scripts.calls;
+  in_scripts.rejected_calls += other.in_scripts.rejected_calls;
+  in_scripts.failed_calls += other.in_scripts.failed_calls;
+}
+
+CallCounts CommandFigures::as_redis() const {
+  return {calls - refused_calls + in_scripts.calls,
+          rejected_calls + refused_calls + in_scripts.rejected_calls,
+          failed_calls - refused_calls + in_scripts.failed_calls};
 }
 
 double latency_percentile(const LatencyBuckets& buckets, double percentile) {
@@ -74,6 +94,19 @@ double latency_percentile(const LatencyBuckets& buckets, double percentile) {
 void ServerStats::record_rejected(const CommandRow* row, std::string_view error) {
   if (row != nullptr) ++commands_[static_cast<std::size_t>(row->id)].rejected_calls;
   record_error(error);
+}
+
+void ServerStats::record_failure(CommandId id, std::string_view error) {
+  CommandFigures& figures = commands_[static_cast<std::size_t>(id)];
+  ++figures.failed_calls;
+  if (is_refusal(command_row(id), error)) ++figures.refused_calls;
+  record_error(error);
+}
+
+std::uint64_t ServerStats::commands_processed() const {
+  std::uint64_t total = traffic_.commands;
+  for (const CommandFigures& figures : commands_) total = total + figures.as_redis().calls - figures.calls;
+  return total;
 }
 
 void ServerStats::record_error(std::string_view error) {
@@ -128,7 +161,7 @@ void ServerStats::reset() {
 void ServerStats::add(const ServerStats& other) {
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     const CommandFigures& figures = other.commands_[i];
-    if (figures.calls > 0 || figures.rejected_calls > 0) commands_[i].add(figures);
+    if (figures.as_redis().any()) commands_[i].add(figures);
   }
   add_to(traffic_, other.traffic_);
   add_to(merged_rates_, other.rates());

@@ -21,13 +21,26 @@ namespace ringhold {
 
 struct CommandRow;
 
+// What INFO commandstats counts.
+struct CallCounts {
+  std::uint64_t calls = 0;
+  std::uint64_t rejected_calls = 0;
+  std::uint64_t failed_calls = 0;
+
+  bool any() const { return calls != 0 || rejected_calls != 0; }
+};
+
 struct CommandFigures {
   std::uint64_t calls = 0;
-  std::uint64_t rejected_calls = 0;  // refused before execution: arity, role, memory
-  std::uint64_t failed_calls = 0;    // executed, and answered with an error
+  std::uint64_t rejected_calls = 0;  // refused by the session: arity, role
+  std::uint64_t failed_calls = 0;    // of the calls: answered with an error
   LatencyHistogram latency;          // of the calls
+  std::uint64_t refused_calls = 0;   // of the failed calls: their shard has not executed them
+  CallCounts in_scripts;             // not among the above
 
   void add(const CommandFigures& other);
+  // As Redis counts: with the calls of scripts, and with each refusal as a rejected call.
+  CallCounts as_redis() const;
 };
 
 // The upper bound, in µs, of the bucket that holds the given percentile (0..100); 0 where nothing was
@@ -76,10 +89,8 @@ class ServerStats {
     CommandFigures& figures = commands_[static_cast<std::size_t>(id)];
     ++traffic_.commands;
     ++figures.calls;
-    if (!reply.empty() && reply.front() == '-') [[unlikely]] {
-      ++figures.failed_calls;
-      record_error(reply.substr(1));
-    }
+    if (!reply.empty() && reply.front() == '-') [[unlikely]]
+      record_failure(id, reply.substr(1));
   }
   void record_input(std::size_t bytes) { traffic_.input_bytes += bytes; }
   void record_output(std::size_t bytes) { traffic_.output_bytes += bytes; }
@@ -90,6 +101,8 @@ class ServerStats {
   void record_rejected(const CommandRow* row, std::string_view error);
   // An error reply that belongs to no command (protocol errors). `error` with or without the leading '-'.
   void record_error(std::string_view error);
+  // For the calls of scripts, whose errors go to record_error.
+  CallCounts& in_scripts(CommandId id) { return commands_[static_cast<std::size_t>(id)].in_scripts; }
   void record_connection() { ++connections_received_; }
   // Counts a monitoring command and its reply, in addition to the functions above.
   void record_monitoring_request(std::size_t bytes) {
@@ -118,6 +131,8 @@ class ServerStats {
   // --- what INFO reads ---
   const CommandFigures& command(CommandId id) const { return commands_[static_cast<std::size_t>(id)]; }
   const TrafficTotals& traffic() const { return traffic_; }
+  // The sum of the calls, as Redis counts them.
+  std::uint64_t commands_processed() const;
   TrafficRates rates() const;
   std::uint64_t connections_received() const { return connections_received_; }
   // Open connections whose last command was a monitoring command.
@@ -134,6 +149,7 @@ class ServerStats {
     TrafficTotals totals;
   };
   TrafficRates own_rates() const;
+  void record_failure(CommandId id, std::string_view error);
 
   std::vector<CommandFigures> commands_ = std::vector<CommandFigures>(kCommandCount);
   TrafficTotals traffic_;

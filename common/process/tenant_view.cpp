@@ -36,6 +36,7 @@ void TenantView::add_keys(const Tenant& tenant) {
     if (!client_.sees(one.database)) continue;
     store_.keys += one.keys;
     store_.expires += one.expires;
+    store_.timed_hashes += one.timed_hashes;
     store_.used_bytes += one.bytes;
     one.database = {static_cast<std::uint8_t>(client_.number_of(one.database))};
     if (one.database.is_whole()) store_.databases.push_back(one);

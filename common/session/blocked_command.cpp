@@ -4,6 +4,7 @@
 
 #include "common/acl/user.h"
 #include "common/command/wait_time.h"
+#include "common/process/client_names.h"
 
 namespace ringhold {
 
@@ -17,7 +18,8 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
   if (!is_active_) return;
   args_.assign(args.begin(), args.end());
   const auto timeout = wait_time(row, args);
-  if (!timeout || *timeout == std::chrono::milliseconds(0)) return;  // the shard reports an invalid one
+  client_.has_timeout = timeout.ok() && *timeout != std::chrono::milliseconds(0);
+  if (!client_.has_timeout) return;  // the shard reports an invalid one
   timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
   timer_->start(*timeout);
 }
@@ -27,17 +29,32 @@ bool BlockedCommand::is_allowed_by(const acl::User& user) const {
   return !user.check({*row_, args, client_.database_number()});
 }
 
-std::string BlockedCommand::keys_text() const {
-  constexpr std::size_t kTextBytesMax = 512;  // about twice the rest of the client's line
+std::vector<std::uint32_t> BlockedCommand::awaited_keys() const {
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   std::vector<std::uint32_t> positions;
   if (args.empty() || !key_positions(*row_, args, positions)) return {};
   // The destination of BLMOVE is not waited for.
   if (row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush) positions.resize(1);
+  return positions;
+}
+
+void BlockedCommand::add_names(ClientNames& names) const {
+  const std::vector<std::uint32_t> positions = awaited_keys();
+  ClientNames::Names& keys = names[ClientNames::kAwaited];
+  keys.count = positions.size();
+  for (const std::uint32_t at : positions) {
+    if (!keys.add(client_.database, args_[at])) break;
+  }
+  if (row_->id == CommandId::kXreadgroup) names[ClientNames::kAwaitedForGroup] = keys;
+}
+
+std::string BlockedCommand::keys_text() const {
+  constexpr std::size_t kTextBytesMax = 512;  // about twice the rest of the client's line
+  const std::vector<std::uint32_t> positions = awaited_keys();
   std::string text;
   for (const std::uint32_t at : positions) {
     if (at != positions.front()) text += ',';
-    for (const char c : args[at]) {
+    for (const char c : args_[at]) {
       if (text.size() >= kTextBytesMax) break;
       const bool is_plain = c > ' ' && c <= '~' && std::string_view("%,=+").find(c) == std::string_view::npos;
       text += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));

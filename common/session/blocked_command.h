@@ -21,6 +21,7 @@ class BlockedCommand final : private ReplyFilter {
   // The keys that it waits for, for CLIENT LIST: percent-encoded, with commas between them. Of many keys and
   // long names, "+" stands for the rest.
   std::string keys_text() const;
+  void add_names(ClientNames& names) const;
   // Answers now, with nil or an error unless an element has come (CLIENT UNBLOCK).
   void unblock(bool with_error);
   // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
@@ -29,6 +30,8 @@ class BlockedCommand final : private ReplyFilter {
   void leave(const std::function<void()>& done);
 
  private:
+  // The positions in args_ of the keys that it waits for.
+  std::vector<std::uint32_t> awaited_keys() const;
   void on_deferred(Ticket ticket) override;
   void on_waiting() override { client_.is_waiting = true; }
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;

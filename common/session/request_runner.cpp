@@ -12,6 +12,7 @@
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "common/command/wait_time.h"
+#include "common/process/client_names.h"
 #include "common/process/own_reply.h"
 #include "common/resp/memory_errors.h"
 
@@ -126,6 +127,7 @@ bool RequestRunner::run_other(Args args) {
   if (limits_ != nullptr && !is_one_too_many && !is_finishing_ && !limits_->begin_command(parser_.consumed()))
     return false;
   begin_request();
+  client_.last_command = row != nullptr ? row : found.rejected;
   if (is_one_too_many) {
     refuse(row, "ERR max number of clients reached");
     client_.close_after_reply = true;
@@ -286,10 +288,10 @@ void RequestRunner::run_twin(const CommandRow& row, Args args) {
 
 // A script is routed by its first key.
 void RequestRunner::call_script(const CommandRow& row, Args args) {
-  if (names_no_script(row, args)) return refuse(&row, kUnknownScript);
+  if (names_no_script(row, args)) return fail(row, args, kUnknownScript);
   std::vector<std::uint32_t> positions;
   if (const Result<void> found = key_positions(row, args, positions); !found)
-    return refuse(&row, found.error().message);
+    return fail(row, args, found.error().message);
   const std::string_view key = positions.empty() ? std::string_view() : args[positions.front()];
   const bool is_one_slot = std::all_of(positions.begin(), positions.end(),
                                        [&](std::uint32_t at) { return slot_of(args[at]) == slot_of(key); });
@@ -304,6 +306,13 @@ void RequestRunner::call_script(const CommandRow& row, Args args) {
   if (key.size() + caller.size() + parser_.consumed() > limits::kRequestBytesMax)
     return refuse(&row, "ERR the script's arguments are too large");
   dispatch(executed, rewritten_, row);
+}
+
+void RequestRunner::fail(const CommandRow& row, Args args, std::string_view error) {
+  begin_command(row, row.id);
+  client_.stamp = {};
+  replies_.error(error);
+  end_command(row, args, row);
 }
 
 void RequestRunner::publish(const CommandRow& row, Args args) {
@@ -466,6 +475,15 @@ void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
 
 void RequestRunner::set_monitoring(bool monitors) {
   if (monitors != std::exchange(monitors_, monitors)) environment_.stats.record_monitoring_client(monitors);
+}
+
+std::shared_ptr<const ClientNames> RequestRunner::names() const {
+  if (transactions_ == nullptr && blocked() == nullptr && subscriber_ == nullptr) return nullptr;
+  auto names = std::make_shared<ClientNames>();
+  if (transactions_ != nullptr) transactions_->add_names(*names);
+  if (blocked() != nullptr && client_.is_waiting) blocked_->add_names(*names);
+  if (subscriber_ != nullptr) subscriber_->add_names(*names);
+  return names;
 }
 
 void RequestRunner::measure_buffers() {

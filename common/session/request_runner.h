@@ -61,6 +61,8 @@ class RequestRunner {
   void set_monitoring(bool monitors);
   // Updates the buffer sizes in the client's state.
   void measure_buffers();
+  // For ClientState::names.
+  std::shared_ptr<const ClientNames> names() const;
 
  private:
   bool is_plain(const CommandRow& row) const;
@@ -85,6 +87,8 @@ class RequestRunner {
   void accept_recorded(const CommandRow& row, Args args);
   void run_twin(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
+  // Replies with an error that Redis finds only when it executes the command.
+  void fail(const CommandRow& row, Args args, std::string_view error);
   void publish(const CommandRow& row, Args args);
   // `shown`: the command as the client sent it, for statistics and logs.
   void dispatch(const CommandRow& row, Args args, const CommandRow& shown);

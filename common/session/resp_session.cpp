@@ -53,6 +53,7 @@ ClientState RespSession::snapshot() {
   client_.is_paused = runner_.is_paused();
   ClientState state = client_;
   if (const BlockedCommand* blocked = runner_.blocked()) state.blocked_on = blocked->keys_text();
+  state.names = runner_.names();
   return state;
 }
 

@@ -8,6 +8,7 @@
 #include "common/base/checksum.h"
 #include "common/base/log.h"
 #include "common/base/text.h"
+#include "common/process/client_names.h"
 #include "common/resp/memory_errors.h"
 
 namespace ringhold {
@@ -53,6 +54,18 @@ bool Subscriber::is_allowed_by(const acl::User& user) const {
   return std::all_of(ids_.begin(), ids_.end(), [&user](const auto& one) {
     return user.allows_channel(one.first.text, one.first.kind == ChannelKind::kPattern);
   });
+}
+
+void Subscriber::add_names(ClientNames& names) const {
+  for (const auto& [kind, counted] : {std::pair{ChannelKind::kChannel, ClientNames::kChannel},
+                                      std::pair{ChannelKind::kPattern, ClientNames::kPattern},
+                                      std::pair{ChannelKind::kShard, ClientNames::kShardChannel}}) {
+    names[counted].count = count(kind);
+    for (auto next = ids_.lower_bound({kind, {}, ""}); next != ids_.end() && next->first.kind == kind;
+         ++next) {
+      if (!names[counted].add(client_.channel_database(), next->first.text)) break;
+    }
+  }
 }
 
 void Subscriber::execute(const CommandRow& row, Args args) {

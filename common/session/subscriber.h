@@ -28,6 +28,7 @@ class Subscriber final : private SubscriptionHandler {
 
   bool has_subscriptions() const { return !ids_.empty(); }
   bool is_allowed_by(const acl::User& user) const;
+  void add_names(ClientNames& names) const;
   // Its names count in Upstream::subscribed_bytes.
   std::size_t held_bytes() const {
     return delayed_bytes_ +

@@ -9,6 +9,7 @@
 #include "common/base/slot.h"
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
+#include "common/process/client_names.h"
 
 namespace ringhold {
 
@@ -113,6 +114,13 @@ std::string Transaction::add(const CommandRow& row, Args args, Database database
   }
   commands_.push_back({first, static_cast<std::uint32_t>(args.size()), row.id, *place});
   return {};
+}
+
+void Transaction::add_names(ClientNames& names) const {
+  names[ClientNames::kWatched].count = watched_.size();
+  for (const auto& [key, state] : watched_) {
+    if (!names[ClientNames::kWatched].add(watched_in_, key)) break;
+  }
 }
 
 std::size_t Transaction::held_bytes() const {

@@ -26,6 +26,8 @@
 
 namespace ringhold {
 
+class ClientNames;
+
 class Transaction {
  public:
   using Args = std::span<const std::string_view>;
@@ -54,6 +56,8 @@ class Transaction {
   // The size of the combined command, and the memory that making it takes.
   std::size_t combined_bytes() const;
   std::size_t bytes_to_combine() const;
+  // Adds the watched keys.
+  void add_names(ClientNames& names) const;
   // Ends the transaction, and stops watching keys.
   void end() { *this = {}; }
 

@@ -34,6 +34,7 @@ class TransactionRunner final : private ReplyFilter {
         dispatch_(std::move(dispatch)),
         execute_(std::move(execute)) {}
 
+  void add_names(ClientNames& names) const { transaction_.add_names(names); }
   bool is_open() const { return transaction_.is_open(); }
   // Whether the command is queued rather than executed.
   bool queues(const CommandRow& row) const;

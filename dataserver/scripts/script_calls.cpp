@@ -53,19 +53,45 @@ ScriptCalls::ScriptCalls(CommandContext& context, Rights rights, const std::func
 
 void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& reply) {
   const CommandLookup found = find_full_command(args, rewritten_);
+  const std::size_t start = reply.out().size();
+  Outcome outcome = execute(found, args, reply) ? Outcome::kDone : Outcome::kRejected;
+  if (const std::string_view written = reply.out().view().substr(start); written.starts_with('-')) {
+    constexpr std::size_t kComparedBytes = 100;
+    report_error_unless_in({});
+    last_error_ = written.substr(0, std::min(written.find('\r'), kComparedBytes));
+    if (outcome == Outcome::kDone)
+      outcome = is_out_of_memory(written) ? Outcome::kRejected : Outcome::kFailed;
+  }
+  const CommandRow* row = found.row != nullptr ? found.row : found.rejected;
+  if (row != nullptr && hooks_.on_outcome) hooks_.on_outcome(*row, outcome);
+}
+
+void ScriptCalls::report_error_unless_in(std::string_view reply) {
+  if (!reply.starts_with(last_error_) && hooks_.on_caught_error) hooks_.on_caught_error(last_error_);
+  last_error_.clear();
+}
+
+bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::string_view> args,
+                          ReplyWriter& reply) {
+  const auto refuse = [&reply](std::string_view error) {
+    reply.error(error);
+    return false;
+  };
   if (found.row == nullptr) {
-    if (is_not_allowed_anyway(args.front())) return reply.error(kNotAllowed);
-    return reply.error(found.rejected != nullptr
-                           ? "ERR Wrong number of args calling Redis command from script"
-                           : "ERR Unknown Redis command called from script");
+    if (is_not_allowed_anyway(args.front())) return refuse(kNotAllowed);
+    return refuse(found.rejected != nullptr ? "ERR Wrong number of args calling Redis command from script"
+                                            : "ERR Unknown Redis command called from script");
   }
   const CommandRow& row = *found.row;
   if (const acl::Denial denial = check(row, args)) {
-    if (hooks_.on_denial) hooks_.on_denial(*rights_.user, denial);
-    return reply.error("ERR ACL failure in script: " + denial.text(printable(rights_.user->name())));
+    if (hooks_.on_denial) hooks_.on_denial(*rights_.user, denial, *find_command_row(context_.args));
+    return refuse("ERR ACL failure in script: " + denial.text(printable(rights_.user->name())));
   }
-  if (row.id == CommandId::kSelect) return select(args[1], reply);
-  if (const std::string_view why = refused(row, args); !why.empty()) return reply.error(why);
+  if (row.id == CommandId::kSelect) {
+    select(args[1], reply);
+    return true;
+  }
+  if (const std::string_view why = refused(row, args); !why.empty()) return refuse(why);
   if (hooks_.on_call) hooks_.on_call(args, database_);
   has_written_ = has_written_ || row.is_write();
   // Others may have selected theirs since the last call.
@@ -80,8 +106,9 @@ void ScriptCalls::call(std::span<const std::string_view> args, ReplyWriter& repl
                      .writes = context_.writes,
                      .messages = context_.messages,
                      .bounds = context_.bounds};
-  if (!run_nested(row, one)) return reply.error(kNotAllowed);
+  if (!run_nested(row, one)) return refuse(kNotAllowed);
   if (is_flush(row) && is_flush_option(args.subspan(1)) && hooks_.on_flush) hooks_.on_flush(row, database_);
+  return true;
 }
 
 bool ScriptCalls::may_call(std::span<const std::string_view> args) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -19,13 +20,17 @@ namespace ringhold {
 
 class ScriptCalls final : public lua::ScriptHost {
  public:
+  enum class Outcome : std::uint8_t { kDone, kFailed, kRejected };
   // Each may be empty.
   struct Hooks {
     // The script's caller may not execute one of its calls.
-    std::function<void(const acl::User& user, const acl::Denial& denial)> on_denial;
+    std::function<void(const acl::User& user, const acl::Denial& denial, const CommandRow& script)> on_denial;
     std::function<void(std::span<const std::string_view> args, Database database)> on_call;
     // The script has executed FLUSHALL or FLUSHDB.
     std::function<void(const CommandRow& row, Database database)> on_flush;
+    // For statistics: how a call has ended; and its error, unless the script replies with that.
+    std::function<void(const CommandRow& row, Outcome outcome)> on_outcome;
+    std::function<void(std::string_view error)> on_caught_error;
   };
   struct Rights {
     bool may_write = true;
@@ -39,11 +44,16 @@ class ScriptCalls final : public lua::ScriptHost {
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
   bool may_call(std::span<const std::string_view> args) override;
   std::int64_t now_ms() override { return now_ ? now_() : context_.now; }
+  // The script has ended with this reply.
+  void end(std::string_view reply) { report_error_unless_in(reply); }
   bool has_written() const { return has_written_; }
   // Null on a cache.
   const CommandWrites* writes() const { return context_.writes; }
 
  private:
+  // Writes the reply. False if the call is refused.
+  bool execute(const CommandLookup& found, std::span<const std::string_view> args, ReplyWriter& reply);
+  void report_error_unless_in(std::string_view reply);
   acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;
   void select(std::string_view number, ReplyWriter& reply);
   // Why it may not be executed; empty: it may.
@@ -57,6 +67,7 @@ class ScriptCalls final : public lua::ScriptHost {
   Database database_;
   bool is_at_home_ = true;  // false: the script has selected another one
   bool has_written_ = false;
+  std::string last_error_;                   // the start of it; empty once it is reported
   std::vector<std::string_view> rewritten_;  // the full form of a short form
   std::vector<std::uint32_t> positions_;
 };

@@ -330,8 +330,10 @@ bool ScriptEngine::run_script(CommandContext& context) {
   running_ = &calls;
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;
+  const std::size_t start = context.reply.out().size();
   interpreter().run(*script, {args.subspan(3, positions.size()), args.subspan(3 + positions.size())}, calls,
                     context.reply);
+  calls.end(context.reply.out().view().substr(start));
   running_ = nullptr;
   // Others may have selected theirs meanwhile.
   context.store.select(database);

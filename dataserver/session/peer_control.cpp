@@ -276,7 +276,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
                    store.size(),
                    store.used_bytes(),
                    process_.stats.traffic().client_commands(),
-                   {stats.hits, stats.misses, stats.expired, stats.evicted},
+                   {stats.hits, stats.misses, stats.expired, stats.evicted, stats.expired_fields},
                    self.replica,
                    self.shard,
                    knows_keys ? durable_->applied() : 0,
@@ -306,6 +306,9 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   if (peer.level >= kLevelOfTransfers) pong.site = site(/*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
   if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
+  pong.timed_hashes = store.timed_hashes();
+  pong.libraries = shard_.state().functions().all().size();
+  if (shard_.leads()) pong.functions = shard_.scripts().count_functions(shard_.state().functions());
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

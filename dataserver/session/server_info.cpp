@@ -92,6 +92,10 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
   info.store.misses = store.stats().misses;
   info.store.expired = store.stats().expired;
   info.store.evicted = store.stats().evicted;
+  info.store.expired_fields = store.stats().expired_fields;
+  info.store.timed_hashes = store.timed_hashes();
+  info.store.libraries = shard_.state().functions().all().size();
+  info.store.functions = shard_.scripts().count_functions(shard_.state().functions());
   info.store.databases = store.whole_figures();
   info.store.scripts = shard_.scripts().scripts();
   info.store.script_bytes = shard_.scripts().script_bytes();

@@ -246,13 +246,14 @@ void Store::insert_copy(const HashedKey& key, const Entry& entry, UnixMs now) {
 DatabaseFigures Store::figures(Database database) const {
   if (database.is_whole()) {
     const DatabaseFigures& whole = whole_[database.number - 1U];
-    return {database, whole.keys, whole.expires, whole.bytes};
+    return {database, whole.keys, whole.expires, whole.bytes, whole.timed_hashes};
   }
-  DatabaseFigures rest{database, size_, all_deadlines_.count, live_bytes()};
+  DatabaseFigures rest{database, size_, all_deadlines_.count, live_bytes(), all_deadlines_.hashes};
   for (const DatabaseFigures& whole : whole_) {
     rest.keys -= whole.keys;
     rest.expires -= whole.expires;
     rest.bytes -= whole.bytes;
+    rest.timed_hashes -= whole.timed_hashes;
   }
   return rest;
 }
@@ -270,6 +271,7 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
     whole->keys += factor * keys.table.count();
     whole->expires += factor * deadlines.count;
     whole->bytes += factor * keys.bytes;
+    whole->timed_hashes += factor * deadlines.hashes;
   }
 }
 

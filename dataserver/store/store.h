@@ -93,6 +93,7 @@ struct StoreStats {
   std::uint64_t misses = 0;
   std::uint64_t expired = 0;
   std::uint64_t evicted = 0;
+  std::uint64_t expired_fields = 0;
 };
 
 struct ExpirySlice {

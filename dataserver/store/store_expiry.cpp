@@ -27,6 +27,7 @@ Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
 
 void Store::erase_due(const HashedKey& key, Place place) {
   if (place.entry->ends_at() == place.entry->deadline()) return erase(key, place, KeyEvent::kExpired);
+  stats_.expired_fields += FieldDeadlines(*place.entry).count_due(place.entry->ends_at());
   notify_event(KeyEvent::kFieldsExpired, key);
   erase(key, place, KeyEvent::kLastFieldExpired);
 }
@@ -51,6 +52,7 @@ std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::s
   }
   observed_ = observed;
   changes_ = changes;
+  stats_.expired_fields += count;
   return count;
 }
 
@@ -68,6 +70,7 @@ void Store::count_timed_hash(Slot slot, const Entry& entry, std::int64_t sign) {
     if (!entry.has_deadline()) deadlines->only_fields += static_cast<std::uint64_t>(sign);
     if (deadlines->empty()) deadlines->earliest = kNever;
   }
+  if (DatabaseFigures* whole = whole_of(slot)) whole->timed_hashes += static_cast<std::uint64_t>(sign);
   if (sign > 0) lower_earliest(slot, FieldDeadlines(entry).first());
 }
 

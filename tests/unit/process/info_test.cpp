@@ -101,7 +101,7 @@ TEST_CASE_FIXTURE(ProcessFixture, "INFO: what clients and exporters read is ther
       {"connected_slaves", "0"},
       {"used_cpu_sys", "0.000000"},
       {"cluster_enabled", "0"},
-      {"db0", "keys=5,expires=2,avg_ttl=300"},
+      {"db0", "keys=5,expires=2,avg_ttl=300,subexpiry=0"},
       {"errorstat_ERR", "count=1"},
       {"cmdstat_get", "calls=1,usec=4,usec_per_call=4.00,rejected_calls=0,failed_calls=1"},
       {"latency_percentiles_usec_get", "p50=4.000,p99=4.000,p99.9=4.000"},

@@ -1,0 +1,31 @@
+#include "dataserver/session/script_reports.h"
+
+#include <utility>
+
+namespace ringhold {
+
+void report_script_calls(LocalShard& shard, ProcessState& process, const Clock& clock,
+                         std::function<const ClientState*(std::uint64_t id)> client_with) {
+  ScriptCalls::Hooks& hooks = shard.scripts().hooks;
+  hooks.on_outcome = [&process](const CommandRow& row, ScriptCalls::Outcome outcome) {
+    CallCounts& counts = process.stats.in_scripts(row.id);
+    ++(outcome == ScriptCalls::Outcome::kRejected ? counts.rejected_calls : counts.calls);
+    if (outcome == ScriptCalls::Outcome::kFailed) ++counts.failed_calls;
+  };
+  hooks.on_caught_error = [&process](std::string_view error) { process.stats.record_error(error); };
+  hooks.on_denial = [&, client_with = std::move(client_with)](
+                        const acl::User& user, const acl::Denial& denial, const CommandRow& script) {
+    const MonoTime now = clock.turn_time();
+    // Little is known of a proxy's client.
+    ClientState client{.id = shard.noloop_client() & ~kWithoutNoloop,
+                       .user = user.name(),
+                       .connected_at = now,
+                       .last_active_at = now};
+    if (const ClientState* own = client_with(client.id)) client = *own;
+    client.last_command = &script;
+    process.acl_log.record({denial.reason_name(), "lua", denial.object, user.name()},
+                           client_info_line(client, now), clock.wall_ms());
+  };
+}
+
+}  // namespace ringhold
