@@ -1,9 +1,11 @@
 """The suite `differential`: one case for each mode and type, then whether every command of the store has taken part."""
 
 import contextlib
+import re
 
 from comparison import SEED, compare_fixed_scripts, compare_golden_scripts, compare_sequences, compare_several_clients, store_commands
 from harness.case import FULL, SANITIZED, Skip, case, note
+from option_effects import check_options
 from sequences import TYPES, TYPES_OF
 from servers import NoRedis, session
 
@@ -40,6 +42,11 @@ def each_type_briefly(mode):
         note(f"{pair.seen.commands} commands")
 
 
+@case(timeout=TIMEOUT, slow=False)
+def options_have_effects_directly():
+    note(f"{check_options()} options")
+
+
 @case(timeout=TIMEOUT, variants=MODES, full_only=True)
 def several_clients(mode):
     with connected(mode) as pair:
@@ -55,6 +62,40 @@ def direct(of_type):
 @case(timeout=TIMEOUT, variants=EACH_TYPE)
 def proxy(of_type):
     compare("proxy", of_type)
+
+
+@case(timeout=TIMEOUT, variants=MODES, full_only=True)
+def redis74_fixed(mode):
+    with connected(mode, "redis74") as pair:
+        compare_golden_scripts(pair, mode)
+        compare_fixed_scripts(pair, mode)
+        compare_fixed_scripts(pair, mode, "scripts_of_7_4")
+        compare_several_clients(pair, mode)
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants={f"{mode}_{name}": (mode, name) for mode in MODES for name in TYPES_OF["redis74"]}, full_only=True)
+def redis74(mode_and_type):
+    mode, of_type = mode_and_type
+    with connected(mode, "redis74") as pair:
+        compare_sequences(pair, mode, of_type, COMMANDS_PER_CASE // 10, SEED)
+        note(f"{pair.seen.commands} commands")
+
+
+@case(timeout=TIMEOUT, variants=MODES, full_only=True)
+def redis74_info_fields(mode):
+    # Exempt by docs/redis-compatibility.md: "Fields about Redis's internals are missing: allocator, forks, event loop, buffers, Lua."
+    internals = (
+        "allocator_|rss_overhead|defrag|rehashing|eviction_exceeded",
+        "fork|_cow_|current_save_|aof_rewrites|sanitizations",
+        "eventloop|atomicvar|listener|main_thread|(reads|writes)_processed|expire_cycle|expired_(stale|time_cap)",
+        "buffer|cluster_links",
+        "used_memory_(vm|functions)|evicted_scripts",
+    )
+    with connected(mode, "redis74") as pair:
+        ours, theirs = (set(re.findall(r"\n(\w+):", side.ask(b"INFO").decode())) for side in pair.sides)
+    missing = sorted(name for name in theirs - ours if not re.search("|".join(internals), name))
+    assert len(theirs) > 150 and not missing, missing
 
 
 @case(timeout=TIMEOUT, variants=MODES)

@@ -8,6 +8,7 @@ from replies import parse
 from script import fixed_cases, format_script, golden_cases, parse_script
 from sequences import sequence
 from shrink import shrink
+from versions import VERSIONS
 
 SEED = 1
 ROOT = Path(__file__).resolve().parents[2]
@@ -23,7 +24,7 @@ def compare_sequences(session, mode, of_type, commands, seed=SEED):
     number = 0
     limit = session.seen.commands + commands
     while session.seen.commands < limit:
-        lines = sequence(seed, of_type, number, session.tagged)
+        lines = sequence(seed, of_type, number, session.tagged, VERSIONS[session.release])
         check(session, lines, mode, f"{of_type}-{number}", f"seed {seed}, {of_type}, sequence {number}")
         number += 1
 
@@ -86,7 +87,9 @@ def saved(name, lines):
 
 
 # Seconds of the machine's own, references that others count, the wording of help, and what has no other reply than an error.
+# Exempt by docs/redis-compatibility.md: "HELP describes the subcommands in Ringhold's words."
 _HELP_TEXTS = {"function|help", "object|help", "script|help", "xgroup|help", "xinfo|help"}
+# Exempt by docs/redis-compatibility.md: "Redis also says 1 for a copy made by COPY."
 NOT_COMPARED = {"function|kill", "object|freq", "object|idletime", "object|refcount", "script|debug", "script|kill", *_HELP_TEXTS}
 
 

@@ -45,7 +45,7 @@ class BitCommands:
 
     def field_offset(self, rng):
         offset = self.offset(rng)
-        # Redis 7.0 lets "#" wrap around.
+        # Exempt by docs/redis-compatibility.md: "An offset #N that overflows is an error; Redis wraps around."
         near = len(offset) < 10 and not offset.startswith((b"#", b"-"))
         return b"#" + offset if near and rng.random() < 0.3 else offset
 

@@ -56,6 +56,7 @@ def value(rng, depth=3):
     if depth == 0 or rng.random() < 0.45:
         return atom(rng)
     inner = lambda: value(rng, depth - 1)
+    # Exempt by docs/redis-compatibility.md: "may visit table keys of 32 bytes or more in a different order"
     # Redis's Lua hashes all of a text, Lua 5.1 only some characters from 32 on: tables with such names have another order.
     named = lambda: quoted(rng.choice([text for text in TEXTS if len(text) < 32]))
     name = lambda: rng.choice(["a", "b", "x1", f"[{named()}]", f"[{rng.choice(['1', '2', '-1', '1.5', 'true'])}]"])

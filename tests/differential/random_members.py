@@ -15,6 +15,7 @@ PATTERNS = [b"*", b"a*", b"m?", b"[ab]", b"1*", b"", b"\\a"]
 
 def positive(counts):
     """A negative count of that size would be answered at length, by Redis alone."""
+    # Exempt by docs/redis-compatibility.md: "A count below -4,194,304 is out of range."
     return [c for c in counts if c not in (b"-9223372036854775807", b"-4611686018427387904")]
 
 

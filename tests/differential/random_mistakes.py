@@ -6,6 +6,7 @@ from random_strings import FLOATS, NUMBERS, SET_OPTIONS
 UNKNOWN = [b"GETT", b"foo", b"", b"SET ", b"l-push", b"\xff\xfe", b"hset\r\n", b"a" * 130, b"object|encoding"]
 FILLERS = [b"", b"a", b"0", b"1", b"-1", b"x\r\ny", b"\x00", b"9223372036854775808", b"WITHSCORES", b"LIMIT", b"COUNT", b"b" * 150]
 # Mistakes in these lead to what Redis leaves open: the order of elements that are equal up to a NUL, for instance.
+# Exempt by docs/redis-compatibility.md: "ALPHA compares bytes, not by locale."
 LEFT_ALONE = (b"SORT", b"SORT_RO", b"@scan")
 OF_SORT = b"s:"
 

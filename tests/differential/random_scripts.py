@@ -6,15 +6,18 @@ import random_lua as lua
 from random_strings import random_value
 
 # Random picks, and replies in an order that is each one's own. Some scripts sort what they get: see SORTED.
+# Exempt by docs/redis-compatibility.md: "Where Redis promises no order or cursor, Ringhold has its own."
 UNORDERED = [b"HGETALL", b"HKEYS", b"HVALS", b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF", b"HSCAN", b"SSCAN", b"ZSCAN"]
 UNORDERED += [b"SPOP", b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER", b"RANDOMKEY", b"KEYS", b"SCAN", b"DBSIZE", b"@scan"]
-# FLUSHALL is for one connection, not for one slot; of a BITFIELD that makes a key and fails, WATCH hears nothing in Redis.
+# Exempt by docs/redis-compatibility.md: "In database 0 a script must declare its keys"
+# Exempt by docs/redis-compatibility.md: "Redis alone counts an LTRIM that removes nothing as a change, and not a failed BITFIELD that creates its key."
 LEFT_OUT = UNORDERED + [b"FLUSHALL", b"FLUSHDB", b"BITFIELD", b"SORT"]
 # Redis keeps the sign of a score of minus zero in places, which comes from these.
+# Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
 _MINUS_ZERO = (b"-0", b"(-0", b"-1e-400")
 
 # Commands that are not allowed in a script, or are none.
-WRONG_COMMANDS = ["multi", "exec", "watch", "eval", "script", "subscribe", "auth", "hello", "client", "nope", "", "blpop", "config"]
+WRONG_COMMANDS = ["multi", "exec", "watch", "eval", "script", "subscribe", "auth", "hello", "client", "nope", "", "config"]
 WRONG_CALLS = ["redis.call()", "redis.pcall()", "redis.call({})", "redis.pcall('get',nil)", "redis.call('get',true)", "redis.call('get')"]
 WRONG_CALLS += [f"redis.{by}('{name}','x','y')" for name in WRONG_COMMANDS for by in ("call", "pcall")]
 FAILURES = ["x=1", "return x", "local t t.x=1", "return {}..'a'", "return 1<'a'", "return #5", "KEYS=1", "redis.call=nil", "string.x=1"]
@@ -90,6 +93,7 @@ def sha(script):
 def is_the_same(args):
     """Whether a command's reply, and what it leaves, are the same to the byte."""
     name = args[0].upper()
+    # Exempt by docs/redis-compatibility.md: "answers as Redis 7.4"
     if name in (b"ZRANK", b"ZREVRANK") and len(args) > 3:
         return False  # Ringhold has WITHSCORE, so the number of arguments is not wrong
     return name not in LEFT_OUT and not any(arg in _MINUS_ZERO or arg.upper() == b"WEIGHTS" for arg in args[1:])

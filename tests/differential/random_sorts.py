@@ -1,5 +1,5 @@
 """Random SORT commands, and the keys that they read. These keys are for them alone: Redis's SORT makes a skiplist of every
-sorted set that it sees.
+sorted set that it sees. Exempt by docs/redis-compatibility.md: "SORT changes no encoding."
 """
 
 from random_strings import case
@@ -18,7 +18,7 @@ ODD_OPTIONS = [[b"FOO"], [b"LIMIT", b"1"], [b"LIMIT", b"x", b"1"], [b"STORE"], [
 
 
 class SortCommands:
-    """`patterns`: whether BY and GET may name other keys, which a cluster refuses."""
+    """`patterns`: whether BY and GET may name other keys, which in a cluster takes a hash tag."""
 
     def __init__(self, tag, patterns):
         self.tag, self.patterns = tag, patterns
@@ -27,7 +27,8 @@ class SortCommands:
         return self.tag + name
 
     def pattern(self, name):
-        return self.tag + name if name.startswith(b"s:") else name
+        # Exempt by docs/redis-compatibility.md: "In database 0 of a cluster, patterns must begin with the key's own {tag}"
+        return name if name in BY_NONE else self.tag + name
 
     def command(self, rng):
         return self.fill(rng) if rng.random() < 0.4 else self.sort(rng)
@@ -57,10 +58,12 @@ class SortCommands:
     def sort(self, rng):
         place = rng.choice(PLACES)
         by = rng.choice(BY + BY_NONE if self.patterns else BY_NONE) if rng.random() < 0.5 else None
+        # Exempt by docs/redis-compatibility.md: "ALPHA compares bytes, not by locale."
         alpha = rng.random() < 0.5 and by != b"*"  # leads to any string, and Redis reads up to the first NUL
         options = [[case(rng, b"BY"), self.pattern(by)]] if by else []
         # In Redis, what compares as equal comes in no particular order behind BY, ALPHA and LIMIT together, and nor do the
         # elements of sets that are not sorted at all.
+        # Exempt by docs/redis-compatibility.md: "Where Redis promises no order or cursor, Ringhold has its own."
         unordered = by is not None and (alpha or (b"*" not in by and place in SETS))
         if rng.random() < 0.4 and not unordered:
             options.append([case(rng, b"LIMIT"), rng.choice(LIMITS), rng.choice(LIMITS)])

@@ -1,7 +1,6 @@
 """Whether two replies that differ are as good as each other: the order of tables, random picks, what Redis leaves open.
 
-Everything else is a difference. What is tolerated because Ringhold answers otherwise on purpose is in
-docs/redis-compatibility.md.
+Everything else is a difference. What depends on the version of Redis is in versions.py.
 """
 
 from dataclasses import dataclass
@@ -28,14 +27,19 @@ def same_reply(exchange, before, after):
         return False
     if name.startswith(b"Z") and without_minus_zero(ours) == without_minus_zero(theirs):
         return True
-    if name == b"OBJECT":  # Redis keeps the name when no field has a deadline
+    # Exempt by docs/redis-compatibility.md: "is a listpackex only while a field has a deadline"
+    if name == b"OBJECT":
         return (parse(ours), parse(theirs)) == (b"listpack", b"listpackex")
+    # Exempt by docs/redis-compatibility.md: "Where Redis promises no order or cursor, Ringhold has its own."
     if name == b"KEYS":
         return same_elements(ours, theirs)
     if name == b"RANDOMKEY":
         return parse(ours) in parse(before.ours) and parse(theirs) in parse(before.theirs)
-    if name == b"DBSIZE":  # what has expired, by the clock or by a deadline in the past, may still be counted
+    # Exempt by docs/redis-compatibility.md: "Expired keys count until they are removed"
+    if name == b"DBSIZE":
         return all(int(e[1:]) >= len(parse(known)) for e, known in ((ours, before.ours), (theirs, before.theirs)))
+    # These, and the functions below that ignore an order:
+    # Exempt by docs/redis-compatibility.md: "Where Redis promises no order or cursor, Ringhold has its own."
     if name in (b"HGETALL", b"HKEYS", b"HVALS", b"SMEMBERS"):
         return is_table(exchange, before, after) and same_elements(ours, theirs, 2 if name == b"HGETALL" else 1)
     if name in (b"SINTER", b"SUNION", b"SDIFF"):
@@ -49,11 +53,12 @@ def same_reply(exchange, before, after):
     if name in (b"SORT", b"SORT_RO"):
         return same_sort(exchange)
     if name == b"DUMP" or (name == b"FUNCTION" and exchange.args[1].upper() == b"DUMP"):
-        return ours[:2] != b"$-" and theirs[:2] != b"$-"  # Redis packs them
-    if name == b"FUNCTION":
+        # Exempt by docs/redis-compatibility.md: "DUMP writes the payload format of Redis 7.0, with other bytes"
+        return all(reply[:1] == b"$" and reply[:2] != b"$-" for reply in (ours, theirs))
+    if name == b"FUNCTION" and exchange.args[1].upper() == b"LIST":
         return sorted_within(parse(ours)) == sorted_within(parse(theirs))
     if name.startswith(b"GEO"):
-        return same_places(exchange)
+        return same_places(exchange, after)
     if name in _PICKS:
         return good_picks(exchange, before)
     if name == b"SPOP":
@@ -62,7 +67,7 @@ def same_reply(exchange, before, after):
 
 
 def without_minus_zero(reply):
-    """Redis's skiplists keep the sign of a score of minus zero, its listpacks do not; here it is never kept."""
+    # Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
     return reply.replace(b"$2\r\n-0\r\n", b"$1\r\n0\r\n").replace(b",-0\r\n", b",0\r\n")
 
 
@@ -71,20 +76,23 @@ def sorted_within(reply):
     return sorted(map(sorted_within, reply), key=repr) if isinstance(reply, list) else reply
 
 
-def same_places(exchange):
-    """COUNT may take any of several places at one distance."""
+def same_places(exchange, witness):
+    # Exempt by docs/redis-compatibility.md: "Of several places at the same distance, COUNT may pick different ones from Redis."
     words = [word.upper() for word in exchange.args]
     mine, other = parse(exchange.ours), parse(exchange.theirs)
     if b"COUNT" not in words or b"ANY" in words or not isinstance(mine, list) or not isinstance(other, list):
         return False
-    distances = lambda places: [place[1] for place in places] if b"WITHDIST" in words else len(places)
-    return distances(mine) == distances(other)
+    if b"WITHDIST" in words:
+        theirs = {place[0]: place for place in other}
+        return [place[1] for place in mine] == [place[1] for place in other] and all(theirs.get(place[0], place) == place for place in mine)
+    without_distance = lambda place: [place[0], *place[2:]] if place[2:] else place[0]
+    return mine == list(map(without_distance, parse(witness.ours)))
 
 
 def is_table(exchange, *witnesses):
     """Whether one of them is the OBJECT ENCODING of the same key, and says so."""
     asked = [b"OBJECT", b"ENCODING", exchange.args[1]]
-    return any(w and w.args == asked and parse(w.theirs) == b"hashtable" for w in witnesses)
+    return any(w and w.args == asked and b"hashtable" in (parse(w.ours), parse(w.theirs)) for w in witnesses)
 
 
 def grouped(elements, size):

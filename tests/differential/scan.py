@@ -6,7 +6,7 @@ from replies import is_error, parse, printable
 TURNS_MAX = 100_000
 
 
-def whole_iteration(side, command):
+def whole_iteration(side, command, as_compared):
     """What was found, each once and sorted; or the error as text. `command` has no cursor: [b"HSCAN", key, options...]."""
     name = command[0]
     first = 1 if name == b"SCAN" else 2
@@ -16,9 +16,9 @@ def whole_iteration(side, command):
         reply = side.ask(*command[:first], cursor, *command[first:])
         if is_error(reply):
             return printable(reply)
-        cursor, elements = parse(reply)
+        cursor, elements = parse(as_compared(command, reply))
         found.update(zip(*[iter(elements)] * size))
         if cursor == b"0":
-            # Redis's skiplists keep the sign of a score of minus zero.
+            # Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."
             return sorted((e[0], b"0") if name == b"ZSCAN" and e[1] == b"-0" else e for e in found)
     return f"an iteration that did not end in {TURNS_MAX} turns"

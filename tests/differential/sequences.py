@@ -21,7 +21,12 @@ from random_zsets import ZsetCommands
 LENGTH = 500
 TYPES = ("string", "list", "hash", "set", "zset", "geo", "sort", "bitmap", "hyperloglog", "stream", "dumps", "mixed", "mistakes", "transactions", "scripts")
 # By the release that they are compared with.
-TYPES_OF = {"redis7": TYPES, "redis8": tuple(name for name in NEWER_COMMANDS if name not in VALKEY_TYPES), "valkey9": VALKEY_TYPES}
+TYPES_OF = {
+    "redis7": TYPES,
+    "redis74": (*TYPES, "fields"),
+    "redis8": tuple(name for name in NEWER_COMMANDS if name not in VALKEY_TYPES),
+    "valkey9": VALKEY_TYPES,
+}
 MANY_TYPES = ("mixed", "mistakes")
 
 _NAMES = [b"a", b"b", b"c", b"d", b"{t}1", b"{t}2", b"", b"ab-]\xe0"]
@@ -29,30 +34,32 @@ _NAMES = [b"a", b"b", b"c", b"d", b"{t}1", b"{t}2", b"", b"ab-]\xe0"]
 _TAG_OF_SLOT_0 = b"{06S}"
 # A random pick repeats members without end if it is told so by a negative count.
 _PICKS = (b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER")
+# Exempt by docs/redis-compatibility.md: "A count below -4,194,304 is out of range."
 _PICKED_MAX = 10_000
 # The offset of a bit that makes a string of many megabytes, which is slow and tells nothing.
 _BITS_MAX = 1_000_000
 # Whose replies have no order, or that have none in a transaction of a cluster.
+# Exempt by docs/redis-compatibility.md: "in database 0 of a cluster commands on all keys, such as FLUSHDB"
 _NOT_IN_TRANSACTIONS = (b"KEYS", b"SCAN", b"RANDOMKEY", b"DBSIZE", b"OBJECT", b"MEMORY", b"FLUSHALL", b"FLUSHDB", b"SCRIPT", b"FUNCTION")
 # How often one begins, in the types that have some.
 _TRANSACTIONS = {"transactions": 0.2, "scripts": 0.05}
 _ALL_BITS = 1 << 32
 _WITH_MILLISECONDS = (b"SET", b"GETEX", b"PSETEX", b"PEXPIRE", b"PEXPIREAT")
 _TIMES_MAX = 10**15
-# Redis reads the names of options up to the first NUL.
+# Exempt by docs/redis-compatibility.md: "Option names do not end at a NUL byte."
 _OPTION_AND_NUL = re.compile(rb"(xx|nx|ex|px)\0", re.IGNORECASE)
-# Redis overflows itself where it looks whether such a value is below the field's range.
+# Exempt by docs/redis-compatibility.md: "with a value below -4611686018427387904 gives the field's smallest value"
 _SATURATES_WRONG = -(1 << 62)
 
 
-def sequence(seed, of_type, number, tagged):
+def sequence(seed, of_type, number, tagged, version):
     """The lines of one sequence; the same arguments give the same one. `tagged`: for a cluster; three of four have one hash tag in all keys."""
     rng = random.Random(f"{seed} {of_type} {number} {tagged}")
     tag = b"" if not tagged else _TAG_OF_SLOT_0 if number % 8 == 0 else b"{%d}" % rng.randrange(10**6)
     if tagged and number % 4 == 3:
         tag = b"untagged:"
     keys = [name if tag == _TAG_OF_SLOT_0 and not name else tag + name for name in _NAMES]
-    draw = commands_of(rng, of_type, keys, tag, calm=number % 3 > 0)
+    draw = commands_of(rng, of_type, keys, tag, version, calm=number % 3 > 0)
     lines = [[b"@resp", b"3"]] if number % 2 else []
     while len(lines) < LENGTH:
         if rng.random() < 0.04:
@@ -73,7 +80,7 @@ def transaction(rng, keys, draw):
     if rng.random() < 0.5:
         lines.append([b"WATCH", *rng.choices(keys, k=rng.randrange(1, 4))])
         lines += [args for args in (draw() for _ in range(rng.randrange(3))) if is_comparable(args)]
-    # A proxy knows the scripts of a transaction by their names before they are run, and until it hears that EXEC did nothing.
+    # Exempt by docs/redis-compatibility.md: "A proxy knows the scripts of a transaction before they run."
     texts = (b"EVAL", b"EVAL_RO")
     left_out = texts if lines else ()
     lines.append([b"MULTI"])
@@ -105,7 +112,7 @@ def waiting(rng, keys):
     )
 
 
-def commands_of(rng, of_type, keys, tag, calm):
+def commands_of(rng, of_type, keys, tag, version, calm):
     """A function that draws a command: three in four of the type, the others those of all keys and of strings.
 
     `calm`: most keys have one type, so that values grow old; otherwise they change it all the time.
@@ -122,7 +129,7 @@ def commands_of(rng, of_type, keys, tag, calm):
         "hash": HashCommands(keys_of("hash"), rng).command,
         "set": SetCommands(keys_of("set"), rng).command,
         "zset": ZsetCommands(keys_of("zset"), rng, scripts_add=of_type == "scripts").command,
-        "sort": SortCommands(tag, patterns=not tag).command,
+        "sort": SortCommands(tag, patterns=not tag or tag.startswith(b"{")).command,
         "bitmap": BitCommands(keys_of("bitmap")).command,
         "stream": StreamCommands(keys_of("stream")).command,
     }
@@ -131,20 +138,21 @@ def commands_of(rng, of_type, keys, tag, calm):
     kinds["dumps"] = DumpCommands(keys_of("dumps")).command
     kinds["geo"] = GeoCommands(keys_of("geo"), rng).command
     kinds["hyperloglog"] = HyperLogLogCommands(keys_of("hyperloglog")).command
-    kinds["scripts"] = ScriptCommands(everything, own, lambda: comparable(rng, in_scripts)).command
-    # Random picks and members without order could not be told from mistakes; and of a BITFIELD that makes a key and fails,
-    # WATCH hears nothing in Redis.
+    kinds["scripts"] = ScriptCommands(everything, own, lambda: comparable(rng, in_scripts, version)).command
+    # Random picks and members without order could not be told from mistakes. Bitmaps:
+    # Exempt by docs/redis-compatibility.md: "Redis alone counts an LTRIM that removes nothing as a change, and not a failed BITFIELD that creates its key."
     if of_type == "transactions":
         several = [kinds[kind] for kind in ("string", "list")]
 
     def draw():
-        # Redis writes into the bytes of a HyperLogLog what it has counted.
+        # Exempt by docs/redis-compatibility.md: "Does not write its result into the key"
         if rng.random() < 0.25 and of_type != "hyperloglog":
             return general.command(rng)
         if of_type in kinds:
             return kinds[of_type](rng)
         args = rng.choice(several)(rng)
-        # What changes nothing is a change for WATCH all the same: LTRIM in Redis, GETEX … PERSIST here.
+        # Exempt by docs/redis-compatibility.md: "Redis alone counts an LTRIM that removes nothing as a change"
+        # Exempt by docs/redis-compatibility.md: "after GETEX … PERSIST on a watched key that has no time to live"
         while of_type == "transactions" and args[0].upper() in (b"LTRIM", b"GETEX"):
             args = rng.choice(several)(rng)
         return mistaken(rng, args, keys) if of_type == "mistakes" and rng.random() < 0.6 else args
@@ -152,8 +160,8 @@ def commands_of(rng, of_type, keys, tag, calm):
     return draw
 
 
-def comparable(rng, kinds):
-    while not is_comparable(args := rng.choice(kinds)(rng)):
+def comparable(rng, kinds, version):
+    while not is_comparable(args := rng.choice(kinds)(rng)) or not version.has_alike(args):
         pass
     return args
 
@@ -169,10 +177,13 @@ def is_comparable(args):
         numbers = list(map(number_of, args[2:]))
         saturates = any(arg.upper() == b"SAT" for arg in args)
         return not any(_BITS_MAX < n < _ALL_BITS or saturates and n < _SATURATES_WRONG for n in numbers)
+    # Exempt by docs/redis-compatibility.md: "A key is gone at its deadline, in Redis one millisecond later."
     if name in _WITH_MILLISECONDS:
         return all(number_of(ms) % TIME_STEP_MS == 0 or not 0 < number_of(ms) < _TIMES_MAX for ms in milliseconds(args))
+    # Exempt by docs/redis-compatibility.md: "Refused unless it names the selected database"
     if name == b"COPY":
         return not any(word.upper() == b"DB" and 0 < number_of(after) < 16 for word, after in zip(args[3:], args[4:]))
+    # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart."
     if name == b"LPOS":
         return b"-9223372036854775808" not in args
     return True
@@ -186,6 +197,7 @@ def milliseconds(args):
 
 
 def is_short_form(name, args):
+    # Exempt by docs/commands.md: "From a later version of Redis or Valkey, or Ringhold's own."
     if name == b"SET":
         return len(args) == 4 and re.fullmatch(rb"-?\d+", args[3])
     return (name, len(args)) in ((b"KEYS", 1), (b"TTL", 3), (b"LREM", 3))

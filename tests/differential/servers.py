@@ -12,8 +12,8 @@ from harness.case import Skip
 from harness.wait import eventually
 from session import Session
 from side import Side
+from versions import VERSIONS
 
-VERSIONS = {"redis7": "7.0.", "redis8": "8.", "valkey9": "9."}
 # To data servers that jump ahead in time every command of a proxy looks late, and so does what they send themselves: SUBSCRIBE,
 # a script's messages.
 _PATIENCE = ("--deadline", "10000h")
@@ -36,9 +36,9 @@ def find_redis(folder, release, given=None):
     except OSError as error:
         raise NoRedis(f"{path} does not run: {error}") from None
     found = re.search(r"\bv=(\S+)", said.stdout)
-    if not found or not found.group(1).startswith(VERSIONS[release]):
+    if not found or not found.group(1).startswith(VERSIONS[release].number):
         version = found.group(1) if found else said.stdout.strip() or said.stderr.strip()[:100]
-        raise NoRedis(f"needs Redis {VERSIONS[release]}x, {path} is {version}")
+        raise NoRedis(f"needs Redis {VERSIONS[release].number}x, {path} is {version}")
     return program
 
 

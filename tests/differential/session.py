@@ -13,6 +13,7 @@ from same_reply import Exchange, same_reply
 from scan import whole_iteration
 from script import format_line, is_directive, moved
 from side import Lost
+from versions import VERSIONS
 from witnesses import around
 
 # A batch has to fit into the buffers of a connection that nobody reads meanwhile.
@@ -23,10 +24,11 @@ EXPIRE_SECONDS = 0.3
 # A command that waits has begun to do so, and the end of its time, by the clock that the servers see.
 WAIT_SECONDS = 0.05
 WAITED_MS = 1000
-# What Redis Cluster would answer, too, to a pattern that has left the one hash tag.
+# Exempt by docs/redis-compatibility.md: "In database 0 of a cluster, patterns must begin with the key's own {tag}"
 _OF_A_CLUSTER = (b"-ERR BY option of SORT denied ", b"-ERR GET option of SORT denied ")
 _BULK = re.compile(rb"\$\d")
 _ENCODING = re.compile(rb"\$\d\r\n(?:int|embstr|raw|intset|listpack|hashtable|skiplist)\r\n")
+# Exempt by docs/redis-compatibility.md: "In database 0 a script must declare its keys"
 # A script may have caught it.
 _OF_A_SCRIPT_IN_A_CLUSTER = b"ERR Script attempted to access a non local key in a cluster node"
 
@@ -88,6 +90,7 @@ class _Run:
         self.seen = session.seen
         self.clock = session.clock
         self.script = script
+        self.version = VERSIONS[session.release]
         self.batch = []  # (index of the line, command)
         self.batch_bytes = 0
         self.is_open = False  # a transaction, in the batch
@@ -103,7 +106,7 @@ class _Run:
                 if is_directive(line):
                     self.flush()
                     self.obey(at, line)
-                else:
+                elif self.version.has_alike(line):
                     self.add(at, line)
             self.flush()
             self.compare(at, [b"(what other clients have not read)"], *(others.rest() for others in self.others))
@@ -126,7 +129,7 @@ class _Run:
             side.ask(b"FUNCTION", b"FLUSH")
             # One that has crashed in the last script may take a while to end, and to be found again.
             eventually(lambda side=side: side.revive() or not is_error(side.ask(b"FLUSHALL")), "FLUSHALL", 30)
-            side.ask(b"UNWATCH")  # here a WATCH ends with the time that scripts pass over
+            side.ask(b"UNWATCH")
             side.ask(b"SCRIPT", b"FLUSH")
             side.ask(b"HELLO", b"2")
 
@@ -142,7 +145,7 @@ class _Run:
             time.sleep(EXPIRE_SECONDS)
         elif name == b"@scan":
             self.seen.commands += 1
-            ours, theirs = (whole_iteration(side, line[1:]) for side in self.sides)
+            ours, theirs = (whole_iteration(side, line[1:], self.version.as_compared) for side in self.sides)
             if ours != theirs:
                 raise _End(Difference(at, line, str(ours)[:2000], str(theirs)[:2000]))
             if isinstance(ours, list):
@@ -159,6 +162,8 @@ class _Run:
         """A command that waits in vain, until the clock is moved."""
         self.seen.commands += 1
         for side in self.sides:
+            for preparation in self.version.preparations(args):
+                side.ask(*preparation)
             side.send([args])
         time.sleep(WAIT_SECONDS)
         self.clock.advance(WAITED_MS)
@@ -166,12 +171,12 @@ class _Run:
         self.seen.answered.add(command_name(args))
 
     def compare(self, at, line, ours, theirs):
-        if ours != theirs:
+        if ours != theirs and not self.version.excuses(line, ours, theirs):
             raise _End(Difference(at, line, printable(ours), printable(theirs)))
 
     def add(self, at, line):
         before, after = around(line)
-        commands = [*before, line, *after]
+        commands = [*self.version.preparations(line), *before, line, *after]
         size = sum(len(arg) + 16 for args in commands for arg in args)
         is_full = self.batch_bytes + size > BATCH_BYTES_MAX or len(self.batch) >= BATCH_COMMANDS_MAX
         # The end of a batch is told by a reply, which a transaction would hold back.
@@ -201,14 +206,18 @@ class _Run:
         # Mostly they are the same bytes, and nobody has to look into them.
         if ours != theirs or not self.seen.answered.issuperset(map(command_name, commands)):
             count = len(commands)
-            self.judge(lines, list(map(Exchange, commands, split(ours, count), split(theirs, count))))
+            replies = (map(self.version.as_compared, commands, split(raw, count)) for raw in (ours, theirs))
+            self.judge(lines, list(map(Exchange, commands, *replies)))
 
     def judge(self, lines, exchanges):
         for i, one in enumerate(exchanges):
             if not is_error(one.theirs):
                 self.seen.answered.add(command_name(one.args))
-            if one.ours == one.theirs or self.left_the_tag(one):
+            if one.ours == one.theirs or self.left_the_tag(one) or self.version.excuses(one.args, one.ours, one.theirs):
                 continue
+            if self.version.has_diverged(one.ours):
+                self.seen.left += 1
+                raise _End
             self.end_if_encoded_anew(one, lines[i])
             before = exchanges[i - 1] if i > 0 else None
             after = exchanges[i + 1] if i + 1 < len(exchanges) else None
@@ -221,13 +230,19 @@ class _Run:
                 return  # what follows has witnessed it
 
     def end_if_encoded_anew(self, exchange, at):
-        """A value from another slot is encoded anew. The order of its elements may differ from then on."""
+        """The order of its elements may differ from then on."""
+        # Exempt by docs/redis-compatibility.md: "A value from another slot is encoded anew, as by RESTORE"
         is_encoding = command_name(exchange.args) == "object|encoding" and all(map(_BULK.match, (exchange.ours, exchange.theirs)))
         in_script = b"'ENCODING'" in b"".join(exchange.args) and _ENCODING.sub(b"", exchange.ours) == _ENCODING.sub(b"", exchange.theirs)
         if not self.session.tagged or not (is_encoding or in_script):
             return
-        found = (parse(self.session.ours.ask(b"COMMAND", b"GETKEYS", *line)) for line in self.script[: at + 1] if not is_directive(line))
-        if len({key_slot(key) for keys in found if isinstance(keys, list) for key in keys}) > 1:
+        copied, keys = set(), set()
+        for line in self.script[: at + 1]:
+            found = None if is_directive(line) else parse(self.session.ours.ask(b"COMMAND", b"GETKEYS", *line))
+            keys = set(found) if isinstance(found, list) else set()
+            if keys & copied or len(set(map(key_slot, keys))) > 1:
+                copied |= keys
+        if keys & copied:
             self.seen.left += 1
             raise _End
 

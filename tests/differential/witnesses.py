@@ -29,4 +29,6 @@ def around(args):
         return [[b"KEYS", b"*"]], []
     if name.startswith(b"SORT"):
         return [_CLEARS_ERRNO], []
+    if name.startswith((b"GEOSEARCH", b"GEORADIUS")) and not any(b"STORE" in word.upper() or word.upper() == b"WITHDIST" for word in args):
+        return [], [[*args, b"WITHDIST"]]
     return [], []

@@ -18,6 +18,8 @@ from harness.wait import eventually
 
 # The program, which is also its package at conda-forge, and the major version.
 NEWER = {"redis8": ("redis-server", 8), "valkey9": ("valkey-server", 9)}
+# The version that Ringhold reports.
+REPORTED = ("redis-server", "7.4")
 # For @case(variants=…).
 RELEASES = {name: name for name in ("redis7", *(NEWER if FULL else ()))}
 
@@ -31,7 +33,7 @@ def program(release):
         link = workspace.new_folder("redis7") / "redis-server"
         link.symlink_to(Path(debian_redis()).resolve())
         return link
-    name, major = NEWER[release]
+    name, major = REPORTED if release == "redis74" else NEWER[release]
     path = shutil.which(name)
     return path if path and is_release(path, name, major) else from_conda(release, f"{name}={major}") / name
 

@@ -1,0 +1,127 @@
+"""What a comparison allows for each version of Redis. Ringhold answers as 7.4, keeps some replies of 7.0, and has commands of 8.8."""
+
+import re
+
+from replies import is_error
+
+
+class Version:
+    """One that differs in nothing."""
+
+    def __init__(self, number):
+        self.number = number
+
+    def has_alike(self, _args):
+        """Whether the command is sent at all."""
+        return True
+
+    def preparations(self, _args):
+        """Commands that go to both sides before it."""
+        return []
+
+    def as_compared(self, _args, reply):
+        return reply
+
+    def excuses(self, _args, _ours, _theirs):
+        return False
+
+    def has_diverged(self, _ours):
+        """Whether this reply, which differs, leaves the two sides with different keys."""
+        return False
+
+
+class Redis70(Version):
+    """What Redis has changed since is compared with 7.4."""
+
+    # Exempt by docs/redis-compatibility.md: "answers as Redis 7.4"
+    _PROGRESS = re.compile(rb"(\nentries-read|\nlag)\r\n[^\r]+")
+
+    def as_compared(self, args, reply):
+        return self._PROGRESS.sub(rb"\1\r\n_", reply) if args[0].upper() == b"XINFO" else reply
+
+    def has_diverged(self, ours):
+        return ours.startswith(b"-ERR The ID specified in XSETID is smaller than current max_deleted_entry_id")
+
+
+class Redis74(Version):
+    # Exempt by docs/redis-compatibility.md: "Scores, coordinates, and numbers in redis.call are written as by %.17g"
+    _WITH_SCORES = (b"Z", b"BZ", b"GEO", b"EVAL", b"FCALL", b"EXEC")
+    _NUMBER = re.compile(rb"(?:^|(?<=\r\n))(\$\d+\r\n|,)(-?(?:\d+\.\d+(?:e[-+]\d+)?|\d+e[-+]\d+|\d{17,}|nan))(?=\r\n)")
+    # Exempt by docs/redis-compatibility.md: "XINFO CONSUMERS has no inactive, which older versions of go-redis reject, and XINFO STREAM FULL no active-time."
+    # Exempt by docs/redis-compatibility.md: "idle and seen-time refer to the last successful read."
+    _CONSUMER = re.compile(
+        rb"[*%]\d+\r\n(\$4\r\nname\r\n\$\d+\r\n[^\r]*\r\n)(\$7\r\npending\r\n:\d+\r\n)?(?:\$\d+\r\n(?:idle|inactive|\w+-time)\r\n:-?\d+\r\n)+"
+    )
+    # Exempt by docs/redis-compatibility.md: "OBJECT ENCODING follows 7.0's rules, and never says listpack for a set or a list."
+    _ENCODING = re.compile(rb"\$\d\r\n(?:listpack|intset|quicklist|hashtable|skiplist)\r\n")
+    # Exempt by docs/redis-compatibility.md: "Arguments are checked as in Redis 7.0, and errors have its words, such as UNBLOCKED for a deleted stream."
+    _REWORDED = {
+        b"-ERR Unbalanced XREAD list": b"-ERR Unbalanced 'xread",
+        b"-ERR wrong number of arguments for 'zrank'": b"-ERR syntax error",
+        b"-ERR wrong number of arguments for 'zrevrank'": b"-ERR syntax error",
+        b"-ERR Invalid debug level": b"-ERR Invalid log level",
+        b"-ERR redis.set_repl() requires two": b"-ERR redis.set_repl() requires one",
+        b"-NOGROUP the consumer group this client was blocked on": b"-NOGROUP No such key",
+        b"-UNBLOCKED the stream key": (b"-NOGROUP No such key", b"-WRONGTYPE"),
+    }
+    # What later versions check earlier, or more strictly: the position of these arguments, and their form in both.
+    _CHECKED = {
+        b"SCAN": (slice(1, 2), rb"\d*[a-z\d]"),
+        **dict.fromkeys((b"HSCAN", b"SSCAN", b"ZSCAN"), (slice(2, 3), rb"\d*[a-z\d]")),
+        **dict.fromkeys((b"LREM", b"LSET"), (slice(2, 3), rb"(?!-?\d{10}).*")),
+        b"BITCOUNT": (slice(2, None), rb"N N( bit| byte)?"),
+        b"BITPOS": (slice(3, None), rb"N( N( bit| byte)?)?"),
+    }
+
+    def has_alike(self, args):
+        name = args[0].upper()
+        if name == b"EVAL":
+            # Exempt by docs/redis-compatibility.md: "Scripts cannot call WAIT or WAITAOF."
+            # Redis 7.4.7 breaks the protocol if a script raises an error with a line break.
+            return not re.search(rb"'wait'| 0 wait |^error\(.*\\r\\n", b" ".join(args[1:]))
+        # Exempt by docs/redis-compatibility.md: "and what Redis 8.8 and Valkey 9.1 have added for the older types"
+        if name in (b"HSETEX", b"HGETEX", b"HGETDEL"):
+            return False
+        # Exempt by docs/redis-compatibility.md: "Options may come in any order."
+        if re.fullmatch(rb"HP?EXPIRE(AT)?", name):
+            return not {b"NX", b"XX", b"GT", b"LT"} & {word.upper() for word in args[4:]}
+        where, form = self._CHECKED.get(name, (slice(0), b""))
+        return not args[where] or re.fullmatch(form.replace(b"N", rb"(0|-?[1-9]\d{0,17})"), b" ".join(args[where]).lower()) is not None
+
+    def preparations(self, args):
+        # Exempt by docs/redis-compatibility.md: "A read or claim that finds nothing creates no consumer."
+        words = [word.upper() for word in args]
+        if words[0] in (b"XCLAIM", b"XAUTOCLAIM") and len(args) > 3:
+            return [[b"XGROUP", b"CREATECONSUMER", *args[1:4]]]
+        if words[0] != b"XREADGROUP" or b"GROUP" not in words[:-2] or b"STREAMS" not in words:
+            return []
+        names, streams = (args[words.index(word) + 1 :] for word in (b"GROUP", b"STREAMS"))
+        return [[b"XGROUP", b"CREATECONSUMER", key, *names[:2]] for key in streams[: len(streams) // 2]]
+
+    def as_compared(self, args, reply):
+        name = args[0].upper()
+        if name == b"XINFO":
+            return self._CONSUMER.sub(lambda found: (b"*4\r\n" if found[2] else b"*6\r\n") + found[1] + (found[2] or b""), reply)
+        return self._NUMBER.sub(self._shortest, reply) if name.startswith(self._WITH_SCORES) else reply
+
+    @staticmethod
+    def _shortest(found):
+        text = repr(float(found[2])).encode()
+        return b"," + text if found[1] == b"," else b"$%d\r\n%b" % (len(text), text)
+
+    def excuses(self, args, ours, theirs):
+        if is_error(ours):
+            return any(ours.startswith(old) and theirs.startswith(new) for old, new in self._REWORDED.items())
+        if self._ENCODING.sub(b"?", ours) == self._ENCODING.sub(b"?", theirs):
+            return True
+        return args[0].upper() == b"EVAL" and (ours, theirs) == (b"$2\r\n-0\r\n", b"$1\r\n0\r\n")  # see _NUMBER
+
+
+class Redis8(Version):
+    def excuses(self, args, ours, theirs):
+        # Exempt by docs/redis-compatibility.md: "answers as Redis 7.4"
+        of_fields = (b"-ERR Mandatory argument FIELDS", b"-ERR The `numfields` parameter", b"-ERR Parameter `numFields`")
+        return re.fullmatch(rb"HP?EXPIRE(AT)?", args[0].upper()) is not None and ours.startswith(of_fields) and theirs.startswith(b"-ERR ")
+
+
+VERSIONS = {"redis7": Redis70("7.0."), "redis74": Redis74("7.4."), "redis8": Redis8("8."), "valkey9": Version("9.")}
