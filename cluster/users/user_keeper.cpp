@@ -150,8 +150,8 @@ void UserKeeper::begin(Change& change) {
     return succeed(change);
   if (change.sent != 0 && users_->change >= change.sent + limits::kUserRequestsMax) return give_up();
   if (file_ == nullptr && (change.id == CommandId::kAclLoad || change.id == CommandId::kAclSave))
-    return finish(
-        error_reply("ERR This instance is not configured to use an ACL file: start it with --acl-file"));
+    return finish(error_reply(
+        "ERR This Redis instance is not configured to use an ACL file: start it with --acl-file"));
   const bool is_local = !has_topology_ && cluster_users_.empty() && (!change.id || options_.is_standalone());
   if (!has_topology_ && !is_local) return;
   if (is_local && change.id == CommandId::kAclTenant) return finish(error_reply(kTenantsNeedCluster));
