@@ -94,6 +94,11 @@ void KeptHistory::begin_at_newest(KeptPoint& point) {
   if (pins_.emplace(newest->position.index, newest->id).second) snapshots_.pin({newest->id}, *newest);
 }
 
+void KeptHistory::set_note(std::size_t point, std::string note) {
+  list_.points[point].note = std::move(note);
+  is_changed_ = true;
+}
+
 void KeptHistory::drop_files(std::size_t point) {
   list_.points[point].state = PointState::kWithoutFiles;
   is_changed_ = has_dropped_ = true;

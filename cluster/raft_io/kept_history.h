@@ -41,6 +41,7 @@ class KeptHistory {
   const KeptList& list() const { return list_; }
   // For the entry that is being applied. False if the list has that point, or a later one.
   bool add(raft::Position entry, std::uint32_t number, std::string note, bool needs_files);
+  void set_note(std::size_t point, std::string note);
   void drop_files(std::size_t point);
   // Removes the points for which `goes` is true.
   void forget(const std::vector<bool>& goes);

@@ -179,7 +179,10 @@ std::string encode_load_status(const LoadStatus& status) {
   const LoadJob* foremost = foremost_job(status.jobs);
   write_jobs(out, foremost != nullptr ? LoadJobs{*foremost} : LoadJobs(), LeftOutUsers::kNone);
   for_each_figure(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
-  if (status.takes_several_jobs) write_jobs(out, status.jobs, status.left_out_users);
+  if (status.takes_several_jobs) {
+    write_jobs(out, status.jobs, status.left_out_users);
+    for (const LoadJob& job : status.jobs) job.existing.write(out);
+  }
   return std::string(bytes.view());
 }
 
@@ -192,6 +195,9 @@ std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
   });
   status.takes_several_jobs = in.left() > 0;
   if (status.takes_several_jobs && !read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
+  for (LoadJob& job : status.jobs) {
+    if (in.left() > 0 && !job.existing.read(in)) return std::nullopt;
+  }
   return in.ok() ? std::optional(std::move(status)) : std::nullopt;
 }
 

@@ -16,6 +16,7 @@
 #include "common/base/database.h"
 #include "common/base/job_status.h"
 #include "common/wire/codec.h"
+#include "dataserver/load/existing_keys.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -36,6 +37,8 @@ enum class LoadPhase : std::uint8_t {
 
 // What the loader says of its job. All shards get the same.
 struct LoadSpec {
+  static constexpr std::uint64_t kRunOwnBits = 0xffff'ffff;
+
   std::uint64_t name = 0;  // the same for each repetition of one command line
   std::uint64_t run = 0;   // random; a loader that has to begin from nothing draws another
   DatabaseSet databases;
@@ -49,6 +52,9 @@ struct LoadSpec {
   bool conflicts_with(const LoadSpec& other) const;
   // The units that must not move while it is open.
   SlotSet pinned() const;
+  // The FlushRecord::id of what it deletes. A run in place of an open one has the same upper half, since each
+  // of them may clear only some of the shards.
+  std::uint64_t flush_id() const { return run | kRunOwnBits; }
   // A short form of the name, for --job.
   std::string id() const;
   // The keys of the source, for `ringhold status`; 0 if the note does not say. Unless the job has commands,
@@ -84,6 +90,10 @@ struct LoadJob {
   LoadCounts counts;
   FinishRequest finish;
   std::map<NamedKey, std::uint64_t> open_values;  // temporary keys, with their items so far
+  // These two serve only the loader's report. They are not stored, and nothing that is applied depends on
+  // them.
+  ExistingKeys existing = {};
+  std::map<NamedKey, std::uint64_t> open_bytes = {};  // of the open values of a merge
 
   bool is_open() const { return phase != LoadPhase::kDone && phase != LoadPhase::kAborted; }
   bool closes() const { return is_open() && spec.mode == LoadMode::kClose; }

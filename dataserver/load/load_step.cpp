@@ -66,6 +66,15 @@ void StepWriter::add_left_out_users(LeftOutUsers left_out) {
   begin_operation(operations_, StepOperation::Kind::kUsers).u8(static_cast<std::uint8_t>(left_out));
 }
 
+void StepWriter::add_mark(const FlushMark& mark) {
+  WireWriter out = begin_operation(operations_, StepOperation::Kind::kMark);
+  out.u8(static_cast<std::uint8_t>(mark.kind));
+  out.u64(mark.id);
+  out.varint(mark.entry);
+  out.u32(mark.number);
+  out.varint(mark.databases.bits());
+}
+
 void StepWriter::add_complete() {
   begin_operation(operations_, StepOperation::Kind::kComplete);
 }
@@ -156,6 +165,11 @@ bool StepReader::next(StepOperation& operation) {
       return ok();
     case Kind::kFail:
       operation.text = in_.bytes();
+      return ok();
+    case Kind::kMark:
+      operation.mark = {static_cast<FlushMark::Kind>(in_.u8()), in_.u64(), in_.varint(), in_.u32(),
+                        DatabaseSet(in_.varint())};
+      is_valid_ = operation.mark.kind <= FlushMark::Kind::kLoaded;
       return ok();
     case Kind::kUsers:
       operation.left_out_users = static_cast<LeftOutUsers>(in_.u8());

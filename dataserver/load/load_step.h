@@ -10,6 +10,8 @@
 //              u8 7 answer   | v number of the request | bytes refusal
 //              u8 8 fail     | bytes why                         only in a log, from kLevelOfFailedSteps on
 //              u8 9 users    | u8 LeftOutUsers                   from kLevelOfLeftOutUsers on
+//              u8 10 mark    | u8 kind | u64 id | v entry | u32 number | v databases
+//                                                                from kLevelOfKeptDeletions on
 //   key        u8 database | u8 type | v deadline + 1 | v idle, s | bytes name
 //   items      v count | bytes ...                               as in backups (backup_records.h)
 #pragma once
@@ -26,6 +28,7 @@
 #include "common/base/limits.h"
 #include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
+#include "dataserver/load/deletion_witness.h"
 #include "dataserver/load/load_job.h"
 
 namespace ringhold {
@@ -63,6 +66,7 @@ class StepWriter {
   void add_complete();
   void add_answer(std::uint64_t request, std::string_view refusal);
   void add_left_out_users(LeftOutUsers left_out);
+  void add_mark(const FlushMark& mark);
 
   std::size_t bytes() const { return operations_.size(); }
   // Whether it has operations that may add to the store.
@@ -88,7 +92,8 @@ struct StepOperation {
     kComplete,
     kAnswer,
     kFail,
-    kUsers
+    kUsers,
+    kMark
   };
   Kind kind = Kind::kKey;
   BackupKey about;        // its database is also that of a command or a clear
@@ -99,6 +104,7 @@ struct StepOperation {
   LoadPhase phase = LoadPhase::kBegun;
   std::uint64_t request = 0;
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
+  FlushMark mark;
 };
 
 // Results are views into the step.

@@ -116,6 +116,9 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
     if (earlier == nullptr) return fmt::format("ERR at most {} jobs can be open", limits::kLoadJobsMax);
   }
   if (earlier != nullptr) {
+    const DatabaseSet added(job.spec.databases.bits() & ~earlier->spec.databases.bits());
+    if (job.phase == LoadPhase::kLoading && added.any() && witness() != nullptr)
+      witness()->before_load(job.spec, added);
     drop_open_values(*earlier, store_);
     jobs_.erase(jobs_.begin() + (earlier - jobs_.data()));
   }
@@ -143,7 +146,7 @@ std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) 
     if (head.number < job->next_step && !broken(Bug::kStepAppliedTwice)) return {};
     if (head.number > job->next_step && !broken(Bug::kStepAfterHole))
       return fmt::format("{} step {} is missing", kLoadOutOfOrder, job->next_step);
-    const Result<void> done = run_step(step, *job, left_out_users_, units.served, context);
+    const Result<void> done = run_step(step, *job, left_out_users_, units.served, witness(), context);
     if (!done) job->error = done.error().message;
     job->next_step = head.number + 1;
     job->position = head.position;
@@ -164,6 +167,7 @@ std::string ShardLoader::end(const CommandContext& context) {
   drop_open_values(*job, store_);
   if (!is_done && job->closes() && job->phase != LoadPhase::kBegun)
     job->spec.databases.for_each([this](Database database) { store_.flush(database); });
+  if (is_done && job->closes()) mark_loaded(job->spec);
   job->phase = last;
   job->is_held = false;
   job->position.clear();
@@ -171,6 +175,14 @@ std::string ShardLoader::end(const CommandContext& context) {
   update_restrictions();
   if (broken(Bug::kEndOpensAllJobs)) restricts_ = false;
   return {};
+}
+
+void ShardLoader::mark_loaded(const LoadSpec& spec) {
+  FlushMark mark{.kind = FlushMark::Kind::kLoaded, .id = spec.flush_id()};
+  spec.databases.for_each([&](Database database) {
+    if (store_.figures(database).keys > 0) mark.databases.add(database);
+  });
+  if (witness() != nullptr) witness()->on_mark(mark);
 }
 
 std::string ShardLoader::ask_to_finish(const CommandContext& context) {

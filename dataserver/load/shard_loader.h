@@ -8,6 +8,7 @@
 #include "cluster/topology/topology.h"
 #include "common/command/command_table.h"
 #include "dataserver/commands/handler.h"
+#include "dataserver/load/deletion_witness.h"
 #include "dataserver/load/load_job.h"
 
 namespace ringhold {
@@ -39,6 +40,10 @@ class ShardLoader {
   const LoadJobs& jobs() const { return jobs_; }
   LeftOutUsers left_out_users() const { return left_out_users_; }
 
+  void set_witness(DeletionWitness* witness) { witness_ = witness; }
+  // Null if there is none. Also below the level, since all releases must number an entry's flushes alike.
+  DeletionWitness* witness() const { return store_.level() >= kLevelOfKeptDeletions ? witness_ : nullptr; }
+
   // For snapshots and backups. A state is read before its keys; false if the bytes are malformed.
   void write(WireWriter& out) const;
   bool read(WireReader& in);
@@ -58,9 +63,11 @@ class ShardLoader {
   LoadJob* job_of_run(std::string_view number);
   LoadJob* open_job_of(std::uint64_t token);
   std::string_view refusal_by(const LoadJob& job, const CommandRow& row, Database database) const;
+  void mark_loaded(const LoadSpec& spec);
   void update_restrictions();
 
   Store& store_;
+  DeletionWitness* witness_ = nullptr;
   LoadJobs jobs_;
   LeftOutUsers left_out_users_ = LeftOutUsers::kNone;
   bool restricts_ = false;

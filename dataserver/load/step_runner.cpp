@@ -28,10 +28,22 @@ void erase_if_present(Store& store, const HashedKey& key, KeyEvent event) {
   if (const Place place = store.find(key, 0, Use::kWrite); place) store.erase(key, place, event);
 }
 
+std::uint64_t bytes_of_items(const StepOperation& operation) {
+  std::uint64_t bytes = 0;
+  for (const std::string_view item : operation.items) bytes += item.size();
+  return bytes;
+}
+
 class StepRunner {
  public:
-  StepRunner(LoadJob& job, LeftOutUsers& left_out, const SlotSet& served, CommandContext& context)
-      : job_(job), left_out_(left_out), served_(served), context_(context), store_(context.store) {}
+  StepRunner(LoadJob& job, LeftOutUsers& left_out, const SlotSet& served, DeletionWitness* witness,
+             CommandContext& context)
+      : job_(job),
+        left_out_(left_out),
+        served_(served),
+        witness_(witness),
+        context_(context),
+        store_(context.store) {}
 
   Result<void> run(const StepOperation& operation) {
     using Kind = StepOperation::Kind;
@@ -44,6 +56,8 @@ class StepRunner {
       case Kind::kClear:
         return clear(operation);
       case Kind::kPhase:
+        if (witness_ != nullptr && job_.closes() && job_.phase == LoadPhase::kBegun)
+          witness_->before_load(job_.spec, job_.spec.databases);
         job_.phase = operation.phase;
         break;
       case Kind::kComplete:
@@ -56,6 +70,10 @@ class StepRunner {
         break;
       case Kind::kFail:
         return Error{store_.level() >= kLevelOfFailedSteps ? std::string(operation.text) : kMalformed};
+      case Kind::kMark:
+        if (store_.level() < kLevelOfKeptDeletions) return Error{kMalformed};
+        if (witness_ != nullptr) witness_->on_mark(operation.mark);
+        break;
       case Kind::kUsers:
         if (store_.level() < kLevelOfLeftOutUsers) return Error{kMalformed};
         left_out_ = operation.left_out_users;
@@ -90,12 +108,15 @@ class StepRunner {
     return operation.kind == StepOperation::Kind::kKey ? load_key(key, operation) : load_part(key, operation);
   }
 
-  // Counts the key. `present`: what the store has under its name.
-  bool is_wanted(const BackupKey& about, const Place& present) {
+  // Counts the key. `present`: what the store has under its name. `bytes_before`: of its earlier parts.
+  bool is_wanted(const StepOperation& operation, const Place& present, std::uint64_t bytes_before = 0) {
+    const BackupKey& about = operation.about;
     if (about.deadline != kNoDeadline && store_.is_over(about.deadline, about.database, context_.now)) {
       ++job_.counts.expired;
       return false;
     }
+    if (present && !job_.closes())
+      job_.existing.add(about.database, operation.text, bytes_before + bytes_of_items(operation));
     const bool is_kept = present && job_.spec.mode == LoadMode::kKeep;
     ++(is_kept ? job_.counts.kept : job_.counts.keys);
     return !is_kept;
@@ -117,7 +138,7 @@ class StepRunner {
       ++job_.counts.expired;
       return {};
     }
-    if (!is_wanted(about, place)) return {};
+    if (!is_wanted(operation, place)) return {};
     if (about.type == ValueType::kString && operation.items.size() == 1) {
       store_.set_string(key, place, StringValue::encode(operation.items.front()), about.deadline,
                         context_.now);
@@ -151,12 +172,17 @@ class StepRunner {
       return Error{std::string(kLoadValueLost)};
     if (Result<void> added = add(temporary, operation); !added) return added;
     open->second += operation.items.size();
-    if (!part.is_last) return {};
+    if (!part.is_last) {
+      if (!job_.closes()) job_.open_bytes[name] += bytes_of_items(operation);
+      return {};
+    }
     job_.open_values.erase(open);
-    return close_value(temporary, key, operation);
+    const auto bytes_before = job_.open_bytes.extract(name);
+    return close_value(temporary, key, operation, bytes_before ? bytes_before.mapped() : 0);
   }
 
-  Result<void> close_value(const HashedKey& temporary, const HashedKey& key, const StepOperation& operation) {
+  Result<void> close_value(const HashedKey& temporary, const HashedKey& key, const StepOperation& operation,
+                           std::uint64_t bytes_before) {
     if (!store_.find(temporary, context_.now, Use::kWrite)) return Error{"it has no content"};
     if (operation.about.has_field_deadlines) {
       hashes::remove(store_, temporary.bytes, {&temporary.bytes, 1}, context_.now);
@@ -165,7 +191,7 @@ class StepRunner {
         return {};
       }
     }
-    if (!is_wanted(operation.about, store_.find(key, context_.now, Use::kWrite))) {
+    if (!is_wanted(operation, store_.find(key, context_.now, Use::kWrite), bytes_before)) {
       erase_if_present(store_, temporary, KeyEvent::kNone);
       return {};
     }
@@ -267,6 +293,7 @@ class StepRunner {
   LoadJob& job_;
   LeftOutUsers& left_out_;
   const SlotSet& served_;
+  DeletionWitness* witness_;
   CommandContext& context_;
   Store& store_;
   bool was_refused_ = false;
@@ -285,8 +312,8 @@ bool is_loadable(const CommandRow& row) {
 }
 
 Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, const SlotSet& served,
-                      CommandContext& context) {
-  StepRunner runner(job, left_out, served, context);
+                      DeletionWitness* witness, CommandContext& context) {
+  StepRunner runner(job, left_out, served, witness, context);
   for (StepOperation operation; step.next(operation);) {
     // Replicas of earlier releases cannot read it.
     if (context.store.level() < kOwnLevel &&
@@ -317,6 +344,7 @@ Growth growth_of_step(std::span<const std::string_view> args) {
 }
 
 void drop_open_values(LoadJob& job, Store& store) {
+  job.open_bytes.clear();
   for (const auto& [key, items] : std::exchange(job.open_values, {}))
     erase_if_present(store, store.hash(key.name, key.database), KeyEvent::kNone);
 }

@@ -13,8 +13,9 @@ namespace ringhold {
 
 // `served`: the units of this shard. After an error, the operations before it have taken effect. If a command
 // has no room under the context's ceiling, `context.writes` gets a LOAD STEP that fails there on any replica.
+// `witness` may be null.
 Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, const SlotSet& served,
-                      CommandContext& context);
+                      DeletionWitness* witness, CommandContext& context);
 
 // `args`: of LOAD STEP.
 Growth growth_of_step(std::span<const std::string_view> args);

@@ -39,7 +39,7 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   if (keep().count() == 0) return;
   read_notes();
   flush.is_unusual = is_unusual(flush, flushes_);
-  const bool has_keys = !flush.keys.empty();
+  const bool has_keys = flush.has_content();
   // A shard that is empty now would take a snapshot at once, and `backup --no-snapshot` would not find the
   // flush.
   if (has_keys) driver_.postpone_snapshot();
@@ -50,6 +50,31 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
     figures_.kept_until = figures_.newest + keep().count();
   }
   if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
+}
+
+// A start applies marks again, while the list already has the flushes of later entries.
+void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
+  read_notes();
+  const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
+  for (std::size_t at = 0; at < points.size() && points[at].entry.index.value <= entry.index.value; ++at) {
+    FlushRecord& flush = flushes_[at];
+    const bool is_at_place = points[at].entry.index.value == mark.entry && points[at].number == mark.number;
+    if (mark.id != 0 ? flush.id != mark.id : !is_at_place) continue;
+    switch (mark.kind) {
+      case FlushMark::Kind::kUndone:
+        flush.undone.add(mark.databases);
+        break;
+      case FlushMark::Kind::kLoaded:
+        flush.loaded.add(mark.databases);
+        break;
+      case FlushMark::Kind::kForgotten:
+        flush.is_forgotten = true;
+        if (points[at].has_files()) kept_.drop_files(at);
+        break;
+    }
+    kept_.set_note(at, encode_flush_record(flush));
+  }
+  update_figures();
 }
 
 void FlushKeeper::on_read() {

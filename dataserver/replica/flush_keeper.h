@@ -13,6 +13,7 @@
 
 #include "cluster/raft_io/driver.h"
 #include "common/base/flush_figures.h"
+#include "dataserver/load/deletion_witness.h"
 #include "dataserver/replica/flush_ranks.h"
 
 namespace ringhold {
@@ -26,6 +27,8 @@ class FlushKeeper {
 
   // For a flush in the entry that is being applied.
   void add(raft::Position entry, std::uint32_t number, FlushRecord flush);
+  // For a mark in the entry that is being applied, after its flushes.
+  void mark(raft::Position entry, const FlushMark& mark);
   // Call it every limits::kHousekeepingInterval, with the log time that an entry would get.
   void tick(UnixMs now);
   // Call it when a kept file is read: for a while, only a disk that is short takes files away.

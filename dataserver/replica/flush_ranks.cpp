@@ -14,6 +14,7 @@ bool is_unusual(const FlushRecord& flush, std::span<const FlushRecord> earlier) 
   for (const auto& [database, keys] : flush.keys) larger.add(database);
   for (auto one = earlier.rbegin(); one != earlier.rend() && (!has_like || larger.any()); ++one) {
     if (flush.time - one->time > limits::kUsualFlushTime.count()) break;
+    if (one->cause != flush.cause || one->is_forgotten) continue;
     has_like = has_like || one->databases == flush.databases;
     for (const auto& [database, keys] : one->keys) {
       const auto own = flush.keys.find(database);
@@ -26,6 +27,7 @@ bool is_unusual(const FlushRecord& flush, std::span<const FlushRecord> earlier) 
 std::vector<FlushRank> rank_flushes(std::span<const FlushRecord> flushes) {
   std::array<std::uint64_t, kWholeDatabases + 1> most{};
   for (const FlushRecord& flush : flushes) {
+    if (flush.is_forgotten) continue;
     for (const auto& [database, keys] : flush.keys)
       most[database.number] = std::max(most[database.number], keys);
   }
@@ -33,6 +35,7 @@ std::vector<FlushRank> rank_flushes(std::span<const FlushRecord> flushes) {
   DatabaseSet has_newer;
   DatabaseSet has_newer_large;
   for (std::size_t at = flushes.size(); at-- > 0;) {
+    if (flushes[at].is_forgotten) continue;
     for (const auto& [database, keys] : flushes[at].keys) {
       const bool is_large = 2 * keys >= most[database.number];
       if (!has_newer.has(database) || (is_large && !has_newer_large.has(database)))

@@ -23,6 +23,16 @@ std::string encode_flush_record(const FlushRecord& record) {
   out.u32(record.tenant);
   out.bytes(record.tenant_name);
   out.u8(record.is_unusual ? 1 : 0);
+  if (record.cause == FlushCause::kCommand && !record.undone.any() && !record.is_forgotten)
+    return std::string(bytes.view());
+  out.u8(static_cast<std::uint8_t>(record.cause));
+  out.bytes(record.tenants);
+  out.u64(record.job);
+  out.bytes(record.title);
+  out.varint(record.libraries);
+  out.varint(record.loaded.bits());
+  out.varint(record.undone.bits());
+  out.u8(record.is_forgotten ? 1 : 0);
   return std::string(bytes.view());
 }
 
@@ -43,7 +53,16 @@ std::optional<FlushRecord> decode_flush_record(std::string_view bytes) {
   record.tenant = in.u32();
   record.tenant_name = in.bytes();
   record.is_unusual = in.u8() != 0;
-  return in.ok() ? std::optional(std::move(record)) : std::nullopt;
+  if (in.done()) return record;
+  record.cause = static_cast<FlushCause>(in.u8());
+  record.tenants = in.bytes();
+  record.job = in.u64();
+  record.title = in.bytes();
+  record.libraries = in.varint();
+  record.loaded = DatabaseSet(in.varint());
+  record.undone = DatabaseSet(in.varint());
+  record.is_forgotten = in.u8() != 0;
+  return in.ok() && record.cause <= FlushCause::kDrop ? std::optional(std::move(record)) : std::nullopt;
 }
 
 }  // namespace ringhold

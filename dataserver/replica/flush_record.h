@@ -1,5 +1,5 @@
-// FlushRecord: one shard's part of a FLUSHALL or FLUSHDB. It is the note of a raft_io::KeptPoint; README.md
-// has the format.
+// FlushRecord: one shard's part of a FLUSHALL or FLUSHDB, or of a deletion that is kept like one. It is the
+// note of a raft_io::KeptPoint; README.md has the format.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,12 @@
 
 namespace ringhold {
 
+// The values are stored.
+enum class FlushCause : std::uint8_t { kCommand, kLoad, kDrop };
+
 struct FlushRecord {
+  bool has_content() const { return !keys.empty() || libraries > 0; }
+
   UnixMs time = 0;          // archive time
   std::uint64_t id = 0;     // the same at all shards; 0: the client has sent it to this shard itself
   DatabaseSet databases;    // that the command clears
@@ -25,6 +30,16 @@ struct FlushRecord {
   TenantId tenant = kNoTenant;
   std::string tenant_name;
   bool is_unusual = false;  // see flush_ranks.h
+
+  FlushCause cause = FlushCause::kCommand;
+  std::string tenants = {};     // unless a command is the cause: a TenantTable with the owners of `databases`
+  std::uint64_t job = 0;        // LoadSpec::name
+  std::string title = {};       // LoadSpec::title, perhaps shortened
+  std::uint64_t libraries = 0;  // that the shard had, if the load changes functions
+  // Set by later entries: see FlushMark.
+  DatabaseSet loaded = {};
+  DatabaseSet undone = {};
+  bool is_forgotten = false;
 };
 
 std::string encode_flush_record(const FlushRecord& record);

@@ -13,7 +13,7 @@
 
 namespace ringhold {
 
-class FlushWatch final : public FlushWitness {
+class FlushWatch final : public FlushWitness, public DeletionWitness {
  public:
   // `number` counts the flushes of one entry; `units` are about to be cleared.
   using Before = std::function<void(std::uint32_t number, const SlotSet& units)>;
@@ -23,17 +23,27 @@ class FlushWatch final : public FlushWitness {
   FlushWatch(const FlushWatch&) = delete;
   FlushWatch& operator=(const FlushWatch&) = delete;
 
-  bool empty() const { return records_.empty(); }
+  bool empty() const { return records_.empty() && marks_.empty(); }
   // They have no time yet.
   std::vector<FlushRecord> take() { return std::exchange(records_, {}); }
-  void clear() { records_.clear(); }
+  std::vector<FlushMark> take_marks() { return std::exchange(marks_, {}); }
+  void clear() {
+    records_.clear();
+    marks_.clear();
+  }
 
  private:
   void before_flush(DatabaseSet databases) override;
+  void before_load(const LoadSpec& spec, DatabaseSet databases) override;
+  void before_drop(const TenantTable& before, DatabaseSet databases) override;
+  void on_mark(const FlushMark& mark) override { marks_.push_back(mark); }
+  // Fills in what this shard has of the record's databases.
+  void add(FlushRecord record);
 
   ShardState& state_;
   Before before_;
   std::vector<FlushRecord> records_;
+  std::vector<FlushMark> marks_;
 };
 
 }  // namespace ringhold

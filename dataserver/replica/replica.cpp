@@ -239,6 +239,12 @@ bool Replica::has_expired_anything(UnixMs now) {
 // It is a barrier, because the writes of a tenant that it drops must not get into the database of the next.
 void Replica::propose_topology(TopologyVersion expected, std::string_view topology,
                                std::function<void()> done) {
+  // A dropped tenant's keys are kept from the log's time on, which on an idle shard may be days ago.
+  if (leads() && !queue_.has_batch() && !store_.tenants().all().empty()) {
+    const Result<Topology> next = decode_topology(topology);
+    if (next && TenantTable::of_users(next->users).cleared_since(store_.tenants()).any())
+      queue_.add_empty_batch();
+  }
   queue_.add(encode_topology_payload(expected, topology), /*is_barrier=*/true,
              [done = std::move(done)](bool /*is_applied*/) {
                if (done) done();

@@ -200,6 +200,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void on_flush(raft::Position entry, std::uint32_t number, FlushRecord&& flush) override {
     flushes_.add(entry, number, std::move(flush));
   }
+  void on_flush_mark(raft::Position entry, const FlushMark& mark) override { flushes_.mark(entry, mark); }
   Id128 own_shard() const override { return driver_.identity().shard; }
   void on_topology(std::string_view encoded) override;
   void on_log_level(ReleaseLevel level) override { driver_.set_log_level(level); }

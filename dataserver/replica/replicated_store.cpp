@@ -115,6 +115,7 @@ void ReplicatedStore::report_flushes(raft::Position entry) {
     flush.epoch = topology_version_.epoch.value;
     taker_.on_flush(entry, number++, std::move(flush));
   }
+  for (const FlushMark& mark : flushes_.take_marks()) taker_.on_flush_mark(entry, mark);
 }
 
 void ReplicatedStore::apply_payload(std::string_view payload) {

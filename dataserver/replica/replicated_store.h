@@ -69,6 +69,7 @@ class ReplyTaker : public OutcomeTaker {
   virtual void before_flush(std::uint32_t /*number*/, const SlotSet& /*units*/) {}
   // The entry that has just been applied had this flush.
   virtual void on_flush(raft::Position /*entry*/, std::uint32_t /*number*/, FlushRecord&& /*flush*/) {}
+  virtual void on_flush_mark(raft::Position /*entry*/, const FlushMark& /*mark*/) {}
   // The id of the shard whose log this is.
   virtual Id128 own_shard() const { return {}; }
   // The log's level has been raised.

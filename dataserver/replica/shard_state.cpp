@@ -47,7 +47,9 @@ void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
   if (!keeps_slots) changed_keys_.end();
   const TenantTable tenants = store_.tenants();
   moves_.apply_topology(std::move(topology), own, /*keys_move=*/level_ >= kLevelOfMoves);
-  store_.tenants().cleared_since(tenants).for_each([this](Database database) {
+  const DatabaseSet cleared = store_.tenants().cleared_since(tenants);
+  if (DeletionWitness* witness = loader_.witness()) witness->before_drop(tenants, cleared);
+  cleared.for_each([this](Database database) {
     if (const std::uint64_t keys = store_.figures(database).keys; keys > 0)
       log::info("deleting {} keys of a tenant that no longer has database {}", keys, database.number);
     loader_.give_up(database);
