@@ -108,7 +108,7 @@ int run_subcommand(const Session& session, const ClientOptions& options) {
     case SubcommandKind::kCluster:
       return run_cluster(session, options.command, wait_of(options));
     case SubcommandKind::kTenant:
-      return run_tenant(session, options.command);
+      return run_tenant(session, options);
     case SubcommandKind::kRevocation:
       return run_revocation(session, options.command);
     case SubcommandKind::kTunnel:

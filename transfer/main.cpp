@@ -52,6 +52,13 @@ std::optional<std::string> ask_user(std::string_view question) {
   return has_line || (!line.empty() && isatty(STDIN_FILENO) != 1) ? std::optional(line) : std::nullopt;
 }
 
+// A process in the background would be stopped for reading the answer.
+bool is_at_terminal() {
+  const pid_t foreground = tcgetpgrp(STDIN_FILENO);
+  return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 &&
+         (foreground <= 0 || foreground == getpgrp());
+}
+
 Result<Report> run_on(Reactor& reactor, const Options& options) {
   ProgressLines progress(reactor.loop(), stderr, isatty(STDERR_FILENO) == 1);
   std::unique_ptr<Network> redis;
@@ -71,7 +78,8 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
           [&progress](std::string_view question) {
             progress.clear();
             return ask_user(question);
-          }};
+          },
+      .has_terminal = !options.json && is_at_terminal()};
   Result<Report> outcome = Error{"interrupted; repeat the command to go on"};
   Program program(reactor.world(), options.request, surroundings, [&](Result<Report> report) {
     outcome = std::move(report);

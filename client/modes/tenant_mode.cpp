@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "client/modes/transfer_mode.h"
 #include "common/base/tenants.h"
 #include "common/base/text.h"
 
@@ -17,7 +18,8 @@ constexpr const char* kTenantUsage =
     "ringhold [OPTIONS] tenant set NAME SETTINGS    changes its settings\n"
     "ringhold [OPTIONS] tenant list\n"
     "ringhold [OPTIONS] tenant remove NAME          deletes its users; its keys stay\n"
-    "ringhold [OPTIONS] tenant drop NAME            deletes the keys of a removed tenant\n\n"
+    "ringhold [OPTIONS] tenant drop NAME            deletes the keys of a removed tenant\n"
+    "ringhold [OPTIONS] tenant drop NAME --forget   ... and does not keep them for undo-flush\n\n"
     "SETTINGS: --memory 2gb --eviction allkeys-lru --rate 20000 --clients 500 --databases 0,1\n";
 
 // "--memory 2gb" and "--memory=2gb" become "memory=2gb".
@@ -84,8 +86,13 @@ class TenantCommands {
         fmt::format("removed tenant '{0}' and its users; its keys stay until `ringhold tenant drop {0}`\n",
                     name_));
   }
-  Result<std::string> drop() {
-    return end_with("DROPTENANT", fmt::format("deleted the keys of tenant '{}'\n", name_));
+  Result<std::string> drop(bool forgets) {
+    const std::string way_back = fmt::format(
+        "durable shards keep them for --keep-flushed: `ringhold undo-flush --tenant {}` brings them back, or "
+        "with --forget gives them up\n",
+        name_);
+    return end_with("DROPTENANT",
+                    fmt::format("deleted the keys of tenant '{}'\n{}", name_, forgets ? "" : way_back));
   }
 
  private:
@@ -130,8 +137,10 @@ class TenantCommands {
 
 }  // namespace
 
-int run_tenant(const Session& session, const std::vector<std::string>& words) {
+int run_tenant(const Session& session, const ClientOptions& options) {
+  std::vector<std::string> words = options.command;
   const std::string verb = words.size() > 1 ? to_lower(words[1]) : "";
+  const bool forgets = verb == "drop" && std::erase(words, "--forget") > 0;
   const std::string name = words.size() > 2 ? words[2] : "";
   const bool wants_help = std::count(words.begin(), words.end(), "--help") > 0;
   const bool fits = verb == "list" ? words.size() == 2
@@ -153,11 +162,15 @@ int run_tenant(const Session& session, const std::vector<std::string>& words) {
   const Result<std::string> text = verb == "add"      ? tenant.add(session.connection.address)
                                    : verb == "set"    ? tenant.set()
                                    : verb == "remove" ? tenant.remove()
-                                   : verb == "drop"   ? tenant.drop()
+                                   : verb == "drop"   ? tenant.drop(forgets)
                                                       : tenant.list();
   if (!text) return report(text.error());
   fmt::print("{}", *text);
-  return kExitOk;
+  if (!forgets) return kExitOk;
+  static_cast<void>(std::fflush(stdout));
+  ClientOptions forget = options;
+  forget.command = {"undo-flush", "--tenant", name, "--flush", "all", "--forget", "--yes"};
+  return run_transfer(forget, session.connection.credentials);
 }
 
 }  // namespace ringhold::client

@@ -1,14 +1,12 @@
 // `ringhold tenant add`, `set`, `list`, `remove` and `drop`.
 #pragma once
 
-#include <string>
-#include <vector>
-
+#include "client/modes/options.h"
 #include "client/modes/session.h"
 
 namespace ringhold::client {
 
 // Returns the exit code.
-int run_tenant(const Session& session, const std::vector<std::string>& words);
+int run_tenant(const Session& session, const ClientOptions& options);
 
 }  // namespace ringhold::client

@@ -245,9 +245,9 @@ def a_dry_run_fails_where_the_real_run_would():
         def expect_refusal(words, *parts):
             expect_words(expect_untouched(node, lambda: refused(node, *words, "--dry-run"))["error"], *parts)
 
-        # An import that follows also needs the databases in which the source has no keys yet.
+        # An import that follows also needs the chosen databases in which the source has no keys yet.
         send(node, ("SET", "mine", 1), database=7)
-        expect_refusal(("import", source.url, "--follow"), "database 7")
+        expect_refusal(("import", source.url, "--follow", "--database", "0,7"), "database 7")
         send(node, ("FLUSHALL",), ("FUNCTION", "LOAD", LIBRARY))
         expect_refusal(("import", source.url, "--follow"), "library")
         # The keys of a tenant that the cluster lacks are checked, too.

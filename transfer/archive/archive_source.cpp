@@ -297,7 +297,8 @@ Result<void> ArchiveSource::read(RecordSink& sink) {
       .is_partial = request_.is_partial,
       .on_damaged_snapshot = on_damage,
       .on_unfit_time = [&is_time_unfit] { is_time_unfit = true; },
-      .on_topology = [this](const TopologyPtr& topology) { users_seen_.add(topology, {}); }};
+      .on_topology = [this](const TopologyPtr& topology) { users_seen_.add(topology, {}); },
+      .half_loaded = request_.half_loaded};
   Result<void> read = read_picks(tasks_, store_, cut_, options, sink);
   if (read) return users_read_;
   const std::string nearest = is_time_unfit ? nearest_to(cut_.time) : "";

@@ -29,6 +29,8 @@ struct CutRequest {
   // Snapshots to do without. If read() fails at a snapshot for which an older one can stand in, it adds that
   // here, and the caller opens the source again. Null: the caller cannot.
   std::set<std::string>* damaged = nullptr;
+  // If read() fails since a load was filling databases at that time, it adds them here. It may be null.
+  DatabaseSet* half_loaded = nullptr;
 };
 
 class ArchiveSource final : public Source {

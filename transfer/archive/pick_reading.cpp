@@ -50,7 +50,7 @@ class PickReading {
   Result<void> tolerate(const Error& damage) { return options_.on_damaged_snapshot(*pick_.span, damage); }
 
   Result<void> check_whole() {
-    Result<void> whole = check_not_half_loaded(replay_->jobs(), options_.databases);
+    Result<void> whole = check_not_half_loaded(replay_->jobs(), options_.databases, options_.half_loaded);
     if (!whole) options_.on_unfit_time();
     return whole;
   }

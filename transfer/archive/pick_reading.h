@@ -18,6 +18,7 @@ struct PickOptions {
   std::function<void()> on_unfit_time;
   // Gets the topology of each shard at the cut.
   std::function<void(const TopologyPtr&)> on_topology;
+  DatabaseSet* half_loaded = nullptr;  // see CutRequest
 };
 
 // Within a task.

@@ -40,12 +40,14 @@ class ServerFilesSource final : public Source {
  public:
   using Part = ServerFile;
 
-  ServerFilesSource(Tasks& tasks, std::vector<Part> parts, bool is_partial, DatabaseSet databases)
+  ServerFilesSource(Tasks& tasks, std::vector<Part> parts, bool is_partial, DatabaseSet databases,
+                    DatabaseSet* half_loaded)
       : tasks_(tasks),
         disk_(tasks.world().disk),
         parts_(std::move(parts)),
         is_partial_(is_partial),
-        databases_(databases) {}
+        databases_(databases),
+        half_loaded_(half_loaded) {}
 
   Result<void> read(RecordSink& sink) override {
     constexpr std::uint64_t kShare = 1000;
@@ -88,7 +90,7 @@ class ServerFilesSource final : public Source {
 
   Result<void> adopt(ShardReplay& replay) {
     for (const auto& [name, code] : replay.libraries()) libraries_[name] = code;
-    return check_not_half_loaded(replay.jobs(), databases_);
+    return check_not_half_loaded(replay.jobs(), databases_, half_loaded_);
   }
 
   Result<void> read_file(const Part& part, RecordSink& sink, ShardKeys::Scale scale) {
@@ -141,6 +143,7 @@ class ServerFilesSource final : public Source {
   std::vector<Part> parts_;
   bool is_partial_;
   DatabaseSet databases_;
+  DatabaseSet* half_loaded_;
   std::uint64_t fingerprint_ = 0;
   FunctionLibraries::Codes libraries_;
 };
@@ -172,7 +175,7 @@ bool is_data_directory(Disk& disk, const std::string& path) {
 }
 
 Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::string>& paths, bool is_partial,
-                                      DatabaseSet databases) {
+                                      DatabaseSet databases, DatabaseSet* half_loaded) {
   Disk& disk = tasks.world().disk;
   std::vector<ServerFilesSource::Part> parts;
   std::set<Id128> shards;
@@ -200,8 +203,9 @@ Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::strin
   SourceUsers users;
   Result<std::string> missing = share_units(tasks, parts, units_of(databases), users);
   if (!missing) return missing.error();
-  return ServerFiles{std::make_unique<ServerFilesSource>(tasks, std::move(parts), is_partial, databases),
-                     shards.empty() ? time : 0, std::move(*missing), std::move(users)};
+  return ServerFiles{
+      std::make_unique<ServerFilesSource>(tasks, std::move(parts), is_partial, databases, half_loaded),
+      shards.empty() ? time : 0, std::move(*missing), std::move(users)};
 }
 
 }  // namespace ringhold::transfer

@@ -26,8 +26,8 @@ struct ServerFiles {
 };
 
 // Within a task. `is_partial`: a damaged file is taken as far as it can be read. `databases`: those that are
-// wanted.
+// wanted. `half_loaded`: as in CutRequest.
 Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::string>& paths, bool is_partial,
-                                      DatabaseSet databases);
+                                      DatabaseSet databases, DatabaseSet* half_loaded = nullptr);
 
 }  // namespace ringhold::transfer

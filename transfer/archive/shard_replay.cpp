@@ -65,7 +65,9 @@ Result<std::unique_ptr<Store>> ShardReplay::take_flushed(const raft::Entry& entr
 }
 
 void ShardReplay::before_flush(std::uint32_t number, const SlotSet& units) {
-  if (number == wanted_flush_ && flushed_ == nullptr) flushed_ = take_units(units);
+  if (number != wanted_flush_ || flushed_ != nullptr) return;
+  flushed_ = take_units(units);
+  flushed_libraries_ = libraries();
 }
 
 std::unique_ptr<Store> ShardReplay::take_units(const SlotSet& units) {
@@ -136,11 +138,12 @@ Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const st
   return header;
 }
 
-Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases) {
+Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, DatabaseSet* found) {
   const auto job = std::ranges::find_if(jobs, [databases](const LoadJob& one) {
     return one.is_half_loaded() && one.spec.databases.meets(databases);
   });
   if (job == jobs.end() || broken(Bug::kHalfLoadRestored)) return {};
+  if (found != nullptr) found->add(job->spec.databases & databases);
   return Error{fmt::format(
       "`ringhold {}` was under way at that moment, so a part of the keys is missing: choose another "
       "time (--to), or other databases (--database)",

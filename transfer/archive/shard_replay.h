@@ -34,6 +34,9 @@ class ShardReplay final : private ReplyTaker {
   // is of no more use.
   Result<std::unique_ptr<Store>> take_flushed(const raft::Entry& entry, std::uint32_t number);
 
+  // The libraries at the moment of that flush.
+  const FunctionLibraries::Codes& flushed_libraries() const { return flushed_libraries_; }
+
   // Moves the keys of these units into a store of their own.
   std::unique_ptr<Store> take_units(const SlotSet& units);
 
@@ -65,6 +68,7 @@ class ShardReplay final : private ReplyTaker {
   bool is_stopped_ = false;
   std::optional<std::uint32_t> wanted_flush_;
   std::unique_ptr<Store> flushed_;
+  FunctionLibraries::Codes flushed_libraries_;
 };
 
 // Whether a replay has the same keys, functions and users after the entry as before it.
@@ -105,7 +109,8 @@ Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string&
 // Reads its first chunk.
 Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name);
 
-// The error if a load was filling one of these databases: they have a part of its keys.
-Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases);
+// The error if a load was filling one of these databases: they have a part of its keys. They are added
+// to `found`, unless that is null.
+Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, DatabaseSet* found = nullptr);
 
 }  // namespace ringhold::transfer

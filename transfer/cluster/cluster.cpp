@@ -47,6 +47,23 @@ Result<Layout> Cluster::layout() {
   return layout;
 }
 
+// Only that address refuses ASKING, as a standalone Redis does.
+Result<bool> Cluster::is_one_redis() {
+  const Result<Layout> known = layout();
+  if (!known) return known.error();
+  if (known->topology == nullptr) return false;
+  ShardLink link(*this, {address().text(), ""});
+  Result<ReplyValue> reply = link.call({"ASKING"});
+  if (reply && has_code(*reply, "NOPERM")) reply = link.call({"INFO", "cluster"});
+  if (!reply) return reply.error();
+  if (has_code(*reply, "NOPERM"))
+    return Error{
+        "this user needs the command ASKING or INFO, which tell the address of --one-redis from the main "
+        "one"};
+  return reply->text.ends_with("cluster support disabled") ||
+         reply->text.find("cluster_enabled:0") != std::string::npos;
+}
+
 bool is_temporary(const ReplyValue& reply) {
   return has_code(reply, "CLUSTERDOWN") || has_code(reply, "UNCERTAIN") || has_code(reply, "TRYAGAIN") ||
          has_code(reply, "BUSY");

@@ -49,6 +49,8 @@ class Cluster {
   // Whether it has answered once. Until then an address that does not is a mistake, not an outage.
   bool is_known() const { return is_known_; }
   Result<Layout> layout();
+  // Whether the address is a proxy's --one-redis.
+  Result<bool> is_one_redis();
   // For a dry run: from now on layout() shows this topology, which has the changes that were not made.
   void pretend(Layout layout) { pretended_ = std::move(layout); }
 

@@ -5,12 +5,17 @@
 #include <memory>
 #include <string>
 
+#include "common/base/text.h"
 #include "transfer/archive/archive_source.h"
 #include "transfer/cluster/cluster.h"
 #include "transfer/commands/program.h"
 #include "transfer/load/job_choice.h"
 
 namespace ringhold::transfer {
+
+inline bool is_yes(std::string_view answer) {
+  return equals_ignore_case(answer, "y") || equals_ignore_case(answer, "yes");
+}
 
 struct Context {
   Result<std::unique_ptr<ObjectStore>> open_store(const std::string& location) const {
@@ -24,6 +29,11 @@ struct Context {
     if (request.load.selection.takes_all()) cut.databases.add(DatabaseSet::for_tenants());
     if (!request.load.selection.source_tenant().empty()) cut.databases = DatabaseSet::for_tenants();
     return cut;
+  }
+  bool agrees(std::string_view question) const {
+    const std::optional<std::string> answer =
+        surroundings.ask ? surroundings.ask(std::string(question) + " [y/N] ") : std::nullopt;
+    return answer && is_yes(*answer);
   }
   JobChoice job() const { return {request.job, request.places, request.load.selection}; }
 

@@ -3,8 +3,37 @@
 #include <utility>
 
 #include "transfer/commands/commands.h"
+#include "transfer/redis/redis_source.h"
 
 namespace ringhold::transfer {
+
+namespace {
+
+// At a proxy's --one-redis address, database 0 is another one than at its main address.
+Result<void> adapt_to_address(Cluster& cluster, Request& request) {
+  Selection& selection = request.load.selection;
+  const bool ends_job = request.abort || request.finish;
+  const bool is_of_redis = (request.verb == Verb::kImport || request.verb == Verb::kVerify) &&
+                           (!ends_job || !selection.named_databases().empty());
+  // A source of Ringhold's has both databases.
+  const bool is_ambiguous = (request.verb == Verb::kRestore || request.verb == Verb::kUndoFlush) &&
+                            !ends_job && selection.names({}) && !selection.names(kOneRedis);
+  if ((!is_of_redis && !is_ambiguous) || !selection.target_tenant().empty()) return {};
+  const Result<bool> is_one_redis = cluster.is_one_redis();
+  if (!is_one_redis) return is_one_redis.error();
+  if (!*is_one_redis) return {};
+  if (is_ambiguous)
+    return Error{
+        "this is the address of --one-redis; nothing was changed. For its database 0, write one-redis in "
+        "--database; for the other database 0, use the proxy's main address"};
+  if (!request.places.empty() && is_redis_url(request.places.front())) {
+    if (const Result<RedisUrl> url = parse_redis_url(request.places.front()))
+      selection = with_database_of(*url, selection);
+  }
+  return selection.redirect_to_one_redis();
+}
+
+}  // namespace
 
 struct Program::Impl {
   Impl(const World& world, Request wanted, Surroundings around)
@@ -16,6 +45,9 @@ struct Program::Impl {
   Result<Report> run() {
     const Context context{tasks,   cluster,      *surroundings.progress,
                           request, surroundings, [this] { return is_stopping; }};
+    if (const Result<void> adapted = adapt_to_address(cluster, request); !adapted) return adapted.error();
+    if (surroundings.has_terminal && !request.yes)
+      request.load.confirm = [context](std::string_view question) { return context.agrees(question); };
     switch (request.verb) {
       case Verb::kBackup:
         return run_backup(context);

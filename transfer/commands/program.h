@@ -25,6 +25,7 @@ struct Surroundings {
   std::function<Result<Network*>(bool with_tls)> redis_network;
   // Returns the user's line; nullopt if there is none. It may block. Null: there is no user.
   std::function<std::optional<std::string>(std::string_view question)> ask = {};
+  bool has_terminal = false;  // a person is there, and no script that does not expect a question
 };
 
 class Program {

@@ -26,6 +26,7 @@ enum class Verb : std::uint8_t {
 };
 
 inline constexpr std::string_view kNewestFlush = "newest";
+inline constexpr std::string_view kAllFlushes = "all";  // with --forget
 
 struct Request {
   // Users refer to databases and tenants by number and name, so they come only with all of these unchanged.
@@ -68,9 +69,9 @@ struct Request {
   bool no_field_deadlines = false;             // export
 
   // undo-flush
-  std::string flush;  // a time, or kNewestFlush; empty: the user is asked
+  std::string flush;  // a number, a time, kNewestFlush or kAllFlushes; empty: the user is asked
   bool list = false;
-  bool yes = false;
+  bool yes = false;  // also restore, import
 
   // import, verify
   bool allows_cut_end = false;

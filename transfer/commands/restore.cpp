@@ -42,11 +42,56 @@ void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
                               describe(flush.databases), format_time(flush.time - 1)));
 }
 
+// The databases that a load was filling at the moment of the source. An attempt fails when it meets some, and
+// the next one may go without them.
+class HalfLoads {
+ public:
+  explicit HalfLoads(const Context& context) : context_(context) {}
+
+  DatabaseSet* found() { return &found_; }
+  DatabaseSet left_out() const { return left_out_; }
+  void apply_to(Selection& selection) {
+    selection.leave_out(left_out_);
+    wanted_ = selection.sources();
+  }
+
+  // Whether to try again after this outcome. If not, the outcome gets what there is to say.
+  bool tries_again(Result<Report>& outcome, const SourceUsers& users) {
+    if (outcome && !names_.empty()) outcome->fields.texts("left_out", names_);
+    const DatabaseSet found = std::exchange(found_, {});
+    if (outcome || !found.any() || !without(wanted_, found).any()) return false;
+    if (found.meets(wanted_)) {
+      const Request& request = context_.request;
+      const std::string name = describe(found & wanted_, users.tenants());
+      // After a disaster, one tenant must not keep the others from coming back.
+      const bool is_of_bystander =
+          request.to.empty() && request.load.selection.takes_all() && !found.meets(DatabaseSet::shared());
+      if (!request.partial && !is_of_bystander) {
+        outcome =
+            Error{fmt::format("{}. To restore all but {}, say --partial", outcome.error().message, name)};
+        return false;
+      }
+      context_.progress.warn(fmt::format("leaving out {}: {}", name, outcome.error().message));
+      names_.push_back(name);
+    }
+    left_out_.add(found);
+    return true;
+  }
+
+ private:
+  const Context& context_;
+  DatabaseSet wanted_;
+  DatabaseSet found_;
+  DatabaseSet left_out_;
+  std::vector<std::string> names_;
+};
+
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
-                              std::set<std::string>& damaged, SourceUsers& users) {
+                              std::set<std::string>& damaged, HalfLoads& half, SourceUsers& users) {
   CutRequest cut = context.cut();
   cut.time = moment;
   cut.damaged = &damaged;
+  cut.half_loaded = half.found();
   auto source = open_archive(context, store, cut);
   if (!source) return source.error();
   // The job has begun with the keys that the shards keep. A cut of that time may be of a much older backup.
@@ -55,7 +100,8 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
         "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
-                      .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment};
+                      .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment,
+                      .is_past = true};
   Selection selection = context.request.load.selection;
   const bool has_one_tenant = !selection.source_tenant().empty();
   if (context.request.users || (cut.databases.meets(DatabaseSet::for_tenants()) && (*source)->has_tenants()))
@@ -76,11 +122,14 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
       context.progress.say(fmt::format("restoring only what was flushed: {}", describe(flushed)));
       selection.take_only(flushed);
     }
+    opened.marks = marks_of_undone(context, target.layout, {opened.moment + 1, flushed});
   }
   if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
     return found.error();
+  half.apply_to(selection);
   (*source)->want_only(selection.sources());
-  opened.complete = selection.targets(/*with_one_redis=*/true);
+  opened.scope = {.known_empty = selection.targets(/*with_one_redis=*/true),
+                  .has_all_functions = !selection.is_partial()};
   opened.selection = std::move(selection);
   opened.after_check = [&context, &users, &archive = **source](
                            const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
@@ -133,18 +182,20 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
-  // Each further attempt has one snapshot less to choose from.
+  HalfLoads half(context);
+  // Each further attempt has one snapshot less to choose from, or fewer databases.
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
     SourceUsers users;
     Result<Report> report =
         load_source(context.cluster, context.progress, load, [&](const Target& target, UnixMs moment) {
-          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, users);
+          Result<OpenedSource> cut = open_cut(context, **store, target, moment, damaged, half, users);
           std::optional<OpenedSource> kept =
               cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
           return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
         });
-    if (damaged.size() == known) return with_users(context, users, std::move(report));
+    if (damaged.size() == known && !half.tries_again(report, users))
+      return with_users(context, users, std::move(report));
   }
 }
 
@@ -156,22 +207,24 @@ Result<Report> restore_server_files(const Context& context) {
   load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
   load.options = request.partial ? " --partial" : "";
   for (const std::string& place : request.places) load.words += "\n" + place;
+  HalfLoads half(context);
   SourceUsers users;
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
-        open_server_files(context.tasks, request.places, request.partial, context.cut().databases);
+        open_server_files(context.tasks, request.places, request.partial,
+                          without(context.cut().databases, half.left_out()), half.found());
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
     // A merge deletes nothing, and is the way to bring back one shard's keys.
-    const bool merges = load.existing == Existing::kKeep || load.existing == Existing::kOverwrite;
-    if (!files->missing.empty() && !merges && !request.partial)
+    if (!files->missing.empty() && !is_merge(load.existing) && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
     if (!files->missing.empty()) context.progress.warn(files->missing);
     users = files->users;
     Selection selection = load.selection;
     if (const Result<void> found = select_restored_tenants(context, users, selection); !found)
       return found.error();
+    half.apply_to(selection);
     const auto after_check = [&](const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
       run.left_out_users = users_to_miss(context, users, now.layout);
       return Result<void>();
@@ -179,10 +232,14 @@ Result<Report> restore_server_files(const Context& context) {
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
+                        .is_past = true,
                         .selection = std::move(selection),
                         .after_check = after_check};
   };
-  return with_users(context, users, load_source(context.cluster, context.progress, load, open));
+  while (true) {
+    Result<Report> report = load_source(context.cluster, context.progress, load, open);
+    if (!half.tries_again(report, users)) return with_users(context, users, std::move(report));
+  }
 }
 
 }  // namespace

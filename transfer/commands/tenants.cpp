@@ -57,18 +57,24 @@ Result<Tenant> provide_tenant(const Context& context, const Tenant& source, cons
   return Error{fmt::format("tenant '{}' has not reached all servers yet: repeat the command", name)};
 }
 
-Result<void> select_one_tenant(const Context& context, const SourceUsers& users, Selection& selection) {
-  if (Result<void> found = select_source_tenant(users, selection); !found) return found;
+// `databases`: those of `source` that need a place.
+Result<void> provide_target(const Context& context, const Tenant& source, DatabaseSet databases,
+                            Selection& selection) {
   std::bitset<kSelectableDatabases> numbers;
-  selection.sources().for_each([&](Database database) {
+  databases.for_each([&](Database database) {
     const std::optional<Database> target = selection.target_of(source_database(database));
     if (target && *target != kOneRedis) numbers.set(target->number);
   });
-  const auto target = provide_tenant(context, *users.tenants().find(selection.source_tenant()),
-                                     selection.target_tenant(), numbers);
+  const auto target = provide_tenant(context, source, selection.target_tenant(), numbers);
   if (!target) return target.error();
   selection.write_into(*target);
   return {};
+}
+
+Result<void> select_one_tenant(const Context& context, const SourceUsers& users, Selection& selection) {
+  if (Result<void> found = select_source_tenant(users, selection); !found) return found;
+  return provide_target(context, *users.tenants().find(selection.source_tenant()), selection.sources(),
+                        selection);
 }
 
 }  // namespace
@@ -121,6 +127,22 @@ Result<void> select_restored_tenants(const Context& context, const SourceUsers& 
     const auto target = provide_tenant(context, source, source.name, numbers_with_keys(source));
     if (!target) return target.error();
     context.progress.say(fmt::format("tenant '{}' is part of this restore", source.name));
+    selection.add_tenant(source, *target);
+  }
+  return {};
+}
+
+Result<void> select_flushed_tenants(const Context& context, const TenantTable& tenants, DatabaseSet databases,
+                                    Selection& selection) {
+  for (Tenant source : tenants.all()) {
+    if (!source.all_databases().meets(databases)) continue;
+    source.is_removed = false;
+    if (!selection.source_tenant().empty()) return provide_target(context, source, databases, selection);
+    for (Database& database : source.databases) {
+      if (!databases.has(database)) database = {};
+    }
+    const auto target = provide_tenant(context, source, source.name, numbers_with_keys(source));
+    if (!target) return target.error();
     selection.add_tenant(source, *target);
   }
   return {};

@@ -19,5 +19,9 @@ Result<void> select_source_tenant(const SourceUsers& users, Selection& selection
 Result<void> select_target_tenant(const Context& context, Selection& selection);
 // Adds to `selection` the tenants of a restore. Those that the cluster lacks are added to it, without users.
 Result<void> select_restored_tenants(const Context& context, const SourceUsers& users, Selection& selection);
+// Likewise for the owners of `databases` among `tenants`. For --tenant, `selection` already reads from that
+// one.
+Result<void> select_flushed_tenants(const Context& context, const TenantTable& tenants, DatabaseSet databases,
+                                    Selection& selection);
 
 }  // namespace ringhold::transfer

@@ -4,165 +4,91 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/base/text.h"
 #include "transfer/archive/flushes.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
+#include "transfer/commands/flush_choice.h"
+#include "transfer/commands/tenants.h"
 #include "transfer/flushes/flush_source.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-// Beside the unusual ones, a question lists only the newest flushes.
-constexpr std::size_t kNewestFlushesShown = 10;
+constexpr const char* kForgetTitle = "undo-flush --forget";
 
-// A flush, with what the request wants of it.
-struct Candidate {
-  const KeptFlush* flush = nullptr;
-  Selection selection;
-  DatabaseSet databases;
-  std::string obstacle;  // that --partial cannot overcome
+void add_marks(const KeptFlush& flush, FlushMark::Kind kind, DatabaseSet databases,
+               std::vector<ShardMark>& marks) {
+  for (const FlushPart& part : flush.parts)
+    marks.push_back({part.shard, {kind, part.record.id, part.entry.index.value, part.number, databases}});
+}
 
-  std::uint64_t keys() const { return flush->keys(databases); }
-  UnixMs kept_until() const { return obstacle.empty() ? flush->kept_until(databases) : 0; }
-  std::string missing() const { return obstacle.empty() ? flush->what_is_missing(databases) : obstacle; }
-};
+// A look at the old keys in another database undoes nothing.
+bool undoes_in_place(const Selection& selection) {
+  return !selection.renames() && !selection.has_match();
+}
 
-// Nullopt if the request is not about that flush.
-std::optional<Candidate> candidate_of(const KeptFlush& flush, Selection selection,
-                                      const TenantTable& tenants) {
-  const FlushRecord& record = flush.first();
-  if (!selection.source_tenant().empty() && selection.source_tenant() != record.tenant_name)
-    return std::nullopt;
-  if (record.tenant != kNoTenant) {
-    // Its databases may be another tenant's by now.
-    const Tenant* tenant = tenants.find(record.tenant);
-    if (tenant == nullptr) return Candidate{&flush, {}, record.databases, "its tenant was dropped"};
-    if (selection.source_tenant().empty() && !selection.set_tenant(tenant->name)) return std::nullopt;
-    selection.read_from(*tenant);
-    selection.write_into(*tenant);
+// The numbers that the clients of `tenant`, or else of no tenant, find empty; descending.
+std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const Tenant* tenant) {
+  DatabaseSet taken;
+  for (const DatabasePlan& one : plan.databases()) taken.add(one.database);
+  for (const LoadSpec& job : target.all_open_jobs()) taken.add(job.databases);
+  std::vector<int> numbers;
+  for (std::uint8_t number = kSelectableDatabases - 1; number > 0; --number) {
+    const Database database = tenant != nullptr ? tenant->databases[number] : Database{number};
+    if (!database.is_whole() || !taken.has(database)) numbers.push_back(number);
   }
-  const DatabaseSet databases = record.databases & selection.sources();
-  if (!databases.any()) return std::nullopt;
-  selection.take_only(databases);
-  return Candidate{&flush, std::move(selection), databases, {}};
+  return numbers;
 }
 
-std::vector<Candidate> candidates_of(const KeptFlushes& found, const Selection& selection,
-                                     const Layout& layout) {
-  const TenantTable tenants = layout.tenants();
-  std::vector<Candidate> candidates;
-  for (const KeptFlush& flush : found.flushes) {
-    if (auto one = candidate_of(flush, selection, tenants)) candidates.push_back(std::move(*one));
-  }
-  return candidates;
+// Adds a command for each database with keys that have stayed, which loads its old state into a free one.
+void advise_on_staying_keys(const Context& context, const Candidate& one, const Selection& selection,
+                            const Target& target, const LoadPlan& plan, Report& report) {
+  const LoadRequest load = load_to_undo(context.request, one);
+  std::map<const Tenant*, std::size_t> given;  // of the free numbers
+  std::vector<std::string> commands;
+  one.databases.for_each([&](Database source) {
+    const std::optional<Database> place = selection.target_of(source_database(source));
+    if (!place || plan.in_both.count(*place) == 0) return;
+    const Tenant* tenant = plan.tenants.owner(*place);
+    const std::vector<int> free = free_numbers(target, plan, tenant);
+    const std::size_t next = given[tenant]++;
+    commands.push_back(fmt::format("ringhold {0}{1}{2} --database {3},{3}={4}", load.title, load.options,
+                                   tenant != nullptr ? " --tenant " + tenant->name : "",
+                                   option_name(source, one.tenants),
+                                   next < free.size() ? std::to_string(free[next]) : "N"));
+    report.lines.push_back(
+        fmt::format("to load the old state of {} into {}:", describe(source, one.tenants),
+                    next < free.size() ? "a free database" : "a database N, which you must free first"));
+    report.lines.push_back("  " + commands.back());
+  });
+  report.fields.texts("old_state_commands", commands);
+  context.progress.warn(
+      fmt::format("the old content of {} does not come back, since they have been written again. --replace "
+                  "would put the old state in place of the present one",
+                  counted(plan.in_both.count(), "key")));
 }
 
-// The databases that had keys, by the numbers that their clients know.
-std::string databases_text(const Candidate& one, const TenantTable& tenants) {
-  const FlushRecord& record = one.flush->first();
-  if (record.tenant != kNoTenant && tenants.find(record.tenant) == nullptr) return "its databases";
-  DatabaseSet numbers;
-  for (const FlushPart& part : one.flush->parts) {
-    for (const auto& [database, keys] : part.record.keys) {
-      if (!one.databases.has(database)) continue;
-      numbers.add(database.is_for_tenants() ? Database{static_cast<std::uint8_t>(tenants.number_of(database))}
-                                            : database);
-    }
-  }
-  return describe(numbers);
-}
-
-std::string line_of(const Candidate& one, const TenantTable& tenants) {
-  const std::string& tenant = one.flush->first().tenant_name;
-  const std::string missing = one.missing();
-  const std::string state = missing.empty()         ? "kept until " + format_time(one.kept_until())
-                            : one.kept_until() != 0 ? "in part: " + missing
-                                                    : "lost: " + missing;
-  return fmt::format("{}  {} of {}{}; {}", format_time(one.flush->time), counted(one.keys(), "key"),
-                     databases_text(one, tenants), tenant.empty() ? "" : " of tenant " + tenant, state);
-}
-
-Report list_of(const std::vector<Candidate>& candidates, const TenantTable& tenants) {
-  Report report;
-  std::vector<JsonObject> flushes;
-  for (const Candidate& one : candidates) {
-    report.lines.push_back(line_of(one, tenants));
-    JsonObject& fields = flushes.emplace_back();
-    fields.time("time", one.flush->time)
-        .text("databases", databases_text(one, tenants))
-        .number("keys", one.keys());
-    fields.time("kept_until", one.kept_until());
-    if (const std::string& tenant = one.flush->first().tenant_name; !tenant.empty())
-      fields.text("tenant", tenant);
-    if (const std::string missing = one.missing(); !missing.empty()) fields.text("missing", missing);
-  }
-  if (candidates.empty()) report.lines.emplace_back("the shards keep no flush");
-  report.fields.list("flushes", flushes);
-  return report;
-}
-
-// Shows them, and returns those that it has shown.
-std::vector<Candidate> show(const std::vector<Candidate>& candidates, const TenantTable& tenants,
-                            Progress& progress) {
-  std::vector<Candidate> shown;
-  for (std::size_t at = 0; at < candidates.size(); ++at) {
-    const std::vector<FlushPart>& parts = candidates[at].flush->parts;
-    const auto is_unusual = [](const FlushPart& part) { return part.record.is_unusual; };
-    if (at + kNewestFlushesShown < candidates.size() && std::none_of(parts.begin(), parts.end(), is_unusual))
-      continue;
-    shown.push_back(candidates[at]);
-    progress.say(fmt::format("{:>3}  {}", shown.size(), line_of(shown.back(), tenants)));
-  }
-  if (const std::size_t more = candidates.size() - shown.size(); more > 0)
-    progress.say(fmt::format("--list also shows {} more, which repeat earlier ones", more));
-  return shown;
-}
-
-Result<Candidate> find_named(const std::vector<Candidate>& candidates, const std::string& name) {
-  if (equals_ignore_case(name, kNewestFlush)) return candidates.back();
-  const Result<UnixMs> time = parse_time(name, 0);
-  const auto found = std::find_if(candidates.begin(), candidates.end(),
-                                  [&time](const Candidate& one) { return time && one.flush->time == *time; });
-  if (found != candidates.end()) return *found;
-  return Error{fmt::format("the shards keep no flush of {}; --list shows their times", name)};
-}
-
-Result<Candidate> choose(const Context& context, const std::vector<Candidate>& candidates,
-                         const TenantTable& tenants, bool knows_all) {
-  const Request& request = context.request;
-  if (!knows_all && request.load.existing == Existing::kReplace &&
-      equals_ignore_case(request.flush, kNewestFlush))
-    return Error{
-        "a replica that does not answer may know a newer flush; nothing was changed. Name the flush by its "
-        "time"};
-  if (!request.flush.empty()) return find_named(candidates, request.flush);
-  const std::vector<Candidate> shown = show(candidates, tenants, context.progress);
-  const bool is_one = candidates.size() == 1;
-  if (is_one && knows_all && (request.yes || request.load.is_dry_run)) return shown.front();
-  const auto& ask = context.surroundings.ask;
-  const std::optional<std::string> answer =
-      !ask || request.yes ? std::nullopt
-                          : ask(is_one ? "Bring these keys back? [y/N] "
-                                       : "Undo which flush? Its number, or Enter for none: ");
-  if (!answer) return Error{"nothing was changed: name the flush with --flush TIME, or say --flush newest"};
-  const bool is_yes = is_one && (equals_ignore_case(*answer, "y") || equals_ignore_case(*answer, "yes"));
-  const std::uint64_t number = is_yes ? 1 : parse_uint64(*answer).value_or(0);
-  if (number == 0 || number > shown.size()) return Error{"nothing was changed"};
-  return shown[number - 1];
-}
-
-OpenedSource source_of(Tasks& tasks, const Candidate& one) {
+// `replaced`: those of its databases that --replace empties.
+Result<OpenedSource> source_of(const Context& context, const Candidate& one, DatabaseSet replaced) {
+  Selection selection = one.selection;
+  if (const Result<void> found = select_flushed_tenants(context, one.tenants, replaced, selection); !found)
+    return found.error();
   const UnixMs moment = one.flush->time - 1;
-  return {.source = make_flush_source(tasks, *one.flush, one.databases),
-          .moment = moment,
-          .moment_by_clock = moment,
-          .same_if = SameLoad::kByMoment,
-          .complete = one.selection.targets(/*with_one_redis=*/true),
-          .selection = one.selection};
+  OpenedSource opened{.source = make_flush_source(context.tasks, *one.flush, one.databases),
+                      .moment = moment,
+                      .moment_by_clock = moment,
+                      .same_if = SameLoad::kByMoment,
+                      .is_past = true,
+                      .scope = {.known_empty = selection.targets_of(replaced)},
+                      .selection = selection};
+  if (undoes_in_place(selection) && one.missing().empty())
+    add_marks(*one.flush, FlushMark::Kind::kUndone, one.databases, opened.marks);
+  return opened;
 }
 
 Result<void> check_complete(const Context& context, const Candidate& one) {
@@ -188,38 +114,118 @@ Result<void> check_complete(const Context& context, const Candidate& one) {
   return {};
 }
 
+Result<Report> undo(const Context& context, const FlushChoice& choice) {
+  const Candidate& one = choice.candidate;
+  if (const Result<void> complete = check_complete(context, one); !complete) return complete.error();
+  LoadRequest load = load_to_undo(context.request, one);
+  load.always_asks = !choice.is_confirmed;
+  // Another application may have come since into a database that this flush has not changed.
+  DatabaseSet changed = one.flush->filled();
+  changed.add(one.flush->loaded());
+  Result<Report> report =
+      load_source(context.cluster, context.progress, load, [&](const Target& /*target*/, UnixMs /*moment*/) {
+        Result<OpenedSource> opened = source_of(context, one, changed & one.databases);
+        if (!opened) return opened;
+        opened->advise = [&, selection = opened->selection.value_or(one.selection)](
+                             const Target& target, const LoadPlan& plan, Report& out) {
+          advise_on_staying_keys(context, one, selection, target, plan, out);
+        };
+        return opened;
+      });
+  if (report && report->failure.empty() && one.cause() == FlushCause::kDrop)
+    report->lines.push_back(
+        fmt::format("the tenant's users do not come back: `ringhold tenant add {}` makes one",
+                    one.selection.source_tenant()));
+  return report;
+}
+
+// The error unless all of the flush is meant, and all of its shards can be told.
+Result<void> check_can_forget(const Candidate& one, const Target& target) {
+  if (without(one.flush->filled(), one.databases).any())
+    return Error{fmt::format(
+        "flush {} is still kept, since it also has other keys: forget it without --tenant and --database",
+        one.number)};
+  for (const FlushPart& part : one.flush->parts) {
+    const auto takes_marks = [&part](const TargetShard& shard) {
+      return shard.info.shard == part.shard && shard.info.level >= kLevelOfKeptDeletions;
+    };
+    if (part.kept_until != 0 && std::ranges::none_of(target.shards, takes_marks))
+      return Error{
+          fmt::format("flush {} is still kept: shard '{}' has left, or has a server of an earlier release",
+                      one.number, part.shard_name)};
+  }
+  return {};
+}
+
+Result<Report> forget(const Context& context, const std::vector<Candidate>& chosen) {
+  const LoadRequest& load = context.request.load;
+  const Result<Target> target = survey(context.cluster);
+  if (!target) return target.error();
+  Report report;
+  LoadRun::Options job;
+  std::uint64_t keys = 0;
+  for (const Candidate& one : chosen) {
+    if (const Result<void> possible = check_can_forget(one, *target); !possible) {
+      report.failure = possible.error().message;
+      continue;
+    }
+    add_marks(*one.flush, FlushMark::Kind::kForgotten, {}, job.marks);
+    report.lines.push_back(
+        fmt::format("{} {}", load.is_dry_run ? "would forget" : "forgot", one.content_text()));
+    keys += one.keys();
+  }
+  report.fields.number("forgotten", report.lines.size()).number("keys", keys);
+  if (chosen.empty()) report.lines.emplace_back("the shards keep no such flush");
+  if (job.marks.empty() || load.is_dry_run) return report;
+  if (load.confirm && !context.request.flush.empty() &&
+      !load.confirm(fmt::format("Give up {} for good?", counted(keys, "key"))))
+    return Error{"nothing was changed"};
+  if (const Result<void> done = run_empty_job(context.cluster, context.progress, kForgetTitle, job); !done)
+    return done.error();
+  return report;
+}
+
 }  // namespace
 
 Result<Report> run_undo_flush(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return run_restore(context);
+  // A job begins only at shards that have the newest topology, and so know of a tenant that was just dropped.
+  if (request.flush == kAllFlushes && !request.load.is_dry_run) {
+    if (const Result<void> done = run_empty_job(context.cluster, context.progress, kForgetTitle, {}); !done)
+      return done.error();
+  }
   const Result<Layout> layout = context.cluster.layout();
   const Result<KeptFlushes> found =
       layout ? find_kept_flushes(context.cluster, *layout, request.places, request.partial) : layout.error();
   if (!found) return found.error();
   for (const std::string& why : found->unheard) context.progress.warn(why + "; it may know further flushes");
   std::vector<Candidate> candidates = candidates_of(*found, request.load.selection, *layout);
-  std::erase_if(candidates, [](const Candidate& one) { return one.keys() == 0; });
-  const TenantTable tenants = layout->tenants();
-  if (request.list) return list_of(candidates, tenants);
+  std::erase_if(candidates, [](const Candidate& one) {
+    return one.keys() + one.libraries() == 0 || one.flush->is_forgotten();
+  });
+  if (request.list) return list_flushes(candidates);
+  if (request.flush == kAllFlushes) return forget(context, candidates);
   if (candidates.empty())
     return Error{
         "the shards keep no such flush. Caches keep none, and durable shards for --keep-flushed; a backup "
         "may have the keys"};
-  const Result<Candidate> chosen = choose(context, candidates, tenants, found->unheard.empty());
-  if (const Result<void> complete = chosen ? check_complete(context, *chosen) : chosen.error(); !complete)
-    return complete.error();
+  const Result<FlushChoice> choice = choose_flush(context, std::move(candidates), found->unheard.empty());
+  if (!choice) return choice.error();
+  return request.load.forgets ? forget(context, {choice->candidate}) : undo(context, *choice);
+}
 
-  LoadRequest load = request.load;
-  if (load.existing == Existing::kRefuse) load.existing = Existing::kKeep;
-  load.title = "undo-flush";
-  for (const std::string& place : request.places) load.title += " " + place;
-  load.options =
-      fmt::format(" --flush {}{}", format_time(chosen->flush->time), request.partial ? " --partial" : "");
-  return load_source(context.cluster, context.progress, load,
-                     [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
-                       return source_of(context.tasks, *chosen);
-                     });
+std::vector<ShardMark> marks_of_undone(const Context& context, const Layout& layout, const Flush& flush) {
+  const LoadRequest& load = context.request.load;
+  if (load.is_dry_run || !undoes_in_place(load.selection)) return {};
+  const Result<KeptFlushes> found = find_kept_flushes(context.cluster, layout, {}, /*is_partial=*/true);
+  if (!found) return {};
+  std::vector<ShardMark> marks;
+  for (const KeptFlush& kept : found->flushes) {
+    if (kept.first().time == flush.time && kept.first().cause == FlushCause::kCommand)
+      add_marks(kept, FlushMark::Kind::kUndone, flush.databases, marks);
+  }
+  return marks;
 }
 
 std::optional<OpenedSource> open_newest_flush(const Context& context, const Layout& layout, UnixMs not_before,
@@ -229,7 +235,8 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
   if (!found) return std::nullopt;
   std::vector<Candidate> candidates = candidates_of(*found, selection, layout);
   std::erase_if(candidates, [&](const Candidate& one) {
-    return one.flush->first().tenant_name != selection.source_tenant() ||
+    return one.cause() != FlushCause::kCommand ||
+           one.flush->first().tenant_name != selection.source_tenant() ||
            (moment != 0 && one.flush->time != moment + 1);
   });
   if (candidates.empty() || candidates.back().flush->time < not_before) return std::nullopt;
@@ -254,7 +261,8 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
   context.progress.say(
       fmt::format("the archive does not reach the flush of {}: taking its keys from the shards",
                   format_time(first->flush->time)));
-  return source_of(context.tasks, *first);
+  Result<OpenedSource> opened = source_of(context, *first, first->databases);
+  return opened ? std::optional(std::move(*opened)) : std::nullopt;
 }
 
 }  // namespace ringhold::transfer

@@ -30,12 +30,18 @@ class FlushSource final : public Source {
 
   Result<void> read(RecordSink& sink) override {
     constexpr std::uint64_t kShare = 1000;
+    FunctionLibraries::Codes libraries;
     for (std::size_t at = 0; at < parts_.size(); ++at) {
       Replayed replayed;
       if (Result<void> done = replay_at_any(parts_[at], replayed); !done) return done;
       ShardKeys keys(sink, units_, replayed.replay->jobs(), {at * kShare, kShare, parts_.size() * kShare});
       if (Result<void> read = yield_keys(*replayed.keys, units_, replayed.replay->log_time(), keys); !read)
         return read;
+      if (libraries.empty() && parts_[at].record.libraries > 0)
+        libraries = replayed.replay->flushed_libraries();
+    }
+    for (const auto& [name, code] : libraries) {
+      if (Result<void> taken = sink.take_library(code); !taken) return taken;
     }
     return {};
   }
@@ -132,9 +138,12 @@ class FlushSource final : public Source {
 }  // namespace
 
 std::unique_ptr<Source> make_flush_source(Tasks& tasks, KeptFlush flush, DatabaseSet databases) {
-  std::erase_if(flush.parts, [databases](const FlushPart& part) {
+  bool has_libraries = false;  // one shard has them all
+  std::erase_if(flush.parts, [&](const FlushPart& part) {
     const auto is_wanted = [databases](const auto& keys) { return databases.has(keys.first); };
-    return part.keepers.empty() || std::none_of(part.record.keys.begin(), part.record.keys.end(), is_wanted);
+    if (part.keepers.empty()) return true;
+    if (part.record.libraries > 0 && !std::exchange(has_libraries, true)) return false;
+    return std::none_of(part.record.keys.begin(), part.record.keys.end(), is_wanted);
   });
   return std::make_unique<FlushSource>(tasks, std::move(flush.parts), databases);
 }

@@ -9,7 +9,7 @@
 
 namespace ringhold::transfer {
 
-// Only of `databases`. Parts whose files are gone are left out.
+// Only of `databases`, and the libraries that a load has replaced. Parts whose files are gone are left out.
 std::unique_ptr<Source> make_flush_source(Tasks& tasks, KeptFlush flush, DatabaseSet databases);
 
 }  // namespace ringhold::transfer

@@ -25,10 +25,18 @@ std::uint64_t keys_in(const FlushPart& part, DatabaseSet databases) {
   return sum;
 }
 
+DatabaseSet union_of(const std::vector<FlushPart>& parts, DatabaseSet FlushRecord::*field) {
+  DatabaseSet all;
+  for (const FlushPart& part : parts) all.add(part.record.*field);
+  return all;
+}
+
 // A client that knows Redis Cluster sends a flush to each shard by itself, and no id connects those.
 bool belongs_to(const KeptFlush& flush, const FlushPart& part) {
   const FlushRecord& first = flush.first();
   const FlushRecord& own = part.record;
+  // Several runs of a load may each have cleared other databases.
+  if (own.cause != FlushCause::kCommand) return own.id == first.id && own.cause == first.cause;
   if (own.id != first.id || own.databases != first.databases) return false;
   const auto is_its_shard = [&part](const FlushPart& other) { return other.shard == part.shard; };
   return own.id != 0 || (own.databases.has({}) && are_close({first.time, {}}, {own.time, {}}) &&
@@ -100,8 +108,11 @@ class FlushSearch {
         return Error{fmt::format("a flush of {} cannot be read: upgrade this program", keeper->name())};
       const auto [found, is_new] = parts_.try_emplace({list->shard, point.entry.index, point.number});
       FlushPart& part = found->second;
-      if (is_new)
-        part = {list->shard, name_of_shard(*list), point.entry, point.number, std::move(*record), 0, {}};
+      if (is_new) part = {list->shard, name_of_shard(*list), point.entry, point.number, *record, 0, {}};
+      // A replica may not have applied a mark yet.
+      part.record.loaded.add(record->loaded);
+      part.record.undone.add(record->undone);
+      part.record.is_forgotten = part.record.is_forgotten || record->is_forgotten;
       if (point.state != raft_io::KeptPoint::State::kKept && !(point.has_files() && keeper->runs())) continue;
       part.kept_until = std::max(part.kept_until, part.record.time + list->keep.count());
       part.keepers.push_back(keeper);
@@ -125,6 +136,38 @@ class FlushSearch {
 
 }  // namespace
 
+DatabaseSet KeptFlush::databases() const {
+  return union_of(parts, &FlushRecord::databases);
+}
+
+DatabaseSet KeptFlush::filled() const {
+  DatabaseSet filled;
+  for (const FlushPart& part : parts) {
+    for (const auto& [database, keys] : part.record.keys) filled.add(database);
+  }
+  return filled;
+}
+
+DatabaseSet KeptFlush::loaded() const {
+  return union_of(parts, &FlushRecord::loaded);
+}
+
+DatabaseSet KeptFlush::undone() const {
+  return union_of(parts, &FlushRecord::undone);
+}
+
+std::uint64_t KeptFlush::libraries() const {
+  std::uint64_t most = 0;
+  for (const FlushPart& part : parts)
+    most = std::max(most, part.kept_until != 0 && !part.record.is_forgotten ? part.record.libraries : 0);
+  return most;
+}
+
+bool KeptFlush::is_forgotten() const {
+  return std::ranges::all_of(
+      parts, [](const FlushPart& part) { return part.record.is_forgotten || !part.record.has_content(); });
+}
+
 std::uint64_t KeptFlush::keys(DatabaseSet databases) const {
   std::uint64_t sum = 0;
   for (const FlushPart& part : parts) sum += keys_in(part, databases);
@@ -134,7 +177,7 @@ std::uint64_t KeptFlush::keys(DatabaseSet databases) const {
 UnixMs KeptFlush::kept_until(DatabaseSet databases) const {
   UnixMs until = 0;
   for (const FlushPart& part : parts) {
-    if (keys_in(part, databases) > 0 && part.kept_until != 0)
+    if ((keys_in(part, databases) > 0 || part.record.libraries > 0) && part.kept_until != 0)
       until = until == 0 ? part.kept_until : std::min(until, part.kept_until);
   }
   return until;
@@ -142,7 +185,7 @@ UnixMs KeptFlush::kept_until(DatabaseSet databases) const {
 
 std::string KeptFlush::what_is_unknown(DatabaseSet databases) const {
   std::uint64_t slots = 0;
-  DatabaseSet unknown = first().databases & databases;
+  DatabaseSet unknown = this->databases() & databases;
   for (const FlushPart& part : parts) {
     slots += part.record.slots;
     part.record.whole.for_each([&unknown](Database database) { unknown.remove(database); });

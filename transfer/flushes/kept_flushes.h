@@ -25,6 +25,17 @@ struct KeptFlush {
   std::vector<FlushPart> parts;
 
   const FlushRecord& first() const { return parts.front().record; }
+  // That it has cleared.
+  DatabaseSet databases() const;
+  // Those of them that had keys.
+  DatabaseSet filled() const;
+  // Those that its load has filled again, and those that have been brought back.
+  DatabaseSet loaded() const;
+  DatabaseSet undone() const;
+  // That are kept with it.
+  std::uint64_t libraries() const;
+  // Whether no part is to keep anything.
+  bool is_forgotten() const;
   // These look only at `databases`.
   std::uint64_t keys(DatabaseSet databases) const;
   // 0 if none of their keys are kept.

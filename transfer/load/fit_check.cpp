@@ -13,6 +13,7 @@
 #include "dataserver/backup/value_items.h"
 #include "dataserver/load/load_step.h"
 #include "dataserver/scripts/script_engine.h"
+#include "transfer/load/key_probe.h"
 
 namespace ringhold::transfer {
 
@@ -219,6 +220,8 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
     const std::size_t least = least_record_bytes(record, options_.now);
+    if (options_.probe != nullptr) options_.probe->take(record, *database, shard, bytes);
+    contents_.keys_by_database[database->number] += record.is_last ? 1 : 0;
     contents_.least_bytes[shard] += least;
     contents_.least_by_database[database->number] += least;
     contents_.bytes[shard] +=

@@ -22,6 +22,8 @@ class ScriptEngine;
 
 namespace ringhold::transfer {
 
+class KeyProbe;
+
 using SourceKey = std::pair<SourceDatabase, std::string>;
 
 struct NamedMisfit {
@@ -39,6 +41,7 @@ struct Contents {
   std::vector<std::uint64_t> bytes;        // by shard: an estimate of the memory that they take
   std::vector<std::uint64_t> least_bytes;  // likewise: what they take at least
   std::array<std::uint64_t, kWholeDatabases + 1> least_by_database{};
+  std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // that have not expired
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
   std::map<std::string_view, std::uint64_t> foreign_keys;  // those of Misfit::kModule, by ForeignType::many
@@ -53,6 +56,7 @@ class FitCheck final : public RecordSink {
     UnixMs now = 0;  // keys that are due by then count as expired
     // Builds each value, and so finds one that contradicts itself. For sources that Ringhold has not written.
     bool builds_values = false;
+    KeyProbe* probe = nullptr;  // if set, it gets the keys that will be loaded
   };
   // The references must outlive it.
   FitCheck(Tasks& tasks, Progress& progress, const Selection& selection, const Target& target,

@@ -92,6 +92,9 @@ Result<Report> abort_load(Cluster& cluster, const JobChoice& choice) {
   if (emptied.any())
     report.lines.back() +=
         fmt::format("; {}emptied {}", is_ending ? "some shards have " : "", describe(emptied));
+  if (emptied.any() && (*chosen)->title.find(" --replace") != std::string::npos)
+    report.lines.emplace_back(
+        "`ringhold undo-flush` brings back what --replace has deleted, if the shards keep it");
   return report;
 }
 

@@ -17,12 +17,6 @@ bool has_run(const TargetShard& shard, std::uint64_t run) {
   return shard.job && shard.job->spec.run == run;
 }
 
-// Its keys in these databases are those of an earlier run.
-DatabaseSet cleared_by_job(const TargetShard& shard) {
-  const std::optional<LoadJob>& job = shard.job;
-  return job && job->closes() && job->phase != LoadPhase::kBegun ? job->spec.databases : DatabaseSet();
-}
-
 LoadMode mode_of(Existing existing) {
   return existing == Existing::kKeep        ? LoadMode::kKeep
          : existing == Existing::kOverwrite ? LoadMode::kOverwrite
@@ -114,6 +108,8 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
     if (std::exchange(left, moving) != moving) changed_at = tasks.now();
     if (moving > 0 && target->open_job() == nullptr) continue;
     spec.run = draw_token(cluster);
+    if (const LoadJob* open = target->open_job())
+      spec.run = (open->spec.run & ~LoadSpec::kRunOwnBits) | (spec.run & LoadSpec::kRunOwnBits);
     const Result<bool> begun = begin_everywhere(cluster, *target, spec, token);
     Result<Target> now = begun && *begun ? survey(cluster, spec.name) : Error{};
     // Shards that were added since have none of the job's units.
@@ -138,19 +134,26 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
 
 }  // namespace
 
+Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
+                           LoadRun::Options options) {
+  options.spec = {.name = checksum(title), .title = title};
+  options.existing = Existing::kKeep;
+  const Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster, progress, options);
+  const Result<LoadCounts> ended = run ? (*run)->end({}) : run.error();
+  return ended ? Result<void>() : ended.error();
+}
+
 Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress) {
   const Result<Target> target = survey(cluster);
   if (!target) return target.error();
   const std::string title = "restore --no-users";
-  const LoadSpec spec{.name = checksum(title), .title = title};
-  const auto has_work = [&spec](const TargetShard& shard) {
-    const LoadJob* earlier = find_job(shard.status.jobs, spec.name);
+  const auto has_work = [name = checksum(title)](const TargetShard& shard) {
+    const LoadJob* earlier = find_job(shard.status.jobs, name);
     return shard.status.left_out_users != LeftOutUsers::kNone || (earlier != nullptr && earlier->is_open());
   };
   if (std::ranges::none_of(target->shards, has_work)) return false;
-  const Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(
-      cluster, progress, {.spec = spec, .existing = Existing::kKeep, .left_out_users = LeftOutUsers::kNone});
-  const Result<LoadCounts> ended = run ? (*run)->end({}) : run.error();
+  const Result<void> ended =
+      run_empty_job(cluster, progress, title, {.spec = {}, .left_out_users = LeftOutUsers::kNone});
   if (!ended) return ended.error();
   return true;
 }
@@ -208,21 +211,17 @@ Result<void> LoadRun::check_existing(const Target& target, const Options& option
       return Error{fmt::format("tenant '{}' has just been dropped; nothing was changed", tenant.name)};
   }
   DatabaseSet unowned;
-  DatabaseSet filled;
   options.spec.databases.for_each([&](Database database) {
     if (!target.layout.has_owner(database)) unowned.add(database);
-    for (const TargetShard& shard : target.shards) {
-      if (shard.status.keys[database.number] > 0 && !cleared_by_job(shard).has(database))
-        filled.add(database);
-    }
   });
   if (unowned.any())
     return Error{"databases 1 to 15 are not available yet: upgrade all servers and proxies first"};
-  if (options.existing != Existing::kRefuse || !filled.any()) return {};
+  const DatabaseSet filled = target.in_use(without(options.spec.databases, options.replaced));
+  if (is_merge(options.existing) || !filled.any()) return {};
   return Error{
-      fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
-                  "--merge keep or --merge overwrite to add to them",
-                  describe(filled))};
+      fmt::format("the cluster has keys in {} by now, which this command was not to delete; nothing was "
+                  "changed. Repeat it to see what --replace or --merge would do",
+                  describe(filled, tenants))};
 }
 
 const LoadJob* LoadRun::resumable(const Target& target, std::uint64_t name) {
@@ -255,7 +254,7 @@ Result<std::unique_ptr<LoadRun>> LoadRun::begin(Cluster& cluster, Progress& prog
     return allowed.error();
   }
   std::unique_ptr<LoadRun> run(new LoadRun(cluster, std::move(*target), std::move(spec), options, token));
-  run->clear();
+  run->clear(options);
   return run;
 }
 
@@ -281,7 +280,7 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
 }
 
 LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token)
-    : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)) {
+    : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)), marks_(options.marks) {
   const std::size_t share = limits::kStepWindowsBytes / target_.shards.size();
   const bool merges = spec_.mode != LoadMode::kClose;
   step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepShare : 1), share / 2);
@@ -306,13 +305,20 @@ bool LoadRun::is_done(std::size_t shard) const {
   return !has_run(target_.shards[shard], spec_.run) || !target_.shards[shard].job->is_open();
 }
 
-void LoadRun::clear() {
+void LoadRun::clear(const Options& options) {
+  // The shards would keep their libraries for any job with functions.
+  const bool loses_nothing = !options.loses_libraries && !target_.filled(spec_.databases).any() &&
+                             std::ranges::none_of(target_.shards, [](const TargetShard& shard) {
+                               return shard.cleared_by_job().any();
+                             });
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     writer(shard).add_phase(LoadPhase::kLoading);
     // Also what an earlier run has filled.
     if (spec_.mode == LoadMode::kClose) {
       target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
+      if ((options.forgets || loses_nothing) && target_.shards[shard].info.level >= kLevelOfKeptDeletions)
+        writer(shard).add_mark({.kind = FlushMark::Kind::kForgotten, .id = spec_.flush_id()});
     }
     feeds_[shard]->seal({});
   }
@@ -348,6 +354,10 @@ Result<void> LoadRun::drain() {
 Result<LoadCounts> LoadRun::end(const std::string& position) {
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     if (is_done(shard)) continue;
+    const ShardInfo& info = target_.shards[shard].info;
+    for (const ShardMark& one : marks_) {
+      if (one.shard == info.shard && info.level >= kLevelOfKeptDeletions) writer(shard).add_mark(one.mark);
+    }
     writer(shard).add_complete();
     feeds_[shard]->seal(position);
   }
@@ -356,7 +366,11 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
     return ended.error();
   // The load is done, whatever becomes of its figures.
   const Result<Target> after = survey(cluster_, spec_.name);
-  return after ? counts_of(*after, spec_.run) : LoadCounts();
+  if (!after) return LoadCounts();
+  for (const TargetShard& shard : after->shards) {
+    if (has_run(shard, spec_.run)) existing_keys_.add(shard.job->existing);
+  }
+  return counts_of(*after, spec_.run);
 }
 
 }  // namespace ringhold::transfer

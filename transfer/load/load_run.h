@@ -12,13 +12,16 @@
 
 #include "common/base/tenants.h"
 #include "transfer/base/progress.h"
+#include "transfer/load/load_request.h"
 #include "transfer/load/shard_feed.h"
 #include "transfer/load/target.h"
 
 namespace ringhold::transfer {
 
-// What the user has allowed for databases that have keys.
-enum class Existing : std::uint8_t { kRefuse, kReplace, kKeep, kOverwrite };
+struct ShardMark {
+  Id128 shard;
+  FlushMark mark;
+};
 
 class LoadRun {
  public:
@@ -28,6 +31,10 @@ class LoadRun {
     std::chrono::microseconds patience = limits::kShardPatience;  // with a shard that takes no steps
     std::vector<Tenant> tenants = {};                             // Selection::written_tenants
     std::optional<LeftOutUsers> left_out_users = {};              // for the shards to remember
+    DatabaseSet replaced = {};  // unless it merges, its other databases must be empty
+    bool loses_libraries = false;
+    bool forgets = false;               // what it deletes is not to be kept
+    std::vector<ShardMark> marks = {};  // for the last steps
   };
 
   // In each Target, the job of this command must have been chosen.
@@ -72,11 +79,13 @@ class LoadRun {
   // Sends each shard its last step, with what its writer has, and then ends the job. Returns the sums of all
   // shards.
   Result<LoadCounts> end(const std::string& position);
+  // What a merge has met at all shards, once end() has succeeded.
+  const ExistingKeys& existing_keys() const { return existing_keys_; }
 
  private:
   LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token);
 
-  void clear();
+  void clear(const Options& options);
 
   Cluster& cluster_;
   Target target_;
@@ -84,7 +93,13 @@ class LoadRun {
   std::size_t step_bytes_;
   std::size_t window_bytes_;
   std::vector<std::unique_ptr<ShardFeed>> feeds_;
+  std::vector<ShardMark> marks_;
+  ExistingKeys existing_keys_;
 };
+
+// Runs a job without databases, for what `options` adds to its steps.
+Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
+                           LoadRun::Options options);
 
 // Tells the shards that the users which a restore has left out are not wanted. False if none had any.
 Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress);

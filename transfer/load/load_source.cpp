@@ -3,14 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
-#include "common/base/checksum.h"
 #include "common/base/text.h"
 #include "transfer/base/times.h"
 #include "transfer/load/function_plan.h"
+#include "transfer/load/key_probe.h"
 #include "transfer/load/key_sender.h"
+#include "transfer/load/plan_text.h"
 
 namespace ringhold::transfer {
 
@@ -83,8 +83,8 @@ class SourceLoad {
       target_ = std::move(*target);
     }
     options_.spec.name = request_.name();
-    if (opened_.complete && request_.existing == Existing::kReplace)
-      options_.spec.databases = *opened_.complete;
+    if (const Result<void> narrowed = narrow_to_renamed(); !narrowed) return narrowed.error();
+    if (request_.existing == Existing::kReplace) options_.spec.databases = opened_.scope.known_empty;
     // Reading the source may take long, so what is known to collide is refused first.
     if (const Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free)
       return free.error();
@@ -103,6 +103,33 @@ class SourceLoad {
  private:
   const Selection& selection() const { return opened_.selection ? *opened_.selection : request_.selection; }
 
+  // A renaming alone chooses no database. But whoever restores 2 as 9 beside other keys does not mean to take
+  // these back. Then this returns the selection that is meant.
+  std::optional<Selection> only_renamed() const {
+    if (!opened_.is_past || !request_.selection.renames() || request_.selection.chooses_databases())
+      return std::nullopt;
+    Selection meant = selection();
+    if (!meant.renames()) return meant;
+    meant.take_only_renamed();
+    const DatabaseSet others = without(meant.target_space(), meant.targets(/*with_one_redis=*/true));
+    const LoadJob* job = target_.open_job();
+    const bool is_meant = job != nullptr ? !job->spec.databases.meets(others) && !job->spec.has_functions
+                                         : target_.filled(others).any();
+    return is_meant ? std::optional(std::move(meant)) : std::nullopt;
+  }
+
+  Result<void> narrow_to_renamed() {
+    std::optional<Selection> meant = only_renamed();
+    if (!meant || request_.existing == Existing::kRefuse || request_.existing == Existing::kKeep) return {};
+    if (!meant->renames())
+      return Error{"--database renames none of the flushed databases; nothing was changed"};
+    progress_.warn(
+        "other databases have keys, so only those that --database names are loaded, and no functions");
+    opened_.scope = {.known_empty = opened_.scope.known_empty & meant->targets(/*with_one_redis=*/true)};
+    opened_.selection = std::move(meant);
+    return {};
+  }
+
   bool all_are_complete() const {
     return std::all_of(target_.shards.begin(), target_.shards.end(), [](const TargetShard& shard) {
       return !shard.job || !shard.job->is_open() || shard.job->is_complete;
@@ -120,11 +147,22 @@ class SourceLoad {
     const UnixMs now = cluster_.tasks().wall_ms();
     const UnixMs later = request_.ttl_remaining ? now - opened_.moment_by_clock : 0;
     progress_.begin("checking");
-    FitCheck fit(cluster_.tasks(), progress_, selection(), target_, {now - later, opened_.is_foreign});
+    // Otherwise the shards tell afterwards which keys a merge has met.
+    const bool may_ask =
+        request_.confirm && (request_.always_asks || request_.existing == Existing::kOverwrite);
+    const bool probes = is_merge(request_.existing) &&
+                        (request_.is_dry_run || may_ask || !target_.has_level(kLevelOfKeptDeletions));
+    KeyProbe probe(cluster_, target_);
+    FitCheck fit(cluster_.tasks(), progress_, selection(), target_,
+                 {now - later, opened_.is_foreign, probes ? &probe : nullptr});
     if (Result<void> read = opened_.source->read(fit); !read) return read;
+    Result<ExistingKeys> found = probe.finish();
+    if (!found) return found.error();
+    in_both_ = std::move(*found);
     contents_ = std::move(fit.contents());
     note_ = {opened_.source->fingerprint(), opened_.moment, later};
-    options_.existing = request_.existing;
+    options_.forgets = request_.forgets;
+    options_.marks = opened_.marks;
     options_.tenants = selection().written_tenants();
     options_.spec.databases.add(contents_.databases);
     options_.spec.title = request_.command();
@@ -164,19 +202,46 @@ class SourceLoad {
     return std::move(report_);
   }
 
+  Result<void> settle_plan() {
+    // Clients have gone on while the source was read.
+    const Result<Target> now = survey(cluster_, request_.name());
+    if (!now) return now.error();
+    Result<LoadPlan> plan = opened_.own_plan ? opened_.own_plan(*now, contents_, report_)
+                                             : make_plan(cluster_, *now, request_, opened_.scope, contents_);
+    if (!plan) return plan.error();
+    plan_ = std::move(*plan);
+    plan_.in_both = std::move(in_both_);
+    plan_.bind(options_);
+    // The shards that have ended the job have its keys.
+    if (is_partly_done(target_))
+      options_.spec.databases.for_each([this](Database one) { plan_.present[one.number] = 0; });
+    if (opened_.own_plan || target_.open_job() != nullptr) return {};
+    const std::optional<Selection> meant = only_renamed();
+    Report unused;
+    Result<void> allowed = check_plan(plan_, /*follows=*/false, meant ? unused : report_);
+    if (allowed || !meant) return allowed;
+    return Error{
+        fmt::format("a renaming alone chooses no database, and the cluster has keys in {}; nothing was "
+                    "changed. To load only what is renamed, say{}, or --replace",
+                    describe(now->filled(meant->target_space()), plan_.tenants), meant->text())};
+  }
+
+  void add_plan_to_report() {
+    report_plan(plan_, request_.is_dry_run, report_);
+    if (opened_.advise && request_.existing == Existing::kKeep && plan_.in_both.count() > 0)
+      opened_.advise(target_, plan_, report_);
+  }
+
   Result<void> judge() {
     if (Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free) return free;
-    const bool merges = request_.existing == Existing::kKeep || request_.existing == Existing::kOverwrite;
+    const bool merges = is_merge(request_.existing);
     if (Result<void> fits = judge_fit(contents_, selection(), target_,
                                       merges ? DatabaseSet() : options_.spec.databases, progress_, report_);
         !fits)
       return fits;
-    // A job that is open may have written keys itself.
-    if (target_.open_job() == nullptr) {
-      if (Result<void> allowed = LoadRun::check_existing(target_, options_); !allowed) return allowed;
-    }
-    Result<FunctionPlan> plan = plan_functions(cluster_, contents_.libraries, request_.existing,
-                                               opened_.complete && !selection().is_partial());
+    if (Result<void> allowed = settle_plan(); !allowed) return allowed;
+    Result<FunctionPlan> plan =
+        plan_functions(cluster_, contents_.libraries, request_.existing, plan_.scope.has_all_functions);
     if (!plan) return plan.error();
     functions_ = std::move(*plan);
     options_.spec.has_functions = !functions_.is_empty();
@@ -195,12 +260,11 @@ class SourceLoad {
   }
 
   Report report_dry_run() {
-    report_.lines.push_back(fmt::format(
-        "would load {} ({} of them expired) into {}, and {}", counted(contents_.keys, "key"),
-        contents_.expired, describe(contents_.databases), counted(functions_.codes.size(), "library")));
-    const DatabaseSet deleted =
-        request_.existing == Existing::kReplace ? target_.filled(options_.spec.databases) : DatabaseSet();
-    if (deleted.any()) report_.lines.push_back("would first delete the keys of " + describe(deleted));
+    report_.lines.push_back(fmt::format("would load {} ({} of them expired) into {}, and {}",
+                                        counted(contents_.keys, "key"), contents_.expired,
+                                        describe(contents_.databases, plan_.tenants),
+                                        counted(functions_.codes.size(), "library")));
+    add_plan_to_report();
     for (std::size_t shard = 0; shard < target_.shards.size(); ++shard)
       report_.lines.push_back(fmt::format("shard '{}' would get about {}", target_.shards[shard].name.name,
                                           format_bytes(contents_.bytes[shard])));
@@ -224,6 +288,7 @@ class SourceLoad {
       return LoadRun::resume(cluster_, target_, options_);
     }
     if (is_partly_done(target_)) return Error{kPartlyDone};
+    if (const Result<void> agreed = announce_plan(plan_, request_, progress_); !agreed) return agreed.error();
     options_.spec.note = note_.encode(request_.notes_total_keys ? contents_.keys : 0);
     return LoadRun::begin(cluster_, progress_, options_);
   }
@@ -232,6 +297,7 @@ class SourceLoad {
     Result<std::unique_ptr<LoadRun>> run = begin_or_resume();
     if (!run) return run.error();
     run_ = std::move(*run);
+    if (target_.open_job() == nullptr) plan_.count(run_->target());
     progress_.begin("loading");
     KeySender sender(cluster_.tasks(), progress_, *run_, selection(), contents_.left_out,
                      {note_.deadlines_later_by, {}});
@@ -250,6 +316,8 @@ class SourceLoad {
     report_counts(*counts, report_);
     if (opened_.moment_by_clock != 0)
       report_.lines.back() += ", as of " + format_time(opened_.moment_by_clock);
+    if (target_.has_level(kLevelOfKeptDeletions)) plan_.in_both = run_->existing_keys();
+    add_plan_to_report();
     return std::move(report_);
   }
 
@@ -261,6 +329,8 @@ class SourceLoad {
   bool has_other_order_ = false;
   OpenedSource opened_;
   Contents contents_;
+  ExistingKeys in_both_;  // until there is a plan
+  LoadPlan plan_;
   LoadNote note_;
   LoadRun::Options options_;
   FunctionPlan functions_;
@@ -269,16 +339,6 @@ class SourceLoad {
 };
 
 }  // namespace
-
-std::string LoadRequest::command() const {
-  constexpr std::array kExistingOptions = {"", " --replace", " --merge keep", " --merge overwrite"};
-  return title + options + selection.text() + kExistingOptions.at(static_cast<std::size_t>(existing)) +
-         (ttl_remaining ? " --ttl remaining" : "");
-}
-
-std::uint64_t LoadRequest::name() const {
-  return checksum(command() + "\n" + words);
-}
 
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const OpenSource& open) {

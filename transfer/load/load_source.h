@@ -1,7 +1,6 @@
 // The whole course of a restore, or of an import that does not follow its source:
 //
-//   look at the target ─▶ read the source and check it ─▶ begin the job, or go on with it ─▶ read and send ─▶
-//   end
+//   look at the target ─▶ check the source ─▶ plan ─▶ begin the job, or go on with it ─▶ send ─▶ end
 #pragma once
 
 #include <cstdint>
@@ -11,28 +10,9 @@
 #include <string>
 
 #include "transfer/base/report.h"
-#include "transfer/load/fit_check.h"
-#include "transfer/load/load_run.h"
-#include "transfer/load/selection.h"
+#include "transfer/load/load_plan.h"
 
 namespace ringhold::transfer {
-
-struct LoadRequest {
-  std::string title;    // "restore /backups"
-  std::string options;  // that the fields below do not have: " --to before-flush"
-  std::string words;    // what else tells this command from others
-  Selection selection;
-  Existing existing = Existing::kRefuse;
-  bool ttl_remaining = false;
-  bool is_dry_run = false;
-  bool again = false;
-  bool notes_total_keys = false;  // see LoadSpec::total_keys
-
-  // LoadSpec::title: what one types to repeat it.
-  std::string command() const;
-  // LoadSpec::name
-  std::uint64_t name() const;
-};
 
 // When a command counts as a repetition of a completed one with the same words.
 enum class SameLoad : std::uint8_t {
@@ -50,13 +30,18 @@ struct OpenedSource {
   // The source changes while it is read, so a repeated command cannot go on where the last one was.
   bool is_live = false;
   SameLoad same_if = SameLoad::kByFingerprint;
-  // These are replaced even if the source has no key in them, and so are all functions unless the selection
-  // is partial.
-  std::optional<DatabaseSet> complete;
+  // It shows an earlier state of a Ringhold, so loading more than was meant takes back writes.
+  bool is_past = false;
+  SourceScope scope = {};
   // In place of the request's.
   std::optional<Selection> selection;
   // If set, it is called when the source has been read once. It may refuse the load, or add to its options.
   std::function<Result<void>(const Target&, const Contents&, LoadRun::Options&)> after_check = {};
+  // For the dry run of an import that follows: it makes and checks the plan.
+  std::function<Result<LoadPlan>(const Target&, const Contents&, Report&)> own_plan = {};
+  // If set, it adds to the report how to get at the content that a merge has not loaded.
+  std::function<void(const Target&, const LoadPlan&, Report&)> advise = {};
+  std::vector<ShardMark> marks = {};  // see LoadRun::Options
 };
 
 // `moment`: of the job that is gone on with; 0 for a new one.

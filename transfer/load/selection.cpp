@@ -91,6 +91,29 @@ void Selection::take_only(DatabaseSet databases) {
   std::erase_if(renamed_, [this](const auto& renaming) { return !only_.contains(renaming.first); });
 }
 
+void Selection::take_only_renamed() {
+  only_.clear();
+  for (const auto& [from, to] : renamed_) only_.insert(from);
+}
+
+// By renamings, so that text() means the same at both addresses.
+Result<void> Selection::redirect_to_one_redis() {
+  int sources = 0;
+  for (auto& [from, to] : renamed_) {
+    if (to == Database()) to = kOneRedis;
+    sources += to == kOneRedis ? 1 : 0;
+  }
+  if (sources > 1) return Error{"at the address of --one-redis, 0 and one-redis are the same database"};
+  if (sources == 0 && takes_number(0)) renamed_.try_emplace(0, kOneRedis);
+  is_redirected_ = true;
+  return {};
+}
+
+bool Selection::names(Database database) const {
+  return named_databases().contains(source_database(database)) ||
+         std::ranges::any_of(renamed_, [database](const auto& one) { return one.second == database; });
+}
+
 Result<void> Selection::set_tenant(std::string_view text) {
   if (!source_tenant_.empty()) return Error{"there can be only one tenant"};
   source_tenant_ = text.substr(0, text.find('='));
@@ -128,6 +151,7 @@ std::optional<Database> Selection::target_of_number(SourceDatabase number) const
                          [&](const auto& other) { return other.second == target; })) {
     return std::nullopt;
   }
+  if (is_redirected_ && target == Database()) return std::nullopt;
   if (!into_ || !target) return target;
   if (*target == kOneRedis || !into_->databases[target->number].is_whole()) return std::nullopt;
   return into_->databases[target->number];
@@ -151,6 +175,14 @@ DatabaseSet Selection::targets(bool with_one_redis) const {
   for (SourceDatabase number = 0; number < kSelectableDatabases; ++number) add(number);
   if (with_one_redis) add(kOneRedisSource);
   for (const auto& [from, to] : of_tenants_) targets.add(to);
+  return without(targets, targets_of(left_out_));
+}
+
+DatabaseSet Selection::targets_of(DatabaseSet sources) const {
+  DatabaseSet targets;
+  sources.for_each([&](Database source) {
+    if (const std::optional<Database> target = target_of(source_database(source))) targets.add(*target);
+  });
   return targets;
 }
 
@@ -185,6 +217,31 @@ std::string describe(DatabaseSet databases) {
   for (std::size_t i = 0; i < names.size(); ++i)
     text.append(i == 0 ? " " : i + 1 == names.size() ? " and " : ", ").append(names[i]);
   return text;
+}
+
+std::string describe(DatabaseSet databases, const TenantTable& tenants) {
+  std::string text;
+  for (const Tenant& tenant : tenants.all()) {
+    DatabaseSet numbers;
+    (databases & tenant.all_databases()).for_each([&](Database database) {
+      numbers.add(Database{static_cast<std::uint8_t>(tenants.number_of(database))});
+      databases.remove(database);
+    });
+    if (numbers.any())
+      text += fmt::format("{}{} of tenant {}", text.empty() ? "" : ", and ", describe(numbers), tenant.name);
+  }
+  if (text.empty()) return describe(databases);
+  return databases.any() ? describe(databases) + ", and " + text : text;
+}
+
+std::string describe(Database database, const TenantTable& tenants) {
+  DatabaseSet one;
+  one.add(database);
+  return describe(one, tenants);
+}
+
+std::string option_name(Database database, const TenantTable& tenants) {
+  return database.is_for_tenants() ? std::to_string(tenants.number_of(database)) : name_of(database);
 }
 
 }  // namespace ringhold::transfer

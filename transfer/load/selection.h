@@ -21,6 +21,12 @@ class Selection {
   // --skip: names of Misfit, likewise.
   Result<void> add_skipped(std::string_view text);
   void take_only(DatabaseSet databases);
+  // Takes only the databases that are renamed. Precondition: renames().
+  void take_only_renamed();
+  // Does not take these of a Ringhold, whatever else is said.
+  void leave_out(DatabaseSet databases) { left_out_.add(databases); }
+  // For the address of --one-redis: what would go into database 0 goes into one-redis.
+  Result<void> redirect_to_one_redis();
 
   // --tenant: "shop", or "shop=copy" if it has another name in the target. --database then means its numbers.
   Result<void> set_tenant(std::string_view text);
@@ -40,6 +46,7 @@ class Selection {
   const std::vector<Tenant>& written_tenants() const { return written_; }
 
   bool takes(SourceDatabase database) const {
+    if (left_out_.any() && left_out_.has(own_database(database))) return false;
     const std::optional<SourceDatabase> number = number_of(database);
     return number ? takes_number(*number) : of_tenants_.contains(database);
   }
@@ -53,6 +60,14 @@ class Selection {
   // The targets of those that it takes, among the source's databases 0 to 15, the renamed ones and, if asked
   // for, one-redis; and the databases of whole tenants.
   DatabaseSet targets(bool with_one_redis) const;
+  // The targets of these databases of a Ringhold.
+  DatabaseSet targets_of(DatabaseSet sources) const;
+  // All databases that the clients of its targets have: those of the tenant of --tenant, or else the shared
+  // ones.
+  DatabaseSet target_space() const { return into_ ? into_->all_databases() : DatabaseSet::shared(); }
+  // Whether --database has it, on either side of a renaming.
+  bool names(Database database) const;
+  bool renames() const { return !renamed_.empty(); }
   // Those that --database names, to choose or to rename them.
   std::set<SourceDatabase> named_databases() const;
   bool chooses_databases() const { return !only_.empty(); }
@@ -82,12 +97,23 @@ class Selection {
   std::vector<Tenant> written_;
   std::set<SourceDatabase> only_;
   std::map<SourceDatabase, Database> renamed_;
+  DatabaseSet left_out_;
+  bool is_redirected_ = false;
   std::string pattern_;
   std::optional<Glob> match_;
   std::set<Misfit> skipped_;
 };
 
+inline DatabaseSet without(DatabaseSet databases, DatabaseSet others) {
+  return DatabaseSet(databases.bits() & ~others.bits());
+}
+
 // "database 0", "databases 0, 3 and one-redis"
 std::string describe(DatabaseSet databases);
+// With the names and numbers that tenants know: "database 0, and databases 0 and 3 of tenant shop"
+std::string describe(DatabaseSet databases, const TenantTable& tenants);
+std::string describe(Database database, const TenantTable& tenants);
+// What --database calls it.
+std::string option_name(Database database, const TenantTable& tenants);
 
 }  // namespace ringhold::transfer

@@ -7,6 +7,10 @@
 
 namespace ringhold::transfer {
 
+DatabaseSet TargetShard::cleared_by_job() const {
+  return job && job->closes() && job->phase != LoadPhase::kBegun ? job->spec.databases : DatabaseSet();
+}
+
 void Target::choose_job(std::uint64_t name) {
   for (TargetShard& shard : shards) {
     const LoadJob* job = find_job(shard.status.jobs, name);
@@ -40,6 +44,25 @@ DatabaseSet Target::filled(DatabaseSet databases) const {
     }
   });
   return filled;
+}
+
+std::uint64_t Target::keys_of_clients(Database database) const {
+  std::uint64_t keys = 0;
+  for (const TargetShard& shard : shards)
+    keys += shard.cleared_by_job().has(database) ? 0 : shard.status.keys[database.number];
+  return keys;
+}
+
+DatabaseSet Target::in_use(DatabaseSet databases) const {
+  DatabaseSet used;
+  databases.for_each([&](Database database) {
+    if (keys_of_clients(database) > 0) used.add(database);
+  });
+  return used;
+}
+
+bool Target::has_level(ReleaseLevel level) const {
+  return std::ranges::all_of(shards, [level](const TargetShard& shard) { return shard.info.level >= level; });
 }
 
 Result<LoadStatus> load_status(ShardLink& link) {

@@ -10,6 +10,9 @@
 namespace ringhold::transfer {
 
 struct TargetShard {
+  // The databases in which it has only the keys that its open job has loaded.
+  DatabaseSet cleared_by_job() const;
+
   ShardName name;
   ShardInfo info;
   LoadStatus status;
@@ -25,6 +28,11 @@ struct Target {
   std::vector<LoadSpec> all_open_jobs() const;
   // Those of `databases` that have keys on some shard.
   DatabaseSet filled(DatabaseSet databases) const;
+  // The keys of a database, without those that the open job has loaded in place of others.
+  std::uint64_t keys_of_clients(Database database) const;
+  // Those of `databases` that have such keys.
+  DatabaseSet in_use(DatabaseSet databases) const;
+  bool has_level(ReleaseLevel level) const;
   // Whether the key's shard does.
   bool knows_field_deadlines(std::string_view key, Database database) const {
     return shards[layout.owner(key, database)].info.level >= kLevelOfFieldDeadlines;

@@ -37,8 +37,8 @@ constexpr VerbHelp kVerbs[] = {
     {"restore", Verb::kRestore, "Loads a backup into a cluster of any shape.", "SOURCE",
      "An archive; or one file (.rh) or data directory for each shard"},
     {"undo-flush", Verb::kUndoFlush,
-     "Lists the flushes that durable shards keep, asks, and brings back the keys of one. Keys that were "
-     "written since stay.",
+     "Lists what durable shards keep of flushes, --replace and dropped tenants, asks, and brings back the "
+     "keys of one. Keys that were written since stay.",
      "SERVER", "Of a shard that has left since: the HOST:PORT of a server, or its data directory"},
     {"import", Verb::kImport, "Loads the keys of a Redis or Valkey.", "SOURCE",
      "An RDB or append-only file, a data directory, redis://HOST:PORT, rediss://HOST:PORT or "
@@ -125,7 +125,8 @@ class Parser {
                  const Result<UnixMs> time = parse_time(text, std::numeric_limits<UnixMs>::max() / 2);
                  return time ? Result<void>() : time.error();
                });
-    line_.flag("partial", request_.partial, "Take each shard as far as it can be read");
+    line_.flag("partial", request_.partial,
+               "Take each shard as far as it can be read; restore leaves out half-loaded databases");
     line_.text("cluster", request_.cluster_id, "The id of the cluster, if the archive has several");
     // An unset variable of a script must not switch encryption off.
     line_.each("encryption-key", "A file with the key of an encrypted archive: openssl rand -base64 32",
@@ -166,6 +167,13 @@ class Parser {
     declare_selection();
     declare_skip();
     line_.flag("dry-run", load.is_dry_run, "Read the source, say what would happen, and change nothing");
+    const bool undoes = request_.verb == Verb::kUndoFlush;
+    line_.flag("yes", request_.yes,
+               undoes ? "Do not ask; without --flush, there must be only one flush"
+                      : "Do not ask at a terminal before keys are deleted");
+    line_.flag("forget", load.forgets,
+               undoes ? "Do not undo the flush, but give up its keys now; --flush may be all"
+                      : "With --replace: do not keep the deleted keys for undo-flush");
     line_.flag("again", load.again, "Load even if the same command was completed before");
     line_.flag("abort", request_.abort, "Give up the restore or import that is open");
     // An unset variable of a script must not choose whichever job is open.
@@ -218,14 +226,14 @@ class Parser {
 
   void declare_undo_flush() {
     line_.flag("list", request_.list, "Only list the flushes");
-    line_.each("flush", "Undo this one without a question: its time as listed, or newest",
+    line_.each("flush", "Undo this one: its number or time as listed, or newest",
                [this](const std::string& text) {
                  request_.flush = text;
-                 if (equals_ignore_case(text, kNewestFlush)) return Result<void>();
+                 if (equals_ignore_case(text, kNewestFlush) || text == kAllFlushes || parse_uint64(text))
+                   return Result<void>();
                  const Result<UnixMs> time = parse_time(text, std::numeric_limits<UnixMs>::max() / 2);
                  return time ? Result<void>() : time.error();
                });
-    line_.flag("yes", request_.yes, "Do not ask if there is only one flush");
     line_.flag("partial", request_.partial, "Take the keys that are kept, even if some shards' are not");
     declare_load();
     declare_ttl();
@@ -321,6 +329,11 @@ class Parser {
          "--replace would delete keys that --partial does not bring back"},
         {r.list && (!r.flush.empty() || r.yes || r.abort),
          "--list goes with none of --flush, --yes and --abort"},
+        {r.load.forgets && r.verb != Verb::kUndoFlush && !replace_, "--forget belongs to --replace"},
+        {r.load.forgets && r.verb == Verb::kUndoFlush &&
+             (replace_ || merges || r.list || r.abort || r.load.selection.has_match()),
+         "--forget goes with none of --replace, --merge, --match, --list and --abort"},
+        {r.flush == kAllFlushes && !r.load.forgets, "--flush all belongs to --forget"},
         {r.follow && r.scan, "--scan cannot follow: say one of them"},
         {is_import && !ends_a_load() && !has_url() && (r.follow || r.scan),
          "--follow and --scan need a running Redis: name it as redis://HOST:PORT"},

@@ -140,6 +140,10 @@ Result<void> Applier::replace_copy(std::size_t master) {
   FitCheck fit(tasks_, progress, following_.selection, target, {});
   MastersSink sink(following_.source, fit, replication->copy->size());
   if (const Result<RdbSummary> read = sink.read_copy(master, *replication->copy); !read) return read.error();
+  if (const DatabaseSet others = without(fit.contents().databases, run_.spec().databases); others.any())
+    return Error{
+        fmt::format("the source now has keys for {}, which this import has left to the cluster's own keys",
+                    describe(others, target.layout.tenants()))};
   Report report;
   good = check_not_emptied(following_.cluster, target, following_.source.slots(master), fit.contents().keys);
   if (good)

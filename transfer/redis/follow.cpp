@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "transfer/base/times.h"
-#include "transfer/load/function_plan.h"
+#include "transfer/load/plan_text.h"
 #include "transfer/redis/copies.h"
 #include "transfer/redis/cut_over.h"
 #include "transfer/redis/follow_monitor.h"
@@ -84,49 +84,46 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
                    .note = encode_source_note(source.shape())},
           .existing = request.existing,
           .patience = limits::kFollowPatience,
-          .tenants = request.selection.written_tenants()};
+          .tenants = request.selection.written_tenants(),
+          .forgets = request.forgets};
 }
 
-Result<void> check_target(const Target& target, LoadRun::Options options) {
+Result<void> check_target(const Target& target, const LoadRun::Options& options) {
   if (!options.spec.databases.any()) return Error{"--database selects no database that the source can have"};
-  if (Result<void> free = LoadRun::check_no_other_job(target, options.spec); !free) return free;
-  if (LoadRun::check_existing(target, options)) return {};
-  options.existing = Existing::kReplace;
-  if (Result<void> possible = LoadRun::check_existing(target, options); !possible) return possible;
-  // The usual error offers --merge, which cannot follow.
-  return Error{
-      fmt::format("the cluster has keys in {}; nothing was changed. Say --replace to delete them first, or "
-                  "follow only other databases with --database",
-                  describe(target.filled(options.spec.databases)))};
+  return LoadRun::check_no_other_job(target, options.spec);
 }
 
-// The cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
-Result<void> check_libraries(Cluster& cluster, const LoadRequest& request,
-                             const FunctionLibraries::Codes& source) {
-  if (request.selection.is_partial() || request.existing == Existing::kReplace) return {};
-  const Result<FunctionLibraries::Codes> present = read_libraries(cluster);
-  if (!present) return present.error();
-  for (const auto& [name, code] : *present) {
-    if (const auto found = source.find(name); found == source.end() || found->second != code)
-      return Error{
-          fmt::format("the cluster has a library '{}' that the source does not have; nothing was changed. "
-                      "Say --replace to delete it",
-                      name)};
-  }
-  return {};
+// A database in which only the cluster has keys is another application's, unless --database chooses it. The
+// cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
+Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                const RedisSource& source, const Contents& contents, Report& report) {
+  const Selection& selection = request.selection;
+  SourceScope scope{.spare = source.targets(selection), .has_all_functions = !selection.is_partial()};
+  if (selection.chooses_databases()) scope.needed = scope.spare;
+  // A source that is still empty will most likely use its database 0.
+  if (const std::optional<Database> first = selection.target_of(0);
+      first && scope.spare.has(*first) && !contents.databases.any())
+    scope.needed.add(*first);
+  for (const TargetShard& shard : target.shards) scope.needed.add(shard.cleared_by_job());
+  Result<LoadPlan> plan = make_plan(cluster, target, request, scope, contents);
+  if (!plan || target.open_job() != nullptr) return plan;
+  const Result<void> allowed = check_plan(*plan, /*follows=*/true, report);
+  if (!allowed) return allowed.error();
+  return plan;
 }
 
 // Until the job ends, or a shard loses steps.
 class FollowAttempt {
  public:
   FollowAttempt(Cluster& cluster, Progress& progress, const LoadRequest& request,
-                const RedisSourceOptions& options, SpoolSpace& space)
+                const RedisSourceOptions& options, SpoolSpace& space, DatabaseSet& announced)
       : cluster_(cluster),
         tasks_(cluster.tasks()),
         progress_(progress),
         request_(request),
         options_(options),
         space_(space),
+        announced_(announced),
         source_(tasks_, options),
         following_{cluster, progress, request.selection, source_, links_} {}
 
@@ -149,7 +146,7 @@ class FollowAttempt {
     const bool goes_on = job != nullptr && known && known->has_slots_of(source_.shape().masters);
     Result<void> begun = goes_on ? resume(target) : begin(target, is_first);
     if (begun) return follow();
-    if (run_ == nullptr && !report_.lines.empty() && !is_passing_) {
+    if (run_ == nullptr && !is_passing_) {
       report_.failure = begun.error().message;
       return std::move(report_);
     }
@@ -190,6 +187,7 @@ class FollowAttempt {
     is_passing_ = !run;
     if (!run) return run.error();
     run_ = std::move(*run);
+    announced_.add(run_->spec().databases);
     progress_.say("going on where this command was interrupted");
     const std::vector<ShardPosition> positions = stored_positions(*run_, source_.masters());
     for (std::size_t master = 0; master < source_.masters(); ++master) {
@@ -204,7 +202,7 @@ class FollowAttempt {
   }
 
   Result<void> begin(const Target& target, bool is_first) {
-    const LoadRun::Options options = options_to_follow(request_, source_);
+    LoadRun::Options options = options_to_follow(request_, source_);
     if (Result<void> allowed = check_target(target, options); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
     is_passing_ = !good && !is_first && !source_.resharding();
@@ -212,18 +210,25 @@ class FollowAttempt {
     if (!good) return good;
     std::vector<std::shared_ptr<Replication>> copies;
     for (const std::unique_ptr<MasterLink>& link : links_) copies.push_back(link->newest());
-    const Result<Contents> contents = check_copies(copies, options.spec.databases);
+    const Result<Contents> contents = check_copies(copies, options);
     if (!contents) return contents.error();
     for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
-    if (has_import_ended_since(target, survey_patiently(cluster_, progress_, request_.name()),
-                               options.spec.databases))
+    // An import that begins anew by itself deletes keys only where it has announced that.
+    if (is_first) good = announce_plan(plan_, request_, progress_);
+    if (!good) return good;
+    if (is_first) announced_ = options.spec.databases;
+    options.replaced = options.replaced & announced_;
+    const Target now = survey_patiently(cluster_, progress_, request_.name());
+    if (has_import_ended_since(target, now, options.spec.databases))
       return Error{
           "an import has been finished or given up while this one was receiving its copy; nothing was "
           "changed"};
+    if (Result<void> allowed = LoadRun::check_existing(now, options); !allowed) return allowed;
     Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
     is_passing_ = !run && !is_first;
     if (!run) return run.error();
     run_ = std::move(*run);
+    if (target.open_job() == nullptr) plan_.count(run_->target());
     applier_.emplace(following_, *run_);
     monitor_.emplace(following_, *run_, *applier_);
     for (std::size_t master = 0; master < copies.size() && good; ++master)
@@ -252,8 +257,9 @@ class FollowAttempt {
     return {};
   }
 
+  // Also makes the plan, and binds `options` to it.
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
-                                DatabaseSet databases) {
+                                LoadRun::Options& options) {
     const Target target = survey_patiently(cluster_, progress_, request_.name());
     progress_.begin("checking");
     std::uint64_t bytes = 0;
@@ -265,9 +271,18 @@ class FollowAttempt {
         return read.error();
     }
     Result<void> good = check_not_emptied(cluster_, target, nullptr, fit.contents().keys);
-    if (good) good = judge_fit(fit.contents(), request_.selection, target, databases, progress_, report_);
-    if (good && target.open_job() == nullptr)
-      good = check_libraries(cluster_, request_, fit.contents().libraries);
+    Result<LoadPlan> plan =
+        good ? plan_following(cluster_, target, request_, source_, fit.contents(), report_) : good.error();
+    if (!plan) return plan.error();
+    plan_ = std::move(*plan);
+    plan_.bind(options);
+    if (const DatabaseSet left = without(source_.targets(request_.selection), options.spec.databases);
+        left.any())
+      progress_.say(
+          fmt::format("leaving {} alone, where only the cluster has keys; a write of the source there would "
+                      "stop the import",
+                      describe(left, plan_.tenants)));
+    good = judge_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
     if (!good) return good.error();
     return std::move(fit.contents());
   }
@@ -287,7 +302,9 @@ class FollowAttempt {
     monitor_.reset();
     const Result<LoadCounts> counts = applier_->end();
     if (!counts) return with_advice(counts.error());
-    return cut_over_report(*counts);
+    Report report = cut_over_report(*counts);
+    report_plan(plan_, /*is_dry_run=*/false, report);
+    return report;
   }
 
   Cluster& cluster_;
@@ -296,6 +313,7 @@ class FollowAttempt {
   const LoadRequest& request_;
   const RedisSourceOptions& options_;
   SpoolSpace& space_;
+  DatabaseSet& announced_;  // the databases of the first attempt
   RedisSource source_;
   std::vector<std::unique_ptr<MasterLink>> links_;
   Following following_;
@@ -303,6 +321,7 @@ class FollowAttempt {
   std::optional<Applier> applier_;
   std::optional<FollowMonitor> monitor_;
   std::unique_ptr<Task> watcher_;
+  LoadPlan plan_;  // of the first copy; empty if another process has loaded that
   Report report_;  // with what does not fit
   bool is_passing_ = false;
 };
@@ -335,10 +354,11 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
   if (!target) return target.error();
   std::uint64_t run = 0;
   std::string warned;
+  DatabaseSet announced;
   for (int attempts = 1;; ++attempts) {
     if (auto outcome = outcome_without_following(cluster, *target, request, run)) return std::move(*outcome);
     {
-      FollowAttempt attempt(cluster, progress, request, options, space);
+      FollowAttempt attempt(cluster, progress, request, options, space, announced);
       Result<Report> report = attempt.run(*target, /*is_first=*/run == 0);
       run = attempt.run_number() != 0 ? attempt.run_number() : run;
       const bool tries_again = attempt.is_passing() && (run != 0 || attempts < limits::kLoadAttempts);
@@ -355,17 +375,19 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
 
 }  // namespace
 
-Result<void> check_can_follow(Cluster& cluster, const Target& target, const LoadRequest& request,
-                              const RedisSource& source, const Contents& contents) {
+Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                   const RedisSource& source, const Contents& contents, Report& report) {
   const bool is_new = target.open_job() == nullptr;
-  if (const auto report = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
-    return report->failure.empty() ? Result<void>() : Error{report->failure};
-  if (LoadRun::resumable(target, request.name()) != nullptr) return {};
-  const LoadRun::Options options = options_to_follow(request, source);
-  Result<void> good = check_target(target, options);
-  if (good) good = LoadRun::check_moves_can_end(target, options.spec);
-  if (good) good = check_not_emptied(cluster, target, nullptr, contents.keys);
-  return good && is_new ? check_libraries(cluster, request, contents.libraries) : good;
+  if (const auto finished = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
+    return finished->failure.empty() ? Result<LoadPlan>(LoadPlan()) : Error{finished->failure};
+  if (LoadRun::resumable(target, request.name()) == nullptr) {
+    const LoadRun::Options options = options_to_follow(request, source);
+    Result<void> good = check_target(target, options);
+    if (good) good = LoadRun::check_moves_can_end(target, options.spec);
+    if (good) good = check_not_emptied(cluster, target, nullptr, contents.keys);
+    if (!good) return good.error();
+  }
+  return plan_following(cluster, target, request, source, contents, report);
 }
 
 // The work has a task of its own, since it may wait for a shard or a master that never comes back.

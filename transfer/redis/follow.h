@@ -14,8 +14,9 @@ namespace ringhold::transfer {
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
 
-// For a dry run, which reads the source like an import that does not follow: what else would stop this one.
-Result<void> check_can_follow(Cluster& cluster, const Target& target, const LoadRequest& request,
-                              const RedisSource& source, const Contents& contents);
+// For a dry run, which reads the source like an import that does not follow: the plan of this one, or what
+// would stop it.
+Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                   const RedisSource& source, const Contents& contents, Report& report);
 
 }  // namespace ringhold::transfer

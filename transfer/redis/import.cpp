@@ -190,10 +190,12 @@ void report_unfollowed_commands(RedisSource& source, Progress& progress, Report&
 Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const RedisSourceOptions& options) {
   SpooledRedis redis(cluster.tasks(), progress, request.selection, options);
-  const auto after_check = [&](const Target& target, const Contents& contents, LoadRun::Options& /*run*/) {
-    return options.follow ? check_can_follow(cluster, target, request, redis.source(), contents)
-                          : Result<void>();
-  };
+  decltype(OpenedSource::own_plan) own_plan;
+  if (options.follow) {
+    own_plan = [&](const Target& target, const Contents& contents, Report& report) {
+      return foresee_following(cluster, target, request, redis.source(), contents, report);
+    };
+  }
   Result<Report> report = load_source(
       cluster, progress, request, [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
         if (const Result<void> fetched = redis.fetch(); !fetched) return fetched.error();
@@ -202,8 +204,7 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
                             .moment_by_clock = redis.moment(),
                             .is_live = true,
                             .same_if = SameLoad::kAlways,
-                            .complete = redis.source().targets(request.selection),
-                            .after_check = after_check};
+                            .own_plan = own_plan};
       });
   if (report && request.is_dry_run) report_unfollowed_commands(redis.source(), progress, *report);
   return report;

@@ -105,17 +105,42 @@ class Verification {
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
   }
 
+  // An import leaves the other databases alone, so their keys are no differences.
+  bool is_used_by_source(SourceDatabase database, Database place) {
+    bool is_empty = true;
+    for (const KeyReader& reader : states_.readers()) {
+      for (const auto& [number, keys] : reader.databases(selection_, progress_)) {
+        if (number == database && keys > 0) return true;
+        is_empty = is_empty && keys == 0;
+      }
+    }
+    const auto follows_there = [place](const LoadSpec& job) {
+      return job.has_commands && job.databases.has(place);
+    };
+    return is_empty || selection_.chooses_databases() ||
+           std::ranges::any_of(target_.all_open_jobs(), follows_there);
+  }
+
   Result<void> find_extra_keys() {
     progress_.begin("looking for other keys");
     std::vector<std::pair<SourceDatabase, Database>> pairs;
+    DatabaseSet others;
     std::uint64_t total = 0;
     for (SourceDatabase database = 0; database < (source_.has_databases() ? kRenamedDatabasesSought : 1);
          ++database) {
       const std::optional<Database> place = place_of(database);
       if (!place || !selection_.takes(database)) continue;
+      if (!is_used_by_source(database, *place)) {
+        others.add(*place);
+        continue;
+      }
       pairs.emplace_back(database, *place);
       for (const TargetShard& shard : target_.shards) total += shard.status.keys[place->number];
     }
+    if (target_.filled(others).any())
+      progress_.warn(fmt::format(
+          "not compared, since only the cluster has keys there: {}. --database compares what it chooses",
+          describe(target_.filled(others), target_.layout.tenants())));
     std::uint64_t scanned = 0;
     for (const TargetShard& shard : target_.shards) {
       ShardLink link(cluster_, shard.name);
@@ -199,6 +224,11 @@ class Verification {
       const Result<std::vector<std::string>> codes = states_.readers().front().libraries(progress_);
       const Result<FunctionLibraries::Codes> present = codes ? read_libraries(cluster_) : codes.error();
       if (!present) return present.error();
+      if (codes->empty() && !present->empty() &&
+          std::ranges::none_of(target_.all_open_jobs(), &LoadSpec::has_functions)) {
+        progress_.warn("functions are not compared, since only the cluster has some");
+        return {};
+      }
       std::map<std::string, std::string_view> found;
       for (const auto& [name, code] : *present) found[name] = "is only in the cluster";
       std::uint64_t skipped = 0;

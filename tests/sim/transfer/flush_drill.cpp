@@ -43,7 +43,11 @@ class FlushDrill {
     const KeyContents after = site_.contents();
     KeyContents all = after;
     all.merge(before);
-    if (undo()) return site_.expect(all, "after undo-flush");
+    if (undo(transfer::Existing::kRefuse)) {
+      site_.expect(all, "after undo-flush");
+      if (plan_.faults.full_disk == 0) replace_and_undo(all);
+      return;
+    }
     // The replicas that had the keys may be gone, or have needed the room.
     if (meets_only_a_crash || (plan_.edit_interval_ms == 0 && plan_.faults.full_disk == 0))
       site_.fail("the flush cannot be undone: " + tool_.error());
@@ -105,8 +109,16 @@ class FlushDrill {
     site_.run_for_ms(0, plan_.duration_ms);
   }
 
-  bool undo() {
+  // A --replace that was killed may have cleared only some of the shards.
+  void replace_and_undo(const KeyContents& all) {
+    if (!undo(transfer::Existing::kReplace)) site_.fail("undo-flush --replace has failed: " + tool_.error());
+    if (!undo(transfer::Existing::kOverwrite)) site_.fail("--replace cannot be undone: " + tool_.error());
+    site_.expect(all, "after undoing --replace");
+  }
+
+  bool undo(transfer::Existing existing) {
     transfer::Request request;
+    request.load.existing = existing;
     request.verb = transfer::Verb::kUndoFlush;
     INVARIANT(request.load.selection.add_databases("0,1,2").ok());
     request.flush = transfer::kNewestFlush;

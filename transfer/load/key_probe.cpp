@@ -1,0 +1,57 @@
+#include "transfer/load/key_probe.h"
+
+#include "common/base/limits.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// A shard reads the values that it is asked about, and its clients wait meanwhile.
+constexpr std::size_t kProbedKeysMax = 1000;
+constexpr std::uint64_t kProbedBytesMax = 4 * limits::kMiB;
+
+}  // namespace
+
+void KeyProbe::take(const Record& record, Database database, std::size_t shard, std::uint64_t bytes) {
+  if (target_.shards[shard].status.keys[database.number] == 0) return;
+  NamedKey key{database, std::string(record.key)};
+  if (!record.is_last) {
+    open_[key] += bytes;
+    return;
+  }
+  if (const auto before = open_.extract(key)) bytes += before.mapped();
+  unasked_bytes_ += key.name.size() + bytes;
+  unasked_[{shard, database}].push_back({database, std::move(key.name), bytes});
+  if (++unasked_keys_ >= kProbedKeysMax || unasked_bytes_ >= kProbedBytesMax) ask_all();
+}
+
+Result<ExistingKeys> KeyProbe::finish() {
+  ask_all();
+  if (!outcome_) return outcome_.error();
+  return std::move(found_);
+}
+
+void KeyProbe::ask_all() {
+  for (const auto& [place, keys] : unasked_) {
+    if (outcome_) outcome_ = ask(place.first, keys);
+  }
+  unasked_.clear();
+  unasked_keys_ = 0;
+  unasked_bytes_ = 0;
+}
+
+Result<void> KeyProbe::ask(std::size_t shard, const std::vector<ExistingKeys::Key>& keys) {
+  ShardLink& link = links_.try_emplace(shard, cluster_, target_.shards[shard].name).first->second;
+  const std::string database = std::to_string(keys.front().database.number);
+  std::vector<std::string_view> words = {"LOAD", "DIGEST", link.shard().id, database};
+  for (const ExistingKeys::Key& key : keys) words.emplace_back(key.name);
+  const Result<ReplyValue> reply = link.call(words);
+  if (!reply) return reply.error();
+  if (reply->elements.size() != keys.size()) return explain(*reply, link.shard());
+  for (std::size_t at = 0; at < keys.size(); ++at) {
+    if (!reply->elements[at].elements.empty()) found_.add(keys[at].database, keys[at].name, keys[at].bytes);
+  }
+  return {};
+}
+
+}  // namespace ringhold::transfer
