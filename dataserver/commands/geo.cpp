@@ -68,7 +68,7 @@ void reply_for_members(CommandContext& context, Reply&& reply, None&& none) {
   context.reply.array(members.size());
   for (const std::string_view member : members) {
     const auto score = view->score(member);
-    score ? reply(geo::position_of(*score)) : none();
+    score ? reply(geo::geometry_at(context.store.level()).position_of(*score)) : none();
   }
 }
 
@@ -110,7 +110,8 @@ void geodist(CommandContext& context) {
   const auto from = view->score(args[2]);
   const auto to = view->score(args[3]);
   if (!from || !to) return context.reply.null();
-  reply_distance(context, geo::distance(geo::position_of(*from), geo::position_of(*to)) / *unit);
+  const geo::Geometry& geometry = geo::geometry_at(context.store.level());
+  reply_distance(context, geometry.distance(geometry.position_of(*from), geometry.position_of(*to)) / *unit);
 }
 
 void geohash(CommandContext& context) {

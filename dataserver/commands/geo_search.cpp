@@ -79,7 +79,7 @@ class SearchReader {
   bool read_center(std::string_view member) {
     search_.has_center = true;
     if (source_ == nullptr) return true;
-    if (const auto score = source_->score(member)) return keep(geo::position_of(*score));
+    if (const auto score = source_->score(member)) return keep(geometry().position_of(*score));
     return fail("ERR could not decode requested zset member");
   }
   bool read_radius_around_member(std::string_view radius, std::string_view unit) {
@@ -91,6 +91,8 @@ class SearchReader {
     if (*length < 0) return fail("ERR radius cannot be negative");
     return take_unit(unit) && set_shape({.radius = *length * search_.unit});
   }
+
+  const geo::Geometry& geometry() const { return geo::geometry_at(context_.store.level()); }
 
  private:
   bool fail(std::string_view error = {}) {
@@ -186,7 +188,7 @@ class SearchReader {
       if (!corner) return fail();
       area.polygon.push_back(*corner);
     }
-    return keep(geo::center_of(area.polygon)) && set_shape(area);
+    return keep(geometry().center_of(area.polygon)) && set_shape(area);
   }
 
   bool read_box(std::string_view width_text, std::string_view height_text, std::string_view unit) {
@@ -224,16 +226,17 @@ class SearchReader {
   bool is_answered_ = false;
 };
 
-std::vector<Found> find_members(const ZsetView& source, const Search& search, Scratch& scratch) {
+std::vector<Found> find_members(const ZsetView& source, const Search& search, const geo::Geometry& geometry,
+                                Scratch& scratch) {
   std::vector<Found> found;
   const auto limit = search.takes_any ? static_cast<std::size_t>(search.count) : source.size();
-  for (const ScoreRange& scores : geo::scores_near(search.area)) {
+  for (const ScoreRange& scores : geometry.scores_near(search.area)) {
     const RankRange ranks = source.score_range(scores);
     if (ranks.count == 0 || found.size() >= limit) continue;
     source.walk(ranks.first, ranks.count, Direction::kForward, [&](std::string_view member, double score) {
       if (found.size() >= limit || scratch.is_spent()) return;
-      const geo::Position position = geo::position_of(score);
-      const auto distance = search.area.reach(position);
+      const geo::Position position = geometry.position_of(score);
+      const auto distance = geometry.reach(search.area, position);
       if (distance && scratch.take_item<Found>(member.size()))
         found.push_back({std::string(member), score, position, *distance});
     });
@@ -291,7 +294,8 @@ void search(CommandContext& context, const Form& form, ReadFirst&& read_first) {
   const std::optional<Search> wanted = reader.read();
   if (!wanted) return;
   CommandRoom room(context);
-  std::vector<Found> found = source ? find_members(*source, *wanted, room) : std::vector<Found>();
+  std::vector<Found> found =
+      source ? find_members(*source, *wanted, reader.geometry(), room) : std::vector<Found>();
   if (room.refuses()) return;
   sort_and_cut(found, *wanted);
   if (form.is_search && form.may_store)

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/release_level.h"
 #include "dataserver/store/score_range.h"
 
 namespace ringhold::geo {
@@ -24,12 +25,8 @@ inline constexpr double kLatitudeMax = 85.05112878;
 bool is_on_map(const Position& position);
 // Precondition: is_on_map(position).
 double score_of(const Position& position);
-// The middle of the grid's field.
-Position position_of(double score);
 // The 11 characters by which other software knows a place (geohash.org).
 std::string name_of(const Position& position);
-// In metres, on a sphere.
-double distance(const Position& from, const Position& to);
 
 // What a search covers: a circle, a box whose sides run north and east, or a polygon whose sides are straight
 // on the map of longitudes and latitudes. Lengths are in metres.
@@ -40,15 +37,26 @@ struct Area {
   double width = 0;
   double height = 0;
   std::vector<Position> polygon = {};  // empty: it is none
-
-  // The distance from the center; none if the position is outside.
-  std::optional<double> reach(const Position& position) const;
 };
 
-// The direction of the corners' average from the middle of the earth.
-Position center_of(const std::vector<Position>& polygon);
+// What depends on rounding, and so on the level of the log.
+class Geometry {
+ public:
+  virtual ~Geometry() = default;
 
-// The scores that members in the area may have, nearest squares first.
-std::vector<ScoreRange> scores_near(const Area& area);
+  // The middle of the grid's field.
+  virtual Position position_of(double score) const = 0;
+  // In metres, on a sphere.
+  virtual double distance(const Position& from, const Position& to) const = 0;
+  // The distance from the area's center; none if the position is outside.
+  virtual std::optional<double> reach(const Area& area, const Position& position) const = 0;
+  // The direction of the corners' average from the middle of the earth.
+  virtual Position center_of(const std::vector<Position>& polygon) const = 0;
+  // The scores that members in the area may have, nearest squares first.
+  virtual std::vector<ScoreRange> scores_near(const Area& area) const = 0;
+};
+
+// From kLevelOfPortableMath on, its results are the same on every machine.
+const Geometry& geometry_at(ReleaseLevel level);
 
 }  // namespace ringhold::geo

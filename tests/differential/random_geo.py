@@ -63,7 +63,8 @@ class GeoCommands:
         members = lambda: [self.member(rng) for _ in range(rng.randrange(4))]
         flags = lambda: maybe(rng, 0.2, case(rng, rng.choice([b"NX", b"XX"]))) + maybe(rng, 0.2, b"CH")
         circle = lambda: [self.length(rng), self.unit(rng)]
-        stored = lambda: maybe(rng, 0.3, rng.choice([b"STORE", b"STOREDIST"]), key)
+        distances = self.keys[0] + b":distances"  # see same_reply.py
+        stored = lambda: maybe(rng, 0.3, *rng.choice([(b"STORE", key), (b"STOREDIST", distances)]))
         choices = [
             lambda: [b"GEOADD", key(), *flags(), *places()],
             lambda: [b"GEOADD", key(), *flags(), *places()],
@@ -73,12 +74,13 @@ class GeoCommands:
             lambda: [b"GEOPOS", key(), *members()],
             lambda: [b"GEOSEARCH", key(), *self.area(rng), *self.options(rng)],
             lambda: [b"GEOSEARCH", key(), *self.area(rng), *self.options(rng)],
-            lambda: [b"GEOSEARCHSTORE", key(), key(), *self.area(rng), *self.options(rng, maybe(rng, 0.3, b"STOREDIST"))],
+            lambda: [b"GEOSEARCHSTORE", key(), key(), *self.area(rng), *self.options(rng, [])],
+            lambda: [b"GEOSEARCHSTORE", distances, key(), *self.area(rng), *self.options(rng, [b"STOREDIST"])],
             lambda: [b"GEORADIUS", key(), *self.place(rng), *circle(), *self.options(rng, stored() or None)],
             lambda: [b"GEORADIUS_RO", key(), *self.place(rng), *circle(), *self.options(rng)],
             lambda: [b"GEORADIUSBYMEMBER", key(), self.member(rng), *circle(), *self.options(rng, stored() or None)],
             lambda: [b"GEORADIUSBYMEMBER_RO", key(), self.member(rng), *circle(), *self.options(rng)],
-            lambda: [b"ZRANGE", key(), b"0", b"-1", b"WITHSCORES"],
+            lambda: [b"ZRANGE", rng.choice([key(), distances]), b"0", b"-1", b"WITHSCORES"],
             lambda: [b"ZREM", key(), self.member(rng)] if rng.random() < 0.8 else [b"DEL", key()],
         ]
         return rng.choice(choices)()

@@ -3,6 +3,7 @@
 Everything else is a difference. What depends on the version of Redis is in versions.py.
 """
 
+import math
 from dataclasses import dataclass
 
 from replies import is_error, parse
@@ -59,6 +60,8 @@ def same_reply(exchange, before, after):
         return sorted_within(parse(ours)) == sorted_within(parse(theirs))
     if name.startswith(b"GEO"):
         return same_places(exchange, after)
+    if name == b"ZRANGE" and exchange.args[1].endswith(b":distances"):
+        return same_distances(ours, theirs)
     if name in _PICKS:
         return good_picks(exchange, before)
     if name == b"SPOP":
@@ -87,6 +90,12 @@ def same_places(exchange, witness):
         return [place[1] for place in mine] == [place[1] for place in other] and all(theirs.get(place[0], place) == place for place in mine)
     without_distance = lambda place: [place[0], *place[2:]] if place[2:] else place[0]
     return mine == list(map(without_distance, parse(witness.ours)))
+
+
+def same_distances(ours, theirs):
+    # Exempt by docs/redis-compatibility.md: "STOREDIST may differ in the last digits."
+    mine, other = (dict(picks(reply, 2)) for reply in (ours, theirs))
+    return same_shape(ours, theirs) and mine.keys() == other.keys() and all(math.isclose(float(mine[m]), float(other[m]), rel_tol=1e-13) for m in mine)
 
 
 def is_table(exchange, *witnesses):
