@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "cluster/peer/messages.h"
@@ -82,7 +83,9 @@ void SpreadWait::on_reply(std::uint64_t tag, std::string_view reply, std::string
     key.state = State::kSpent;
   } else {
     has_taken_ = has_taken_ || (is_of_take && !reply.starts_with('-'));
+    const bool was_empty = key.state == State::kEmpty;
     keep_reply(key, reply);
+    key.was_woken = was_empty;
   }
   proceed();
 }
@@ -133,8 +136,24 @@ void SpreadWait::ask_earlier_keys() {
   }
 }
 
+// An XREAD may name a stream twice, and the replies to its OFFERs need not come together. One from "$" has
+// been woken, too. One from an ID may wait for a later entry, so it is asked.
+void SpreadWait::await_namesakes() {
+  std::set<std::string_view> woken;
+  for (std::size_t index = 0; index < keys_.size(); ++index) {
+    if (std::exchange(keys_[index].was_woken, false)) woken.insert(commands_.key(index));
+  }
+  for (std::size_t index = 0; index < keys_.size() && !woken.empty(); ++index) {
+    if (keys_[index].state != State::kEmpty || !woken.contains(commands_.key(index))) continue;
+    keys_[index].state = State::kSilent;
+    asked_at_ = router_.world().clock.turn_time();
+    if (args_[args_.size() - keys_.size() + index] != "$") ask_again(index);
+  }
+}
+
 // The takes follow each other, because each one's stamp acknowledges the reply of the one before.
 void SpreadWait::serve_all_streams() {
+  if (!row_.is_write() && blocks()) await_namesakes();
   const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
   if (taken && keys_[*taken].reply.starts_with("-UNCERTAIN")) {
     // Without NOACK the entries that it has are pending, and the client learns that there may be more.

@@ -63,6 +63,7 @@ class SpreadWait final : private ReplySink {
   struct Key {
     State state = State::kSilent;
     std::string reply;
+    bool was_woken = false;  // it was empty before its reply, and await_namesakes() has not seen that
   };
 
   void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
@@ -81,6 +82,7 @@ class SpreadWait final : private ReplySink {
   void ask(std::size_t index, OfferMode mode, std::string_view shown = {});
   void ask_again(std::size_t index);
   void ask_earlier_keys();
+  void await_namesakes();
   void take(std::size_t index);
   std::string merged_streams() const;
   void finish(std::string_view reply);
