@@ -138,6 +138,8 @@ StepAnswer apply_any_step(ShardState& state, CommandContext& context) {
       return apply_step_as<ForgetStep>(state, context);
     case StepKind::kAsk:
       return apply_step_as<AskStep>(state, context);
+    case StepKind::kReserve:
+      break;
   }
   return {};
 }

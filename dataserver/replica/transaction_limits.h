@@ -18,10 +18,15 @@ inline constexpr std::size_t kCopyWarningBytes = kMiB;
 inline constexpr auto kCopyWarningTime = std::chrono::minutes(5);
 inline constexpr auto kCopyWarningPause = std::chrono::seconds(10);
 
-// A deadline is handed from one shard to another as it is, unless their locks' times are further apart than
-// this: the longest wait for a lock by default, and what two clocks may differ.
-inline constexpr std::chrono::milliseconds kLockTimesApartMax = std::chrono::seconds(2) + kClockSkewMax;
+// Each lock comes with this much room, so that small transactions need no RESERVE.
+inline constexpr std::uint64_t kRoomOfLockBytes = 16 * kKiB;
+// A RESERVE waits this long at most for another reservation to end, or for eviction.
+inline constexpr auto kRoomPatience = std::chrono::seconds(1);
+// What a word of a command adds to the store beside its bytes, if it becomes a member of a table.
+inline constexpr std::uint64_t kGrowthPerWordBytes = 64;
 
+// Nothing runs on copies while the decisions that are not committed yet hold this much at their home.
+inline constexpr std::size_t kDecidedBytesMax = 16 * kMiB;
 // New transactions wait while committed ones hold this much at their home.
 inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 

@@ -177,6 +177,17 @@ bool read_step(WireReader& in, AskStep& step) {
   return in.ok();
 }
 
+void write_step(WireWriter& out, const ReserveStep& step) {
+  out.id(step.attempt);
+  out.varint(step.bytes);
+}
+
+bool read_step(WireReader& in, ReserveStep& step) {
+  step.attempt = in.id();
+  step.bytes = in.varint();
+  return in.ok();
+}
+
 void write_step(WireWriter& out, const LockRequest& request) {
   write_step(out, request.step);
   out.varint(request.wait_ms);
@@ -207,6 +218,10 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   out.varint(answer.step_bytes_max);
   out.bytes(answer.copies);
   write_texts(out, answer.probe_replies);
+  if (answer.level < kLevelOfExactCopies) return;
+  out.varint(answer.reserved_bytes);
+  out.varint(answer.answered_after_ms);
+  out.varint(answer.took_ms);
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {
@@ -221,7 +236,12 @@ bool read_step(WireReader& in, StepAnswer& answer) {
   answer.room_bytes = in.varint();
   answer.step_bytes_max = in.varint();
   answer.copies = in.bytes();
-  return read_texts(in, answer.probe_replies);
+  if (!read_texts(in, answer.probe_replies)) return false;
+  if (answer.level < kLevelOfExactCopies) return true;
+  answer.reserved_bytes = in.varint();
+  answer.answered_after_ms = in.varint();
+  answer.took_ms = in.varint();
+  return in.ok();
 }
 
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer) {

@@ -17,7 +17,14 @@
 namespace ringhold {
 
 // The values are part of the log's format.
-enum class StepKind : char { kLock = 'L', kCommit = 'C', kUnlock = 'U', kForget = 'F', kAsk = 'A' };
+enum class StepKind : char {
+  kLock = 'L',
+  kCommit = 'C',
+  kUnlock = 'U',
+  kForget = 'F',
+  kAsk = 'A',
+  kReserve = 'R'
+};
 inline constexpr std::size_t kStepKindArgument = 1;
 inline constexpr std::size_t kStepBodyArgument = 3;
 
@@ -91,6 +98,12 @@ struct AskStep {
   Id128 attempt;
 };
 
+// It concerns only the leader, and enters no log.
+struct ReserveStep {
+  Id128 attempt;
+  std::uint64_t bytes = 0;
+};
+
 // A LOCK, with what concerns only the leader that gets it.
 struct LockRequest {
   LockStep step;
@@ -103,16 +116,16 @@ struct LockRequest {
 
 enum class StepVerdict : std::uint8_t {
   kUnknown,    // it may or may not have taken effect
-  kDone,       // locked, committed, unlocked or forgotten; for ASK, the attempt is over
+  kDone,       // locked, reserved, committed, unlocked or forgotten; for ASK, the attempt is over
   kRefused,    // `text` is the error for the client
   kChanged,    // LOCK: a watched key has changed
   kTaken,      // LOCK: another attempt has a slot. COMMIT: another has the stamp. ASK: it is not over
   kNotServed,  // a slot is not this shard's, or is being handed over
   kEarly,      // the log has not reached `not_before`
-  kTooLarge,   // LOCK: it is locked, but the copies are too large; `text` is the largest key
+  kTooLarge,   // LOCK: locked, but the copies are too large; `text` is the largest key. RESERVE: no room
   kRepeated,   // COMMIT: the stamp has a reply already, which is `text`
   kTooLate,    // COMMIT: the stamp's deadline has passed
-  kLost,       // UNLOCK: there is no such lock, and no reply of its part
+  kLost,       // UNLOCK, RESERVE: there is no such lock, and no reply of its part
 };
 
 struct StepAnswer {
@@ -130,6 +143,11 @@ struct StepAnswer {
   std::uint64_t step_bytes_max = 0;  // that its links take
   std::string copies;                // a KeyBundle
   std::vector<std::string> probe_replies;
+
+  // These are sent from kLevelOfExactCopies on.
+  std::uint64_t reserved_bytes = UINT64_MAX;  // what its part may add without a RESERVE
+  std::uint64_t answered_after_ms = 0;        // from `lock_time` to this answer, by the shard's time
+  std::uint64_t took_ms = 0;                  // from the LOCK's arrival to this answer
 };
 
 void write_step(WireWriter& out, const SlotLock& lock);
@@ -139,6 +157,7 @@ void write_step(WireWriter& out, const CommitStep& step);
 void write_step(WireWriter& out, const UnlockStep& step);
 void write_step(WireWriter& out, const ForgetStep& step);
 void write_step(WireWriter& out, const AskStep& step);
+void write_step(WireWriter& out, const ReserveStep& step);
 void write_step(WireWriter& out, const LockRequest& request);
 void write_step(WireWriter& out, const StepAnswer& answer);
 
@@ -150,6 +169,7 @@ bool read_step(WireReader& in, CommitStep& step);
 bool read_step(WireReader& in, UnlockStep& step);
 bool read_step(WireReader& in, ForgetStep& step);
 bool read_step(WireReader& in, AskStep& step);
+bool read_step(WireReader& in, ReserveStep& step);
 bool read_step(WireReader& in, LockRequest& request);
 bool read_step(WireReader& in, StepAnswer& answer);
 

@@ -99,7 +99,7 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
   CommandContext one{.args = args,
                      .reply = reply,
                      .store = context_.store,
-                     .now = row.id == CommandId::kTime && now_ ? now_() : context_.now,
+                     .now = row.id == CommandId::kTime && now_ ? running_time() : context_.now,
                      .seed = context_.seed.split(),
                      .clustered = context_.clustered,
                      .in_script = true,
@@ -127,6 +127,14 @@ acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::strin
 }
 
 // Another one may be on another shard: that is told to whoever uses its keys.
+// On copies, it goes on from the latest of the shards' times, so that a date which the script computes from
+// it is early at none of them.
+UnixMs ScriptCalls::running_time() {
+  const UnixMs own = now_();
+  if (copies_of(context_) != nullptr && own + time_ahead_ < context_.now) time_ahead_ = context_.now - own;
+  return own + time_ahead_;
+}
+
 void ScriptCalls::select(std::string_view number, ReplyWriter& reply) {
   const auto wanted = parse_int64(number);
   if (!wanted) return reply.error("ERR value is not an integer or out of range");

@@ -55,6 +55,7 @@ class ScriptCalls final : public lua::ScriptHost {
   bool execute(const CommandLookup& found, std::span<const std::string_view> args, ReplyWriter& reply);
   void report_error_unless_in(std::string_view reply);
   acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;
+  UnixMs running_time();
   void select(std::string_view number, ReplyWriter& reply);
   // Why it may not be executed; empty: it may.
   std::string_view refused(const CommandRow& row, std::span<const std::string_view> args);
@@ -66,6 +67,7 @@ class ScriptCalls final : public lua::ScriptHost {
   const Hooks& hooks_;
   Database database_;
   bool is_at_home_ = true;  // false: the script has selected another one
+  UnixMs time_ahead_ = 0;   // of this server's clock
   bool has_written_ = false;
   std::string last_error_;                   // the start of it; empty once it is reported
   std::vector<std::string_view> rewritten_;  // the full form of a short form

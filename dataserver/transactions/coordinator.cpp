@@ -57,7 +57,8 @@ void Coordinator::take_step(const Call& call, std::function<void(std::string_vie
 }
 
 bool Coordinator::is_idle() const {
-  return open_.empty() && completions_.empty() && shard_.state().locks().empty();
+  return open_.empty() && completions_.empty() && participant_.room().empty() &&
+         shard_.state().locks().empty();
 }
 
 // These events may come while an entry is being applied.
@@ -74,11 +75,13 @@ void Coordinator::tick() {
   completions_.reconcile();
   for (const auto& [id, transaction] : open_) transaction->check();
   recovery_.tick();
+  participant_.room().tick();
 }
 
 void Coordinator::report_waits(WaitReport& waits) const {
   completions_.report_waits(waits);
   recovery_.report_waits(waits);
+  participant_.room().report_waits(waits);
 }
 
 }  // namespace ringhold

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "common/base/text.h"
 #include "common/command/effects.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
@@ -20,7 +21,7 @@ namespace ringhold {
 namespace {
 
 // The copies need not grow by more than any of their owners could take.
-std::uint64_t room_for_writes(std::span<const StepAnswer> grants) {
+std::uint64_t room_for_writes(std::span<const LockGrant> grants) {
   const std::uint64_t most = std::ranges::max_element(grants, {}, &StepAnswer::room_bytes)->room_bytes;
   return std::min<std::uint64_t>(most, limits::kCopyBytesMax);
 }
@@ -29,6 +30,15 @@ std::uint64_t room_for_writes(std::span<const StepAnswer> grants) {
 bool pops_from_one_of_several(const CommandRow& row) {
   return (row.group == CommandGroup::kList || row.group == CommandGroup::kSortedSet) &&
          row.keys.second_flags == 0 && (row.keys.flags & kKeyDelete) != 0;
+}
+
+// Each shard reads a date by its own clock, as it does that of a SET. Precondition: there are keys.
+bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
+  const auto is_date = [](std::string_view word) {
+    return equals_ignore_case(word, "exat") || equals_ignore_case(word, "pxat");
+  };
+  const std::size_t options_at = std::min<std::size_t>(keys.back() + 2, args.size());
+  return row.id == CommandId::kMsetex && std::ranges::any_of(args.subspan(options_at), is_date);
 }
 
 // Precondition: the command's keys follow each other.
@@ -47,22 +57,21 @@ std::vector<std::string_view> with_only_key(const CommandRow& row, CommandArgume
 
 void ShareWrites::add_command(CommandArguments args) {
   writer.add_command(args);
-  needs.add(*find_command_row(args), args);
+  needs.add_without_bytes(effects_of(*find_command_row(args), args));
 }
 
-CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, std::span<const StepAnswer> grants,
+CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, std::span<const LockGrant> grants,
                  std::span<ShareWrites> writes)
     : means_(means), store_(means.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
-  const auto [first, last] = std::ranges::minmax_element(grants, {}, &StepAnswer::lock_time);
-  earliest_ = first->lock_time;
-  has_skew_ = last->lock_time - earliest_ > limits::kLockTimesApartMax.count();
+  latest_ = std::ranges::max_element(grants, {}, &StepAnswer::lock_time)->lock_time;
 }
 
 CopyRun::~CopyRun() {
   store_.set_event_queue(nullptr);
   store_.stop_observing(*this);
+  store_.set_level(kOwnLevel);
   for (const std::string_view key : keys_) store_.drop_slot(slot_of(key));
   while (store_.free_slice(limits::kFreeSliceEntries)) {
   }
@@ -93,7 +102,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   CommandContext context{.args = commands.arguments(),
                          .reply = reply,
                          .store = store_,
-                         .now = earliest_,
+                         .now = latest_,
                          .seed = Seed(means_.rng),
                          .clustered = true,
                          .scripts = means_.scripts,
@@ -107,39 +116,78 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   return std::string(replies.view());
 }
 
+// The command goes by the clock of its first key, which is the source of a RENAME or a COPY. It runs at the
+// earliest of its locks, when all of its copies are alive.
+CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
+                                 CommandContext& context) {
+  const CommandArguments args = context.args;
+  const bool keeps_dates = !keys.empty() && names_a_date(row, args, keys);
+  Shifts shifts;
+  context.now = latest_;
+  std::uint64_t value_bytes_max = limits::kStringBytesMax;
+  ReleaseLevel level = kOwnLevel;
+  for (const std::uint32_t at : keys) {
+    const LockGrant& first = grant_of(args[keys.front()]);
+    const LockGrant& grant = grant_of(args[at]);
+    const std::int64_t later_ms =
+        &grant == &first || keeps_dates ? 0 : clock_shift_ms(first.clock, grant.clock);
+    if (later_ms != 0) shifts[args[at]] = later_ms;
+    context.now = std::min(context.now, grant.lock_time - later_ms);
+    value_bytes_max = std::min(value_bytes_max, grant.value_bytes_max);
+    level = std::min(level, grant.level);
+  }
+  store_.set_value_bytes_max(value_bytes_max);
+  // An owner that executes it again must come to the same result. The level before this one only lacks
+  // commands and options, which get a better error later.
+  store_.set_level(std::max(level, kLevelOfRedis88));
+  return shifts;
+}
+
+void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
+  for (const auto& [key, later_ms] : shifts) {
+    if (const Result<void> shifted = shift_times_of(store_, key, sign * later_ms); !shifted)
+      fail("ERR a copy cannot be read, and nothing was written: " + shifted.error().message);
+    if (const Place place = store_.find(store_.hash(key), 0, Use::kLook))
+      place.entry->touch(grant_of(key).lock_time);
+  }
+}
+
+void CopyRun::measure_changes() {
+  for (const auto& [key, bytes_before] : changed_) {
+    const Entry* entry = store_.peek(store_.hash(key));
+    ShareWrites& writes = writes_of(key);
+    writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
+    // However a value gets to its shard, that must be able to hold it.
+    if (entry != nullptr && !broken(Bug::kValueAboveLevel)) writes.needs.raise_level(level_of_value(*entry));
+  }
+  for (ShareWrites& writes : writes_) writes.peak_growth = std::max(writes.peak_growth, writes.growth);
+}
+
 void CopyRun::run(const CommandRow& row, CommandContext& context) {
   if (!error_.empty()) return context.reply.error(error_);
   std::vector<std::uint32_t> keys;
   if (!key_positions(row, context.args, keys)) keys.clear();
   const CommandArguments args = context.args;
-  UnixMs now = keys.empty() ? earliest_ : std::numeric_limits<UnixMs>::max();
-  std::uint64_t value_bytes_max = limits::kStringBytesMax;
-  for (const std::uint32_t at : keys) {
-    const StepAnswer& grant = grants_[plan_.share_of(args[at])];
-    now = std::min(now, grant.lock_time);
-    value_bytes_max = std::min(value_bytes_max, grant.value_bytes_max);
-  }
-  store_.set_value_bytes_max(value_bytes_max);
-  context.now = now;
+  const Shifts shifts = prepare(row, keys, context);
+  shift_times(shifts, -1);
   context.seed = Seed(static_cast<Rng&>(*this));
   changed_.clear();
   events_.clear();
   has_picked_ = false;
   const std::size_t start = context.reply.out().size();
   const std::uint64_t changes = store_.changes() - store_.stats().expired;
+  is_in_handler_ = true;
   run_handler(row, context);
+  is_in_handler_ = false;
+  const bool has_changed = store_.changes() - store_.stats().expired != changes;
+  measure_changes();
+  shift_times(shifts, 1);
   const std::string_view reply = context.reply.out().view().substr(start);
-  if (!row.is_read_only() && !keys.empty() && store_.changes() - store_.stats().expired != changes) {
+  if (!row.is_read_only() && !keys.empty() && has_changed) {
     const auto is_first_key = [&](std::uint32_t at) { return args[at] == args[keys.front()]; };
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
     has_one_key && !has_picked_ ? writes_of(args[keys.front()]).add_command(args)
                                 : record(row, args, reply, has_one_key);
-  }
-  // However a value gets to its shard, that must be able to hold it.
-  for (const auto& [key, bytes_before] : changed_) {
-    const Entry* entry = store_.peek(store_.hash(key));
-    if (entry != nullptr && !broken(Bug::kValueAboveLevel))
-      writes_of(key).needs.raise_level(level_of_value(*entry));
   }
   check_bounds(reply);
 }
@@ -164,15 +212,9 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   const bool needs_room = effects_of(row, args).needs_room;
   for (const auto& [key, bytes_before] : changed_) {
     const Entry* entry = store_.peek(store_.hash(key));
-    const bool has_deadlines = entry != nullptr && (entry->has_deadline() || entry->has_field_deadlines());
-    if (has_skew_ && has_deadlines)
-      fail(
-          "ERR the clocks of these keys' shards are too far apart to hand on a time to live; nothing was "
-          "written");
     ShareWrites& writes = writes_of(key);
-    writes.writer.add_value(key, entry, earliest_);
+    writes.writer.add_value(key, entry, grant_of(key).lock_time);
     writes.needs.needs_room = writes.needs.needs_room || (needs_room && entry != nullptr);
-    writes.value_growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
   }
   for (const Event& event : events_) {
     ShareWriter& writer = writes_of(event.key).writer;
@@ -196,13 +238,14 @@ std::uint64_t CopyRun::next() {
 }
 
 void CopyRun::before_change(const HashedKey& key) {
+  if (!is_in_handler_) return;
   const Entry* entry = store_.peek(key);
   changed_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
 }
 
 // The owners report expiries themselves, and have no misses.
 void CopyRun::on_event(KeyEvent event, const HashedKey& key) {
-  if (is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone) return;
+  if (!is_in_handler_ || is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone) return;
   const KeyEventClass which = event == KeyEvent::kNew ? KeyEventClass::kNew : KeyEventClass::kGeneric;
   events_.push_back({event, {}, which, std::string(key.bytes)});
 }

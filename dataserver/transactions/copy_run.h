@@ -3,7 +3,7 @@
 //
 // A command on one key runs at the time of that key's lock, so its owner comes to the same result by
 // executing it again. Of commands on several keys, and of those that pick at random, the owners get the new
-// values.
+// values. Each copy has its times by its owner's clock, except while a command on several keys runs.
 #pragma once
 
 #include <map>
@@ -13,6 +13,7 @@
 #include "common/reactor/clock.h"
 #include "dataserver/commands/key_copies.h"
 #include "dataserver/commands/sent_message.h"
+#include "dataserver/transactions/clock_offset.h"
 #include "dataserver/transactions/transaction_plan.h"
 
 namespace ringhold {
@@ -21,7 +22,8 @@ namespace ringhold {
 struct ShareWrites {
   ShareWriter writer;
   ShareNeeds needs;
-  std::int64_t value_growth = 0;  // of the keys that are sent as values
+  std::int64_t growth = 0;       // of the copies so far, in bytes
+  std::int64_t peak_growth = 0;  // between two commands
 
   void add_command(CommandArguments args);
 };
@@ -36,7 +38,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   };
 
   // `grants` and `writes` have one element for each share. All references outlive it.
-  CopyRun(const Means& means, const TransactionPlan& plan, std::span<const StepAnswer> grants,
+  CopyRun(const Means& means, const TransactionPlan& plan, std::span<const LockGrant> grants,
           std::span<ShareWrites> writes);
   ~CopyRun() override;
   CopyRun(const CopyRun&) = delete;
@@ -59,10 +61,18 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
     std::string key;
   };
 
+  // For each key of a command, how far its shard's clock is ahead of the command's; none if that is 0.
+  using Shifts = std::map<std::string_view, std::int64_t>;
+
   Result<void> load_copies();
+  // Sets the time, the level and the limits that the command's shards have in common.
+  Shifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
+  void shift_times(const Shifts& shifts, std::int64_t sign);
+  void measure_changes();
   void record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
   void record_values(const CommandRow& row, CommandArguments args);
   void check_bounds(std::string_view reply);
+  const LockGrant& grant_of(std::string_view key) const { return grants_[plan_.share_of(key)]; }
   ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
 
   // These follow the command that is running.
@@ -78,13 +88,13 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   Means means_;
   Store& store_;
   const TransactionPlan& plan_;
-  std::span<const StepAnswer> grants_;
+  std::span<const LockGrant> grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs earliest_ = 0;  // of the locks
-  bool has_skew_ = false;
+  UnixMs latest_ = 0;          // of the locks
   std::uint64_t ceiling_ = 0;  // of the store
   std::string error_;
+  bool is_in_handler_ = false;
   std::map<std::string, std::size_t> changed_;  // with their bytes before
   std::vector<Event> events_;
   bool has_picked_ = false;

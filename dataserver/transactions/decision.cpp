@@ -20,7 +20,7 @@ constexpr const char* kPartBeyondBuffers =
 constexpr std::size_t kUnlockHeadBytesMax = 16 * limits::kKiB;
 
 // Returns the reply of an LMOVE or an SMOVE. Its checks come in Redis's order.
-Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const StepAnswer> grants,
+Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const LockGrant> grants,
                                    std::span<ShareWrites> writes) {
   constexpr std::string_view kZero = ":0\r\n";
   std::vector<std::size_t> used(grants.size());
@@ -38,8 +38,11 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   if (!element) return Error{kMalformedGrant};
   if (reply == kZero) return std::string(reply);
   for (const std::vector<std::string_view>& half :
-       halves_of_move(*plan.row, plan.commands.front().args, element->text))
-    writes[plan.share_of(half[1])].add_command(half);
+       halves_of_move(*plan.row, plan.commands.front().args, element->text)) {
+    ShareWrites& own = writes[plan.share_of(half[1])];
+    own.writer.add_command(half);
+    own.needs.add(*find_command_row(half), half);
+  }
   return std::string(reply);
 }
 
@@ -63,12 +66,18 @@ Result<void> check_needs(const TransactionPlan& plan, const ShareNeeds& needs, c
     return Error{
         "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
         "first"};
-  if ((needs.needs_room && grant.is_full) || needs.bytes > grant.room_bytes)
+  if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
     return Error{std::string(no_room_error(*plan.row))};
   return {};
 }
 
 }  // namespace
+
+std::size_t TransactionDecision::bytes() const {
+  std::size_t sum = reply_shape.size() + (messages.empty() ? 0 : messages.back().bytes_so_far);
+  for (const std::string& part : work) sum += part.size();
+  return sum;
+}
 
 std::string too_many_writes_error() {
   return fmt::format(
@@ -77,9 +86,9 @@ std::string too_many_writes_error() {
       format_bytes(limits::kReplicaCommandBytesMax));
 }
 
-Result<TransactionDecision> decide_transaction(const TransactionPlan& plan,
-                                               std::span<const StepAnswer> grants, RespVersion resp,
-                                               const CopyRun::Means& means, KeyCopies*& running) {
+Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, std::span<const LockGrant> grants,
+                                               RespVersion resp, const CopyRun::Means& means,
+                                               KeyCopies*& running) {
   TransactionDecision decision;
   std::vector<ShareWrites> writes(plan.shares.size());
   for (std::size_t share = 0; share < writes.size(); ++share) writes[share].needs = plan.shares[share].needs;
@@ -94,8 +103,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan,
     running = nullptr;
   }
   if (!at_home) return at_home.error();
-  for (ShareWrites& own : writes)
-    own.needs.bytes += static_cast<std::uint64_t>(std::max<std::int64_t>(own.value_growth, 0));
+  for (ShareWrites& own : writes) own.needs.bytes += static_cast<std::uint64_t>(own.peak_growth);
   Result<std::string> shape = shape_of(plan, *at_home);
   if (!shape) return shape.error();
   decision.reply_shape = std::move(*shape);
@@ -104,6 +112,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan,
     if (const Result<void> fits = check_needs(plan, writes[share].needs, grants[share]); !fits)
       return fits.error();
     decision.work.push_back(writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next()));
+    decision.growth.push_back(writes[share].needs.bytes);
     bytes += decision.work.back().size();
     // An UNLOCK that cannot be received would leave the slots locked for ever.
     if (decision.work.back().size() + kUnlockHeadBytesMax > grants[share].step_bytes_max)

@@ -4,11 +4,16 @@
 
 #include "common/base/bug.h"
 #include "common/reactor/draw_id.h"
+#include "dataserver/commands/memory_bound.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/transactions/reply_shape.h"
 
 namespace ringhold {
 namespace {
+
+constexpr std::string_view kCopiesBeyondBuffers =
+    "ERR a command on keys of several slots copies more than --buffer-memory lets through, and has written "
+    "nothing; give its keys one hash tag, or use a database from 1 to 15";
 
 std::string as_error_reply(std::string_view error) {
   ByteBuffer reply;
@@ -107,6 +112,7 @@ void OpenTransaction::begin() {
 
 void OpenTransaction::begin_later(std::string why) {
   give_up_attempt();
+  count_decision(0);
   obstacle_ = std::move(why);
   home_.steps.retry_later(guard_.wrap([this] { begin(); }));
 }
@@ -166,15 +172,17 @@ void OpenTransaction::lock(std::size_t share) {
       .probes = own.probes};
   obstacle_ = fmt::format("shard '{}' has not locked its slots in time", home_.steps.name_of(own.shard));
   const auto answered = [this, &steps = home_.steps, life = attempt_->guard.watch(), shard = own.shard,
-                         id = attempt_->id, share](StepAnswer answer) {
+                         id = attempt_->id, share, sent_at = home_.world.clock.now()](StepAnswer answer) {
     const bool is_wanted = !life.expired() && answer.verdict == StepVerdict::kDone;
     if (!is_wanted && may_hold_lock(answer)) steps.abort(shard, id);
-    if (!life.expired()) on_lock_answer(share, std::move(answer));
+    if (life.expired()) return;
+    const ClockOffset clock = clock_offset_of(answer, {sent_at, home_.world.clock.now()});
+    on_lock_answer(share, {std::move(answer), clock});
   };
   home_.steps.send(own.shard, StepKind::kLock, encode_step(request), answered);
 }
 
-void OpenTransaction::on_lock_answer(std::size_t share, StepAnswer answer) {
+void OpenTransaction::on_lock_answer(std::size_t share, LockGrant answer) {
   switch (answer.verdict) {
     case StepVerdict::kDone:
       attempt_->grants[share] = std::move(answer);
@@ -195,8 +203,15 @@ void OpenTransaction::on_lock_answer(std::size_t share, StepAnswer answer) {
     case StepVerdict::kNotServed:
       return begin_later("a slot was still moving");
     default:
-      return is_passing_failure(answer) ? begin_later(obstacle_) : refuse(answer.text);
+      return on_step_failed(answer);
   }
+}
+
+// A link's error speaks of the step. That the step was executed says nothing of the client's command.
+void OpenTransaction::on_step_failed(const StepAnswer& answer) {
+  if (is_passing_failure(answer)) return begin_later(obstacle_);
+  const bool is_answer_dropped = answer.text.find("reply is too large") != std::string::npos;
+  refuse(is_answer_dropped ? kCopiesBeyondBuffers : std::string_view(answer.text));
 }
 
 // `key` is empty if no single shard has too much.
@@ -236,8 +251,18 @@ void OpenTransaction::decide() {
     work();
     return on_decided();
   }
+  run_when_possible(work);
+}
+
+void OpenTransaction::run_when_possible(const std::function<void()>& work) {
   obstacle_ = "a script is running";
   shard_.work().when_idle(attempt_->guard.wrap([this, work] {
+    // A few words of a script may write megabytes.
+    if (home_.decided_bytes >= limits::kDecidedBytesMax ||
+        shard_.state().locks().outcome_bytes() >= limits::kOutcomeBytesMax) {
+      obstacle_ = "too many large transactions are being committed";
+      return home_.steps.retry_later(attempt_->guard.wrap([this, work] { run_when_possible(work); }));
+    }
     phase_ = Phase::kRunning;
     runs_until_ = home_.world.clock.turn_time() + limits::kCopyRunTimeMax;
     // So a scan in one script goes on where that in another has ended.
@@ -251,12 +276,36 @@ void OpenTransaction::on_decided() {
   phase_ = Phase::kLocking;
   turn_.reset();
   if (!attempt_->decision) return refuse(Error(attempt_->decision.error()).message);
+  for (StepAnswer& grant : attempt_->grants) std::string().swap(grant.copies);
+  count_decision(attempt_->decision->bytes());
+  reserve_from(0);
+}
+
+void OpenTransaction::count_decision(std::size_t bytes) {
+  home_.decided_bytes += bytes - std::exchange(decided_bytes_, bytes);
+}
+
+// One shard after the other, so that no two transactions wait for each other's room.
+void OpenTransaction::reserve_from(std::size_t share) {
+  const std::vector<std::uint64_t>& growth = attempt_->decision->growth;
+  while (share < growth.size() && growth[share] <= attempt_->grants[share].reserved_bytes) ++share;
+  if (share == growth.size()) return commit_decision();
+  const Id128& shard = attempt_->plan.shares[share].shard;
+  obstacle_ = fmt::format("shard '{}' has not reserved memory in time", home_.steps.name_of(shard));
+  const auto answered = [this, share](const StepAnswer& answer) {
+    if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
+    answer.verdict == StepVerdict::kTooLarge ? refuse(no_room_error(*attempt_->plan.row))
+                                             : on_step_failed(answer);
+  };
+  home_.steps.send(shard, StepKind::kReserve, encode_step(ReserveStep{attempt_->id, growth[share]}),
+                   attempt_->guard.wrap(answered));
+}
+
+void OpenTransaction::commit_decision() {
   TransactionDecision decision = std::move(*attempt_->decision);
   CommitStep step;
-  for (StepAnswer& grant : attempt_->grants) {
+  for (const StepAnswer& grant : attempt_->grants)
     step.not_before = std::max(step.not_before, grant.archive_time);
-    grant.copies = std::string();
-  }
   if (std::ranges::all_of(decision.work, &std::string::empty)) {
     // All locks were held together, if this server still leads: the log shows that.
     give_up_attempt();
@@ -333,6 +382,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer, const std::string& 
 
 void OpenTransaction::end(ReplyStatus status, std::string_view reply) {
   give_up_attempt();
+  count_decision(0);
   phase_ = Phase::kEnded;
   turn_.reset();
   ended_();

@@ -1,6 +1,6 @@
 // OpenTransaction: one ATOMIC at its home, until it is committed or refused.
 //
-//   begin ─▶ LOCK at each shard ─▶ decide, perhaps on copies ─▶ COMMIT ─▶ Completions
+//   begin ─▶ LOCK at each shard ─▶ decide, perhaps RESERVE ───▶ COMMIT ─▶ Completions
 //     ▲            │ busy, moved                                   │ an earlier copy of the command counts
 //     └─ another attempt ◀──────────────────────────────────────────┘
 //
@@ -31,6 +31,7 @@ struct TransactionHome {
   std::set<Id128>& running;  // see Participant
   CopyTurns small_copies{world.scheduler, limits::kSmallCopiersMax};
   CopyTurns large_copies{world.scheduler, limits::kLargeCopiersMax};
+  std::size_t decided_bytes = 0;  // of the decisions that are not committed yet
   // Made for the first run. A script that has paused keeps it alive.
   std::shared_ptr<Store> scratch = nullptr;
 };
@@ -60,7 +61,7 @@ class OpenTransaction {
     std::shared_ptr<const Command> command;
     Id128 id;
     TransactionPlan plan;
-    std::vector<StepAnswer> grants;  // for each share; kUnknown until it has come
+    std::vector<LockGrant> grants;  // for each share; kUnknown until it has come
     std::size_t missing = 0;
     KeyCopies* running = nullptr;
     Result<TransactionDecision> decision = Error{};
@@ -73,10 +74,17 @@ class OpenTransaction {
   void plan();
   void lock_all();
   void lock(std::size_t share);
-  void on_lock_answer(std::size_t share, StepAnswer answer);
+  void on_lock_answer(std::size_t share, LockGrant answer);
+  // A LOCK or a RESERVE has got an error instead of an answer.
+  void on_step_failed(const StepAnswer& answer);
   void on_too_large(std::string_view key);
   void decide();
+  void run_when_possible(const std::function<void()>& work);
   void on_decided();
+  void count_decision(std::size_t bytes);
+  // Gets the room that this share and the later ones lack, and then commits.
+  void reserve_from(std::size_t share);
+  void commit_decision();
   void give_up_attempt();
   // Ends it without writes. An error is not kept as the reply to its stamp.
   void conclude(std::string reply, bool is_refusal);
@@ -104,7 +112,8 @@ class OpenTransaction {
   bool needs_large_copies_ = false;
   CopyTurns::Turn turn_;
   MonoTime runs_until_{};
-  std::string obstacle_;  // why the last attempt has failed
+  std::size_t decided_bytes_ = 0;  // its share of the home's
+  std::string obstacle_;           // why the last attempt has failed
   Guard guard_;
 };
 

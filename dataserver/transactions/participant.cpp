@@ -17,8 +17,9 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
   if (kind == StepKind::kLock) {
     if (auto request = decode_step<LockRequest>(body)) return lock(std::move(*request), std::move(answered));
   } else if (kind == StepKind::kUnlock) {
-    if (const auto step = decode_step<UnlockStep>(body))
-      return log_.submit(kind, std::string(body), step->not_before, std::move(answered));
+    if (const auto step = decode_step<UnlockStep>(body)) return unlock(*step, body, std::move(answered));
+  } else if (kind == StepKind::kReserve) {
+    if (const auto step = decode_step<ReserveStep>(body)) return room_.reserve(*step, std::move(answered));
   } else if (kind == StepKind::kAsk) {
     if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
   }
@@ -32,6 +33,7 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   const auto [place, is_new] = open_.try_emplace(attempt);
   place->second.senders.push_back(std::move(answered));
   if (!is_new) return;
+  place->second.arrived_at = world_.clock.now();
   const LockRequest& own = place->second.request = std::move(request);
   const std::vector<Slot>& slots = own.step.claim.slots;
   LockGate& gate = shard_.locks();
@@ -80,6 +82,7 @@ void Participant::submit_lock(const Id128& attempt) {
     const LockRequest& request = open_.at(attempt).request;
     shard_.locks().end_lock(request.step.claim.slots);
     if (answer.verdict == StepVerdict::kDone) add_to_grant(request, answer);
+    add_times(open_.at(attempt), answer);
     end_lock(attempt, std::move(answer));
   }));
 }
@@ -101,10 +104,22 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   grant.is_full = shard_.memory().is_full();
   const std::uint64_t ceiling = shard_.memory().bound().ceiling();
   grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, shard_.store().live_bytes());
+  grant.reserved_bytes = room_.room_of_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
   for (const std::string& encoded : request.probes)
     grant.probe_replies.push_back(probe(encoded, request.resp, grant.lock_time));
   if (!request.copied.empty()) add_copies(request, grant);
+}
+
+void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
+  const MonoTime now = world_.clock.now();
+  const auto ms_since = [now](MonoTime time) {
+    return std::chrono::floor<std::chrono::milliseconds>(now - time).count();
+  };
+  // A cache's time stands still during a turn.
+  const UnixMs time = shard_.clock().at(now) + (shard_.is_durable() ? 0 : ms_since(world_.clock.turn_time()));
+  grant.answered_after_ms = static_cast<std::uint64_t>(std::max<UnixMs>(time - grant.lock_time, 0));
+  grant.took_ms = static_cast<std::uint64_t>(ms_since(lock.arrived_at));
 }
 
 void Participant::add_copies(const LockRequest& request, StepAnswer& grant) {
@@ -155,6 +170,16 @@ std::string Participant::probe(std::string_view encoded, RespVersion resp, UnixM
   CommandContext context = shard_.state().begin_command(args, {}, /*is_write=*/false, now, 0, reply);
   run_handler(*row, context);
   return std::string(bytes.view());
+}
+
+// --- UNLOCK ---
+
+void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnswered answered) {
+  log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
+              guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
+                room_.release(attempt);
+                if (answered) answered(std::move(answer));
+              }));
 }
 
 // --- ASK ---

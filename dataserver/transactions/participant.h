@@ -1,5 +1,5 @@
-// Participant: takes the steps that the home of a transaction sends to this shard: LOCK and UNLOCK; and ASK,
-// which comes to a home. It adds what only the leader does: waiting for a lock, and copying keys.
+// Participant: takes the steps that the home of a transaction sends to this shard: LOCK, RESERVE and UNLOCK;
+// and ASK, which comes to a home. It adds what only the leader does: waiting for a lock, and copying keys.
 #pragma once
 
 #include <map>
@@ -7,6 +7,7 @@
 
 #include "common/base/guard.h"
 #include "common/base/server_usage.h"
+#include "dataserver/transactions/reserved_room.h"
 #include "dataserver/transactions/step_log.h"
 
 namespace ringhold {
@@ -21,6 +22,8 @@ class Participant {
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
   // Sends back the LOCKs of that home that wait for their slots. Those that still count come again.
   void return_waiting_locks(const Id128& home);
+  ReservedRoom& room() { return room_; }
+  const ReservedRoom& room() const { return room_; }
   CopiedKey large_copy() const {
     return world_.clock.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey();
   }
@@ -30,6 +33,7 @@ class Participant {
   struct OpenLock {
     LockRequest request;
     std::vector<StepAnswered> senders;
+    MonoTime arrived_at{};
     bool is_submitted = false;
   };
 
@@ -38,9 +42,11 @@ class Participant {
   void submit_lock(const Id128& attempt);
   void end_lock(const Id128& attempt, StepAnswer answer);
   void add_to_grant(const LockRequest& request, StepAnswer& grant);
+  void add_times(const OpenLock& lock, StepAnswer& grant);
   void add_copies(const LockRequest& request, StepAnswer& grant);
   void record_copy(std::string_view key, std::size_t bytes);
   std::string probe(std::string_view encoded, RespVersion resp, UnixMs now);
+  void unlock(const UnlockStep& step, std::string_view body, StepAnswered answered);
   void ask(const AskStep& step, StepAnswered answered);
 
   World world_;
@@ -48,6 +54,7 @@ class Participant {
   StepLog& log_;
   const std::set<Id128>& running_;
   std::map<Id128, OpenLock> open_;  // by attempt
+  ReservedRoom room_{world_.clock, shard_, log_};
   CopiedKey large_copy_;
   MonoTime large_copy_until_{};
   MonoTime may_warn_at_{};

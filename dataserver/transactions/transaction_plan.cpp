@@ -6,6 +6,7 @@
 
 #include "common/command/effects.h"
 #include "common/command/pop_options.h"
+#include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
 
 namespace ringhold {
@@ -167,17 +168,20 @@ class Planner {
 
 }  // namespace
 
-void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
-  const Effects effects = effects_of(row, args);
+void ShareNeeds::add_without_bytes(const Effects& effects) {
   raise_level(effects.level);
   needs_room = needs_room || effects.needs_room;
+}
+
+void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
+  const Effects effects = effects_of(row, args);
+  add_without_bytes(effects);
   if (!effects.growth.adds) return;
   // Every write might unpack a collection, or take a large value into its next size class. Few do, so only
   // one is counted.
   const std::uint64_t extra = effects.growth.extra_bytes;
-  if (extra > std::max(limits::kUnpackedBytesMax, largest_extra))
-    bytes += extra - std::exchange(largest_extra, extra);
-  for (const std::string_view argument : args) bytes += argument.size();
+  if (extra > std::max(limits::kUnpackedBytesMax, largest_extra)) largest_extra = extra;
+  for (const std::string_view argument : args) bytes += argument.size() + limits::kGrowthPerWordBytes;
 }
 
 std::size_t TransactionPlan::share_of(std::string_view key) const {

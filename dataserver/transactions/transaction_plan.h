@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "common/command/effects.h"
 #include "common/command/envelopes.h"
 #include "dataserver/replica/transaction_part.h"
 
@@ -17,10 +18,12 @@ struct ShareNeeds {
   ReleaseLevel level = kFirstLevel;
   bool needs_room = false;
   std::uint64_t bytes = 0;          // that they may add
-  std::uint64_t largest_extra = 0;  // of Growth::extra_bytes; it is among `bytes`
+  std::uint64_t largest_extra = 0;  // of Growth::extra_bytes; it must fit, too, but is not reserved
 
   void raise_level(ReleaseLevel needed) { level = std::max(level, needed); }
   void add(const CommandRow& row, CommandArguments args);
+  // For a command whose growth is measured.
+  void add_without_bytes(const Effects& effects);
 };
 
 // Views point into the arguments of the ATOMIC.

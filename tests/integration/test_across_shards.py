@@ -1,5 +1,6 @@
 """Commands, transactions and scripts on keys of several shards, in database 0."""
 
+import contextlib
 import json
 import random
 import re
@@ -194,6 +195,34 @@ def nothing_is_committed_that_a_shard_cannot_take():
         assert str(client.command("COPY", source, none)).startswith("OOM")
         assert client.command("LMPOP", 2, target, source, "LEFT")[0] == source.encode() and client.command("LLEN", source) == 3
         assert str(client.command("EVAL", "return redis.error_reply('ERR unknown command x')", 2, target, source)) == "ERR unknown command x"
+
+
+@case()
+def a_copy_that_does_not_fit_is_not_called_executed():
+    with Cluster(2, dataserver_flags=("--buffer-memory", "16mb")) as cluster, cluster.proxy.connect() as client:
+        (mark,), (large,) = (keys_of(cluster.owners(), shard, 1) for shard in "ab")
+        for _ in range(30):
+            client.command("RPUSH", large, b"x" * 1_000_000)
+        for command in (("EVAL", "redis.call('SET', KEYS[1], 1) return redis.call('LPOP', KEYS[2])", 2, mark, large), ("SUNIONSTORE", mark, large)):
+            error = str(client.command(*command))
+            assert "--buffer-memory" in error and "has written nothing" in error, error[:200]
+            assert [client.command("EXISTS", mark), client.command("LLEN", large)] == [0, 30]
+
+
+@case(slow=True, variants={"refusing": "noeviction", "evicting": "allkeys-lru"})
+def transactions_at_once_share_the_free_memory(eviction):
+    flags = ("--max-memory", "16mb", "--buffer-memory", "32mb", "--eviction", eviction)
+    with ReplicatedCluster(1, 2, flags=flags) as cluster, contextlib.ExitStack() as stack:
+        homes, bitmaps = (keys_of(cluster.owners(), server, 40) for server in ("a1", "b1"))
+        clients = [stack.enter_context(cluster.proxy.connect()) for _ in homes]
+        for client, home, bitmap in zip(clients, homes, bitmaps):
+            assert [client.command(*words) for words in (("MULTI",), ("INCR", home), ("SETBIT", bitmap, 16_000_000, 1))][-1] == "QUEUED"
+        for client in clients:
+            client.send_command("EXEC")
+        errors = [str(reply) for client in clients if (reply := client.reply()) != [1, 0]]
+        assert all("OOM" in error for error in errors) and len(errors) <= (32 if eviction == "noeviction" else 0), errors
+        assert clients[0].command("EXISTS", *homes) == len(homes) - len(errors)
+        assert clients[0].command("EXISTS", *bitmaps) <= 17
 
 
 @case()

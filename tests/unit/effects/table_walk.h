@@ -48,6 +48,20 @@ inline Words draw(sim::CommandDraw& commands, sim::SimRng& rng, const CommandRow
   return commands.draw(row, {{&group, 1}, rng.pick(sim::key_types()), words_max, kNow}).words;
 }
 
+// The words that add one element to a key of each type.
+inline Words addition(std::string_view type, const std::string& key, int number, const std::string& element) {
+  const std::string count = std::to_string(number + 1);
+  if (type == "list") return {"rpush", key, element};
+  if (type == "set") return {"sadd", key, element};
+  if (type == "hash") return {"hset", key, "m" + std::to_string(number), element};
+  if (type == "sorted-set") return {"zadd", key, std::to_string(number % 20), element};
+  if (type == "geo") return {"geoadd", key, fmt::format("13.{:05}", number), "13.5", element};
+  if (type == "stream") return {"xadd", key, count + "-0", "m0", element};
+  if (type == "hyperloglog") return {"pfadd", key, element};
+  // GET has no bound below limits::kLargeBytesMin, where the real one is always higher.
+  return {"append", key, element + element + element + std::string(120, '.')};
+}
+
 inline const CommandRow& row_of(const Words& words) {
   return *find_command_row(views_of(words));
 }

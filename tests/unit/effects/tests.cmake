@@ -1,1 +1,1 @@
-ringhold_unit_test(effects LINKS rh_sim_everything rh_scripts ringhold_counted_allocation ringhold_malloc)
+ringhold_unit_test(effects LINKS rh_sim_everything rh_sim_scenario rh_scripts ringhold_counted_allocation ringhold_malloc)

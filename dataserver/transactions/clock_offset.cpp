@@ -1,0 +1,57 @@
+#include "dataserver/transactions/clock_offset.h"
+
+#include <algorithm>
+
+#include "dataserver/backup/apply_edits.h"
+#include "dataserver/backup/field_items.h"
+#include "dataserver/backup/stream_items.h"
+#include "dataserver/backup/value_items.h"
+
+namespace ringhold {
+
+ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip) {
+  const auto ms_of = [](MonoTime time) {
+    return std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch()).count();
+  };
+  // Three times in each bound were cut to milliseconds.
+  constexpr std::int64_t kRoundingMs = 2;
+  const UnixMs answered = grant.lock_time + static_cast<std::int64_t>(grant.answered_after_ms);
+  const UnixMs arrived = answered - static_cast<std::int64_t>(grant.took_ms);
+  return {answered - ms_of(trip.answered_at) - kRoundingMs, arrived - ms_of(trip.sent_at) + kRoundingMs};
+}
+
+std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to) {
+  const std::int64_t least = to.least_ms - from.most_ms;
+  const std::int64_t most = to.most_ms - from.least_ms;
+  if (least > limits::kSameClockMax.count() || most < -limits::kSameClockMax.count()) return most;
+  // The clocks may agree, and then a date must stay as it is. But a slow answer can hide a difference.
+  return std::max<std::int64_t>(most - limits::kClockSkewMax.count(), 0);
+}
+
+// At time 0, so that nothing expires meanwhile.
+Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms) {
+  const HashedKey hashed = store.hash(key);
+  Place place = store.find(hashed, 0, Use::kLook);
+  if (!place) return {};
+  const UnixMs deadline = place.entry->deadline();
+  const ItemForm form{place.entry->type(), place.entry->has_field_deadlines()};
+  if (form.has_field_deadlines || form.type == ValueType::kStream) {
+    std::vector<std::string> items;
+    visit_items(*place.entry, [&items](std::string_view item) { items.emplace_back(item); });
+    form.has_field_deadlines ? shift_field_deadlines(items, later_ms) : shift_stream_times(items, later_ms);
+    store.erase(hashed, place);
+    while (store.free_slice(limits::kFreeSliceEntries)) {
+    }
+    const std::uint64_t value_bytes_max = store.options().value_bytes_max;
+    store.set_value_bytes_max(limits::kStringBytesMax);
+    Result<void> added = add_items(store, form, key, items, 0);
+    store.set_value_bytes_max(value_bytes_max);
+    if (!added) return added;
+    place = store.find(hashed, 0, Use::kLook);
+  }
+  if (deadline != kNoDeadline)
+    store.set_deadline(hashed, place, shifted_deadline(deadline, later_ms, kOwnLevel));
+  return {};
+}
+
+}  // namespace ringhold

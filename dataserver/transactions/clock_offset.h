@@ -1,0 +1,37 @@
+// How far the clocks of a transaction's shards are apart, and how a value gets from one clock to another.
+// README.md#clocks has the rules. Pure.
+#pragma once
+
+#include <string_view>
+
+#include "common/base/result.h"
+#include "common/reactor/clock.h"
+#include "dataserver/replica/transaction_steps.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+// The bounds of a shard's time minus the home's monotonic clock.
+struct ClockOffset {
+  std::int64_t least_ms = 0;
+  std::int64_t most_ms = 0;
+};
+
+// The answer to a LOCK, with what its round trip has shown.
+struct LockGrant : StepAnswer {
+  ClockOffset clock;
+};
+
+struct RoundTrip {
+  MonoTime sent_at{};
+  MonoTime answered_at{};
+};
+ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip);
+
+// What to add to a deadline at the shard `from`, so that it comes no earlier at the shard `to`.
+std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to);
+
+// Adds to the deadlines of a key and its fields, and to the times of a stream's consumers, as a move does.
+Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms);
+
+}  // namespace ringhold

@@ -1,0 +1,88 @@
+#include "dataserver/transactions/reserved_room.h"
+
+#include <algorithm>
+
+#include "dataserver/replica/transaction_limits.h"
+
+namespace ringhold {
+
+std::uint64_t ReservedRoom::margin_bytes() const {
+  const MemoryBound bound = shard_.memory().bound();
+  return bound.ceiling() - bound.bytes_max;
+}
+
+// Locks beyond half of the margin have come without room.
+std::uint64_t ReservedRoom::room_of_all_locks() const {
+  return std::min(shard_.state().locks().locks().size() * limits::kRoomOfLockBytes, margin_bytes() / 2);
+}
+
+bool ReservedRoom::fits(std::uint64_t bytes) const {
+  return !shard_.memory().bound().is_above_ceiling(shard_.store(),
+                                                   room_of_all_locks() + reserved_bytes_ + bytes);
+}
+
+std::uint64_t ReservedRoom::room_of_new_lock() const {
+  if (shard_.memory().bytes_max() == 0) return UINT64_MAX;
+  return room_of_all_locks() < margin_bytes() / 2 && fits(0) ? limits::kRoomOfLockBytes : 0;
+}
+
+void ReservedRoom::reserve(const ReserveStep& step, StepAnswered answered) {
+  if (!is_locked(step.attempt)) return log_.answer_later(std::move(answered), {StepVerdict::kLost});
+  if (reserved_.contains(step.attempt)) return log_.answer_later(std::move(answered), {StepVerdict::kDone});
+  const auto earlier =
+      std::ranges::find(waiting_, step.attempt, [](const Request& one) { return one.step.attempt; });
+  if (earlier != waiting_.end())
+    return log_.answer_later(std::exchange(earlier->answered, std::move(answered)), {});
+  waiting_.push_back({step, clock_.turn_time(), std::move(answered)});
+  serve();
+}
+
+void ReservedRoom::release(const Id128& attempt) {
+  if (empty() || is_locked(attempt)) return;
+  if (const auto ended = reserved_.extract(attempt)) reserved_bytes_ -= ended.mapped().bytes;
+  serve();
+}
+
+// Another leader may have ended locks.
+void ReservedRoom::tick() {
+  std::erase_if(reserved_, [this](const auto& one) { return !is_locked(one.first); });
+  reserved_bytes_ = 0;
+  for (const auto& [attempt, reservation] : reserved_) reserved_bytes_ += reservation.bytes;
+  serve();
+}
+
+void ReservedRoom::serve() {
+  for (; !waiting_.empty(); waiting_.pop_front()) {
+    Request& request = waiting_.front();
+    const std::optional<StepVerdict> verdict = verdict_on(request);
+    if (!verdict) return;
+    if (*verdict == StepVerdict::kDone) {
+      last_reserved_at_ = clock_.turn_time();
+      reserved_[request.step.attempt] = {request.step.bytes, last_reserved_at_};
+      reserved_bytes_ += request.step.bytes;
+    }
+    log_.answer_later(std::move(request.answered), {*verdict});
+  }
+}
+
+std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) const {
+  if (!shard_.leads() || !is_locked(request.step.attempt)) return StepVerdict::kLost;
+  const std::uint64_t bytes = request.step.bytes;
+  const MonoTime stuck_since = clock_.turn_time() - limits::kRoomPatience;
+  std::uint64_t ending_soon = 0;
+  for (const auto& [attempt, other] : reserved_) ending_soon += other.since > stuck_since ? other.bytes : 0;
+  // Plain writes know nothing of promises, and may fill all but the margin meanwhile.
+  const bool is_in_margin = room_of_all_locks() + ending_soon + bytes <= margin_bytes();
+  if (fits(bytes) && (is_in_margin || ending_soon == 0)) return StepVerdict::kDone;
+  const bool awaits_eviction =
+      shard_.memory().needs_eviction() && std::max(request.since, last_reserved_at_) > stuck_since;
+  return ending_soon > 0 || awaits_eviction ? std::nullopt : std::optional(StepVerdict::kTooLarge);
+}
+
+void ReservedRoom::report_waits(WaitReport& waits) const {
+  if (!waiting_.empty())
+    waits.add(WaitName("transaction-memory"), waiting_.front().since,
+              "{} transactions across shards wait for memory", waiting_.size());
+}
+
+}  // namespace ringhold

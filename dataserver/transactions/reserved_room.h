@@ -1,0 +1,59 @@
+// ReservedRoom: the memory that a leader has promised to the parts of transactions. An UNLOCK cannot be
+// refused, so each promise counts until its lock is gone. README.md#memory has the rules.
+//
+// Owned by the Participant.
+#pragma once
+
+#include <deque>
+#include <map>
+
+#include "common/reactor/wait_report.h"
+#include "dataserver/transactions/step_log.h"
+
+namespace ringhold {
+
+class ReservedRoom {
+ public:
+  ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
+
+  // What the part of the newest lock may add without a RESERVE.
+  std::uint64_t room_of_new_lock() const;
+  // Requests are answered in their order. Each lock has at most one that waits.
+  void reserve(const ReserveStep& step, StepAnswered answered);
+  // Call it when an UNLOCK of the attempt has ended.
+  void release(const Id128& attempt);
+  void tick();
+  bool empty() const { return reserved_.empty() && waiting_.empty(); }
+  void report_waits(WaitReport& waits) const;
+
+ private:
+  struct Reservation {
+    std::uint64_t bytes = 0;
+    MonoTime since{};
+  };
+  struct Request {
+    ReserveStep step;
+    MonoTime since{};
+    StepAnswered answered;
+  };
+
+  void serve();
+  // Nullopt if it has to wait.
+  std::optional<StepVerdict> verdict_on(const Request& request) const;
+  bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
+  // Between --max-memory and the ceiling.
+  std::uint64_t margin_bytes() const;
+  std::uint64_t room_of_all_locks() const;
+  // Whether they fit below the ceiling, beside the keys and all that is promised.
+  bool fits(std::uint64_t bytes) const;
+
+  Clock& clock_;
+  LocalShard& shard_;
+  StepLog& log_;
+  std::map<Id128, Reservation> reserved_;  // by attempt
+  std::uint64_t reserved_bytes_ = 0;
+  std::deque<Request> waiting_;
+  MonoTime last_reserved_at_{};
+};
+
+}  // namespace ringhold
