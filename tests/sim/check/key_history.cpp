@@ -66,6 +66,10 @@ CheckResult check_key_history(const std::vector<Operation>& operations, std::vec
       return result;
     }
     if (result.verdict == Verdict::kUndecided) undecided = result;
+    // Only caches have disturbances.
+    // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
+    // Exempt by docs/resizing.md: "the keys that it still has are lost: its slots go to the other shards
+    // empty"
     if (after != nullptr) initial = after->leaves_nil ? KeyState::nil() : KeyState::unknown();
   }
   return undecided;

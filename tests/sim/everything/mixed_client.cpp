@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "common/base/limits.h"
@@ -17,14 +16,6 @@ namespace {
 
 bool chooses_among_keys_of(const Call& call) {
   return call.row->keys.second_flags == 0 && chooses_among_keys(*call.row) && call.keys().size() > 1;
-}
-
-// Each of the two is looked at by itself, so a new entry may come for only one.
-bool waits_for_a_stream_twice(const Call& call) {
-  if (call.row->id != CommandId::kXread || !call.may_wait() || call.group.database.is_whole()) return false;
-  const Words keys = call.keys();
-  const std::size_t streams = std::set(keys.begin(), keys.end()).size();
-  return streams > 1 && streams < keys.size();
 }
 
 // Such a command passes over the keys of a shard that is down. This leaves it those that its reply names.
@@ -133,7 +124,7 @@ void MixedClient::end(bool is_settled) {
 bool MixedClient::report(std::span<const Call> calls, const std::optional<Replies>& replies, Caller& caller) {
   bool is_settled = true;
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    // A cache may have taken an element whose reply was lost (docs/guarantees.md).
+    // Exempt by docs/guarantees.md: "Cache: the element may be lost, or stay in the second list of BLMOVE"
     const bool may_be_repeated = load_.has_caches && calls[i].may_wait() && calls[i].writes() &&
                                  loop_.sim().fabric().cuts() != cuts_at_begin_;
     if (!replies || may_be_repeated) {
@@ -142,20 +133,22 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
       continue;
     }
     const ReplyValue& reply = (*replies)[i];
+    // Exempt by docs/client-caching.md: "During an upgrade, tracked reads get CLUSTERDOWN"
     const bool needs_upgrade =
         load_.has_older_servers && reply.text.find("does not support CLIENT TRACKING") != std::string::npos;
     if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade)
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
-    // A client that has shown a data server that it knows Redis Cluster has to split its commands itself.
+    // Exempt by docs/errors.md: "A Redis Cluster client at a data server needs keys of one slot."
     if (!is_at_proxy_ && reply.text.starts_with("CROSSSLOT") &&
         (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged()))
       continue;
-    // A wait ends with nothing if its shard is unavailable.
+    // Exempt by docs/guarantees.md: "It gets nil if the shard cannot be reached."
     if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) continue;
-    const bool may_pass_over = load_.calls.is_untagged() && !calls[i].group.database.is_whole() &&
-                               chooses_among_keys_of(calls[i]) && !(load_.must_be_available && is_at_proxy_);
-    if (load_.calls.is_untagged() && waits_for_a_stream_twice(calls[i])) continue;
+    // Exempt by docs/guarantees.md: "Those that block skip a key whose shard is down, or silent for 1 s."
+    const bool may_pass_over = calls[i].may_wait() && load_.calls.is_untagged() &&
+                               !calls[i].group.database.is_whole() && chooses_among_keys_of(calls[i]) &&
+                               !(load_.must_be_available && is_at_proxy_);
     if (may_pass_over && reply.is_error() && !is_uncertain(reply)) continue;
     is_settled = load_.oracle.take(may_pass_over ? with_served_keys(calls[i], reply) : calls[i], reply,
                                    caller.connection()) &&

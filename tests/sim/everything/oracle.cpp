@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "common/command/effects.h"
 #include "common/command/stream_options.h"
 #include "tests/sim/everything/reply_match.h"
 
@@ -25,6 +26,12 @@ bool deletes_its_keys(const Call& call) {
 bool flushes_libraries(const Call& call) {
   return call.row->id == CommandId::kFunctionFlush ||
          (call.row->id == CommandId::kFunctionRestore && call.has_word("FLUSH"));
+}
+
+bool may_reach_write_limit(const Call& script) {
+  std::size_t bytes = 0;
+  for (const std::string& word : script.words) bytes += word.size() + limits::kScratchBytesPerWord;
+  return bytes > std::min<std::size_t>(limits::kScriptWritesBytesMax, limits::kMemoryOverdraftBytes);
 }
 
 std::vector<NamedKey> named_keys(const Call& call) {
@@ -52,9 +59,15 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
     }
   }
   if (call.is_transaction() && !reply.is_error() && !reply.is_null()) check_watched(call, connection);
+  // Exempt by docs/guarantees.md: "It may also do so once without a change"
+  if (call.is_transaction() && reply.is_null() && !connection.has_sent_watch)
+    complain_of(call, "its reply is nil, without a WATCH");
+  if (entrance_of(*call.row) == Entrance::kFrame)
+    connection.has_sent_watch = call.row->id == CommandId::kWatch;
   if (entrance_of(*call.row) == Entrance::kFrame && call.row->id != CommandId::kWatch)
     connection.watched.clear();
-  // Some shards may have executed their parts.
+  // Exempt by docs/guarantees.md: "It took effect once, or not at all, or may still do so within moments."
+  // Exempt by docs/guarantees.md: "split commands over several shards may have been executed on some of them"
   const bool has_parts = call.row->routing == Routing::kSplit || call.row->routing == Routing::kScatter;
   if (is_uncertain(reply) || (has_parts && is_refusal(reply))) {
     doubt(call);
@@ -81,16 +94,7 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
   ++stats_.commands;
   if (context.is_inner)
     record(call, reply, context.connection.name + (context.in_script ? ", script" : ", EXEC"));
-  if (is_refusal(reply)) {
-    ++stats_.refused;
-    // A limit can end a script half-way, and replace the reply of a command that was executed.
-    const bool was_begun = !reply.text.starts_with("CLUSTERDOWN") && !reply.text.starts_with("NOSCRIPT") &&
-                           !reply.text.starts_with("EXECABORT") && !is_over_limit_across_slots(reply);
-    const bool was_executed = reply.text.find("was executed, but") != std::string::npos;
-    if (was_executed || (was_begun && (context.is_inner || !call.inner.empty())))
-      mark(call, Uncertainty::kUnknown);
-    return;
-  }
+  if (is_refusal(reply)) return take_refusal(call, reply);
   switch (entrance_of(*call.row)) {
     case Entrance::kOnKeys:
       return take_command(call, reply, context);
@@ -103,10 +107,34 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
     default:
       break;
   }
-  // EXEC may answer nil without a change of a watched key.
   if (!call.is_transaction() || reply.is_null()) return;
   if (reply.is_error()) return complain_of(call, "it failed with " + describe_reply(reply));
   take_inner(call, reply.elements, {context.connection, false, true});
+}
+
+// The keys stay compared, so a wrong claim shows at their next use.
+void Oracle::take_refusal(const Call& call, const ReplyValue& reply) {
+  ++stats_.refused;
+  if (claims_execution(reply)) return take_unseen(call, /*may_be_refused=*/false);
+  // Exempt by docs/guarantees.md: "a script keeps what it wrote before its error"
+  if (is_script(*call.row) && !claims_no_effect(reply)) mark(call, Uncertainty::kUnknown);
+}
+
+// The call was executed, and its reply was dropped. That may have shown a random choice, or that a limit has
+// refused one of its inner commands.
+void Oracle::take_unseen(const Call& call, bool may_be_refused) {
+  if (call.is_transaction() || (is_script(*call.row) && !may_be_refused && !may_reach_write_limit(call))) {
+    for (const Call& inner : call.inner) take_unseen(inner, /*may_be_refused=*/true);
+    return;
+  }
+  const bool chooses =
+      call.row->id == CommandId::kSpop || call.row->id == CommandId::kXadd || call.has_word("CLAIM");
+  if (entrance_of(*call.row) != Entrance::kOnKeys || !call.writes() || chooses || !has_certain_reply(call))
+    return mark(call, Uncertainty::kUnknown);
+  const ReplyValue reply = store_.execute(call.words, call.group.database, {.now = now_()});
+  const bool meets_no_limit = effects_of(*call.row, views_of(call.words)).growth.is_none() &&
+                              reply.kind == ReplyValue::Kind::kInteger;
+  may_be_refused && !meets_no_limit ? mark(call, Uncertainty::kUnknown) : mark_expiring(call);
 }
 
 void Oracle::take_inner(const Call& call, std::span<const ReplyValue> replies, const Context& context) {
@@ -176,7 +204,12 @@ void Oracle::take_command(const Call& call, const ReplyValue& reply, const Conte
   if (!matches)
     complain_of(call,
                 fmt::format("its reply is {}, not {}", describe_reply(reply), describe_reply(expected)));
-  for (const NamedKey& key : keys) {
+  mark_expiring(call);
+}
+
+// Only the shard's clock tells whether such a key is still there.
+void Oracle::mark_expiring(const Call& call) {
+  for (const NamedKey& key : named_keys(call)) {
     const UnixMs deadline = store_.first_deadline_of(key);
     if (deadline != kNoDeadline && deadline < now_() + kMomentMs) mark(key, Uncertainty::kExpiring);
   }
@@ -322,6 +355,7 @@ bool Oracle::has_certain_reply(const Call& call) const {
   // The reply shows whether that date had passed by the shard's clock.
   if (call.has_near_date && call.row->group == CommandGroup::kHash) return false;
   if (call.row->gather == Gather::kConcat) return true;
+  // Exempt by docs/guarantees.md: "A flush, KEYS and DBSIZE act on each shard at its own moment"
   if (call.row->routing == Routing::kScatter) return call.is_exclusive && !has_uncertain_keys(database, "");
   if (call.row->keys.patterns) return !has_uncertain_keys(database, call.group.prefix);
   const bool compares_deadlines = call.has_word("GT") || call.has_word("LT");

@@ -28,6 +28,7 @@ class Oracle {
     std::string name;
     RespVersion resp = RespVersion::k2;
     std::map<NamedKey, KeyContent> watched;  // as they were at WATCH
+    bool has_sent_watch = false;
   };
 
   struct Stats {
@@ -72,6 +73,9 @@ class Oracle {
   };
 
   void take_result(const Call& call, const ReplyValue& reply, const Context& context);
+  void take_refusal(const Call& call, const ReplyValue& reply);
+  void take_unseen(const Call& call, bool may_be_refused);
+  void mark_expiring(const Call& call);
   void take_inner(const Call& call, std::span<const ReplyValue> replies, const Context& context);
   void take_script(const Call& call, const ReplyValue& reply, const Context& context);
   void take_library(const Call& call, const ReplyValue& reply);

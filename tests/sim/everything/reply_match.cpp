@@ -37,6 +37,7 @@ double slack_of(const CommandRow& row) {
 bool has_only_a_shape(const Call& call) {
   // SORT … BY leaves elements of equal weight in the order in which a set has them.
   if (call.row->keys.patterns) return call.has_word("BY") && !call.has_word("STORE");
+  // Exempt by docs/redis-compatibility.md: "A value from another slot is encoded anew"
   return shows_layout(*call.row) && slack_of(*call.row) == 0;
 }
 
@@ -85,14 +86,18 @@ bool is_unavailable(const ReplyValue& reply) {
   return is_uncertain(reply) || says_one_of(reply, {"CLUSTERDOWN"});
 }
 
-bool is_over_limit_across_slots(const ReplyValue& reply) {
-  return says_one_of(reply, {"on keys of several slots"});
+bool claims_execution(const ReplyValue& reply) {
+  return says_one_of(reply, {"was executed, but"});
+}
+
+bool claims_no_effect(const ReplyValue& reply) {
+  return says_one_of(reply, {"CLUSTERDOWN", "BUSY ", "MOVED ", "TRYAGAIN", "NOSCRIPT", "EXECABORT",
+                             "on keys of several slots", "not executed", "no effect"});
 }
 
 bool is_refusal(const ReplyValue& reply) {
-  return is_over_limit_across_slots(reply) ||
-         says_one_of(reply, {"CLUSTERDOWN", "BUSY ", "OOM ", "MOVED ", "TRYAGAIN", "NOSCRIPT", "EXECABORT",
-                             "too large", "too many", "has exceeded", "too much", "not enough memory",
+  return claims_no_effect(reply) ||
+         says_one_of(reply, {"OOM ", "too large", "too many", "has exceeded", "too much", "not enough memory",
                              "not all replicas", "killed by", "transient memory", "is limited to"});
 }
 

@@ -10,6 +10,7 @@
 namespace ringhold::sim {
 
 // Times differ by this much at most: by the shards' clocks, and by how long a command took.
+// Exempt by docs/replication.md: "Keys expire by the leader's clock."
 inline constexpr std::int64_t kTimeSlackMs = 60'000;
 
 // `is_through_lua`: a script has passed the reply on.
@@ -21,10 +22,11 @@ bool is_uncertain(const ReplyValue& reply);
 bool is_unavailable(const ReplyValue& reply);
 // The command was refused for the state of the cluster or for a limit, which the oracle does not have.
 bool is_refusal(const ReplyValue& reply);
+// What such an error says beyond that.
+bool claims_execution(const ReplyValue& reply);
+bool claims_no_effect(const ReplyValue& reply);
 
-// For messages: a long one is cut.// One of those refusals. Nothing has been written.
-bool is_over_limit_across_slots(const ReplyValue& reply);
-
+// For messages: a long one is cut.
 std::string describe_reply(const ReplyValue& reply);
 
 }  // namespace ringhold::sim

@@ -50,7 +50,7 @@ class Bank::Clerk final : public Talker {
   void on_open() override {
     ask({{"SELECT", kDatabase}}, [this](const Replies& /*replies*/) { rest(); });
   }
-  // An EXEC that has no answer may still be executed.
+  // Exempt by docs/guarantees.md: "It may take effect after the commands of a new connection."
   void on_lost() override {
     if (std::exchange(counts_, false)) note_count(/*is_known=*/false, false);
   }
@@ -94,6 +94,7 @@ class Bank::Clerk final : public Talker {
   // What somebody has read is there for good, whoever asks next.
   void check_counter(std::int64_t value, std::int64_t least) {
     bank_.seen_ = std::max(bank_.seen_, value);
+    // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
     if (bank_.options_.is_durable && (value < least || value > bank_.most())) {
       bank_.options_.complain(
           fmt::format("the counter is {}, after {} to {} transactions", value, least, bank_.most()));

@@ -89,6 +89,7 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
       ++books_.answers;
       return then(replies);
     }
+    // Exempt by docs/guarantees.md: "16 MB of writes, or 1 s of a script"
     const bool is_passing = failure->text.starts_with("CLUSTERDOWN") ||
                             failure->text.starts_with("UNCERTAIN") ||
                             failure->text.find("was ended after a second") != std::string::npos;

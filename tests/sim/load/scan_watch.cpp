@@ -82,7 +82,7 @@ void ScanWatch::on_input() {
 }
 
 void ScanWatch::take(std::string_view reply) {
-  // Some shard is down: that is another matter.
+  // Exempt by docs/errors.md: "The shard is down, or slower than --deadline"
   if (reply.starts_with('-')) return begin_round();
   if (!std::exchange(has_written_, true)) return begin_round();
   scans_ ? take_page(reply) : take_list(reply);

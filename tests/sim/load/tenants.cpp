@@ -57,6 +57,7 @@ class Tenants::Tenant final : public Talker {
   }
 
  private:
+  // Exempt by docs/guarantees.md: "It may take effect after the commands of a new connection."
   struct Visits {
     std::int64_t sure = 0;  // acknowledged since the last FLUSHDB
     std::int64_t open = 0;  // never acknowledged: they may be executed at any time

@@ -41,6 +41,7 @@ class TicketLine::Guest final : public Talker {
         return;
       }
       has_left_ = true;
+      // Exempt by docs/guarantees.md: "the shard is unavailable for more than 15 s"
       if (line_.options_.is_sheltered || line_.seller_ != nullptr || !reply.is_error())
         line_.complain(fmt::format("client {} was answered '{}' while he waited", place_, reply.text));
     });
@@ -101,6 +102,7 @@ void TicketLine::check() const {
     const std::int64_t ticket = guests_[place]->ticket();
     if (ticket == 0)
       return complain(fmt::format("client {} still waits, though there was a ticket for each", place));
+    // Under any faults, nobody knows in which order the commands have reached their proxies.
     if (ticket < last && options_.is_sheltered)
       return complain(
           fmt::format("client {} got ticket {}, and one who had waited longer got {}", place, ticket, last));

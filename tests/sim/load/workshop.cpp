@@ -21,6 +21,7 @@ constexpr std::size_t kWorkersPerQueue = 2;
 // The last one is a sorted set.
 constexpr std::size_t kSorted = kQueues - 1;
 // For so long a proxy, or a server, may take somebody for a client who has gone.
+// Exempt by docs/guarantees.md: "An element that was sent to the client is lost."
 constexpr auto kGoneFor = seconds(6);
 
 std::string queue_name(std::size_t queue) {
@@ -138,6 +139,7 @@ class Workshop::Worker final : public Talker {
       waits_ = false;
       const ReplyValue& reply = replies.front();
       if (reply.is_error()) {
+        // Exempt by docs/guarantees.md: "an element may have been taken for this client"
         if (reply.text.starts_with("UNCERTAIN")) shop_.lose(queue_);
         if (shop_.options_.must_be_available) shop_.options_.complain("a worker got " + reply.text);
         return give_up();
@@ -209,6 +211,7 @@ void Workshop::lose(std::size_t queue) {
 
 // The latest job has the fewest who may have taken it along.
 void Workshop::check() {
+  // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
   if (!options_.is_durable) return;
   std::vector<Loss> losses = losses_;
   for (auto job = jobs_.rbegin(); job != jobs_.rend(); ++job) {

@@ -18,12 +18,13 @@ using transfer::Verb;
 
 // Each ARCHIVE ACK may put a log's time a millisecond ahead, and a busy loop's clock is a little ahead, too.
 constexpr UnixMs kArchiveTimeSlackMs = 5;
-// A time that goes by the archiver's clock is only that exact.
+// Exempt by docs/backups.md: "Times go by the clock of ringhold backup, to within a second"
 constexpr UnixMs kOtherClockSlackMs = 1000;
 constexpr UnixMs kClockJumpMs = 2LL * 24 * 3600 * 1000;
 // The archiver compares clocks once a second.
 constexpr UnixMs kJumpNoticedMs = 2000;
 // A shard that has come or gone unnoticed costs a new snapshot, and an upload.
+// Exempt by docs/backups.md: "any resize may leave one of some seconds"
 constexpr UnixMs kResizeGapMsMax = 7000;
 constexpr std::size_t kCutsDrawn = 4;
 
@@ -105,6 +106,8 @@ class BackupDrill {
     bucket_.on_change = nullptr;
   }
 
+  // Exempt by docs/backups.md: "of two writes to two shards within that difference, it may have only the
+  // later one"
   CutBounds bounds_at(UnixMs time) const { return {time - slack_ms_, time + slack_ms_}; }
 
   // --- single backups ---
@@ -132,6 +135,7 @@ class BackupDrill {
 
   void add_backup(UnixMs began) {
     const UnixMs time = time_field(archiver_.fields(), "time");
+    // Exempt by docs/backups.md: "each shard as it was at one instant during the backup, unless slots moved"
     CutBounds bounds = plan_.replicas > 0 ? bounds_at(time) : CutBounds();
     bounds = {std::max(bounds.has_before, began), std::min(bounds.lacks_after, site_.now()),
               plan_.replicas > 0 || plan_.edit_interval_ms == 0};
@@ -178,9 +182,10 @@ class BackupDrill {
     site_.run_for_ms(kJumpNoticedMs, 2 * kJumpNoticedMs);
   }
 
-  // The true time of one that the archive names. The archiver's clock has skipped some.
+  // The true time of one that the archive names. The archiver's clock has skipped some; once retention has
+  // deleted the marks from before the jump, the new clock names all.
   UnixMs true_time(UnixMs time) const {
-    return time < jump_at_ ? time : std::max(jump_at_, time - kClockJumpMs);
+    return time - kClockJumpMs / 2 < jump_at_ ? std::min(time, jump_at_) : time - kClockJumpMs;
   }
   UnixMs named_time(UnixMs time) const { return time < jump_at_ ? time : time + kClockJumpMs; }
 
@@ -255,6 +260,8 @@ class BackupDrill {
     const bool keeps_log =
         plan_.archive_log_bytes_max == limits::kArchiveLogBytesMax && plan_.faults.full_disk == 0;
     const bool resizes = plan_.edit_interval_ms > 0;
+    // Exempt by docs/backups.md: "The archive then has a gap, and continues from new snapshots."
+    // Exempt by docs/backups.md: "A shard that comes and goes while --follow is stopped leaves a gap"
     if (!keeps_log || (resizes && (kills_ || plan_.faults.total() > 0 || plan_.faults.at_edits))) return;
     for (std::size_t i = 1; i < periods.size(); ++i) {
       const UnixMs gap = true_time(periods[i].from) - true_time(periods[i - 1].to);
@@ -276,12 +283,9 @@ class BackupDrill {
       if (!hand_overs_.empty() && rng_.percent(70))
         time = named_time(rng_.pick(hand_overs_) +
                           (rng_.one_in(2) ? 0 : rng_.between(-slack_ms_, slack_ms_ / 4)));
-      // A log from its first entry on is listed from time 1, which a restore refuses.
+      // Time 1 is no date: it stands for "from its first write".
       if (time <= 1 || time < period.from || time > period.to || true_time(time) > until) continue;
       CutBounds bounds = bounds_at(true_time(time));
-      // Once retention has deleted the marks from before the jump, the new clock also names earlier times.
-      const UnixMs by_new_clock = time - kClockJumpMs;
-      if (by_new_clock > end_ - plan_.duration_ms) bounds.has_before = bounds_at(by_new_clock).has_before;
       if (following_.keep)
         bounds = {bounds.has_before - kOtherClockSlackMs, bounds.lacks_after + kOtherClockSlackMs};
       cuts_.push_back({time_argument(time), bounds});

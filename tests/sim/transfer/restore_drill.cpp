@@ -271,7 +271,7 @@ class RestoreDrill {
     }
   }
 
-  // In a merge each key changes by itself.
+  // Exempt by docs/backups.md: "--merge they go on, and each key appears whole."
   static bool is_whole(const Sizes& seen, const Sizes& before, const Sizes& after, Existing existing) {
     if (existing == Existing::kReplace) return seen == before || seen == after;
     for (std::size_t i = 0; i < seen.size(); ++i) {
