@@ -6,6 +6,7 @@
 #include "client/modes/batch_mode.h"
 #include "client/modes/bigkeys_mode.h"
 #include "client/modes/cluster_mode.h"
+#include "client/modes/command_words.h"
 #include "client/modes/eval_mode.h"
 #include "client/modes/events_mode.h"
 #include "client/modes/hotkeys_mode.h"
@@ -21,7 +22,9 @@
 #include "client/modes/transfer_mode.h"
 #include "client/modes/tunnel_mode.h"
 #include "client/modes/whole_input.h"
+#include "common/base/standard_streams.h"
 #include "common/cli/password.h"
+#include "common/loop/signals.h"
 
 namespace ringhold::client {
 namespace {
@@ -118,7 +121,18 @@ int run_subcommand(const Session& session, const ClientOptions& options) {
   return kExitUsage;
 }
 
+// A tunnel and a transfer end in order at a signal, also while their options are still being read.
+void catch_signals_of_subcommand(int argc, char** argv) {
+  const CommandWords words = sort_words(argc, argv);
+  if (!words.is(SubcommandKind::kTunnel) && !words.is(SubcommandKind::kTransfer)) return;
+  const bool is_endless = words.is(SubcommandKind::kTunnel) || has_any_option(argc, argv, {"--follow"});
+  catch_stop_signals(is_endless ? StopMeans::kSuccess : StopMeans::kFailure);
+}
+
 int run(int argc, char** argv) {
+  open_standard_streams();
+  catch_signals_of_subcommand(argc, argv);
+  set_up_characters();
   const auto parsed = parse_options(argc, argv);
   if (const int* code = std::get_if<int>(&parsed)) return *code;
   const auto& options = std::get<ClientOptions>(parsed);
@@ -156,6 +170,5 @@ int run(int argc, char** argv) {
 }  // namespace ringhold::client
 
 int main(int argc, char** argv) {
-  ringhold::client::set_up_characters();
   return ringhold::client::run(argc, argv);
 }

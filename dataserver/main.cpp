@@ -3,8 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <chrono>
-#include <csignal>
-#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -15,6 +13,7 @@
 #include "cluster/topology/servers_file.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/base/standard_streams.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/cli/memory_budget.h"
@@ -24,7 +23,9 @@
 #include "common/disk/uv_disk.h"
 #include "common/loop/cgroup.h"
 #include "common/loop/graceful_stop.h"
+#include "common/loop/process.h"
 #include "common/loop/service_manager.h"
+#include "common/loop/signals.h"
 #include "common/loop/system_rng.h"
 #include "common/net/reactor.h"
 #include "common/process/allocator.h"
@@ -66,6 +67,9 @@ struct Flags : ServerFlags {
   std::string backup;
   std::string backup_interval = "300s";
   std::string check_backup;
+
+  // The process does one job and ends.
+  bool is_once() const { return bootstrap || !force_new_group.empty() || !check_backup.empty(); }
 };
 
 // Empty: this server keeps nothing on a disk.
@@ -127,6 +131,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
 
 Result<void> serve(const Flags& flags) {
   prepare_process();
+  queue_standard_streams();
   const std::uint64_t memory_limit = read_cgroup_limits().memory_bytes;
   const MemoryBudget budget = budget_of(flags, memory_limit);
   fit_limits_into(budget.buffer_bytes);
@@ -148,15 +153,16 @@ Result<void> serve(const Flags& flags) {
   options.tenant_script_time = std::min(flags.tenant_script_time, std::chrono::milliseconds(INT32_MAX));
   DataServer server(reactor.world(), std::move(options));
   Result<void> outcome;
+  if (flags.is_once()) outcome = Error{"interrupted by a signal"};
   const auto end_with = [&reactor, &outcome](const std::string& why) {
     outcome = Error{why};
     reactor.loop().stop();
   };
   server.on_fault(end_with);
   // For one-time actions: the process prints the result and ends.
-  const auto end_well = [&reactor](const std::string& what) {
-    fmt::print("{}\n", what);
-    std::fflush(stdout);
+  const auto end_well = [&reactor, &outcome](const std::string& what) {
+    outcome = {};
+    write_stdout(what + "\n");
     reactor.loop().stop();
   };
   Result<Address> address = flags.addr;
@@ -179,8 +185,7 @@ Result<void> serve(const Flags& flags) {
     certificate_ends->set(context->ends());
     reactor.network().use(std::move(context));
   });
-  SignalWatch signals(reactor.loop());
-  signals.on(SIGHUP, [&] {
+  const SignalWatch reloads(reactor.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();
     passwords.reload();
   });
@@ -233,6 +238,10 @@ Result<void> check_name(const Flags& flags) {
 }
 
 int run(int argc, char** argv) {
+  open_standard_streams();
+  const bool has_job = has_any_option(argc, argv, {"--bootstrap", "--force-new-group", "--check-backup"});
+  catch_stop_signals(has_job ? StopMeans::kFailure : StopMeans::kSuccess);
+  queue_reload_signal();
   Flags flags;
   CommandLine line("ringhold-dataserver",
                    "A data server of Ringhold: keeps the keys of one shard, in memory.");
@@ -299,6 +308,7 @@ int run(int argc, char** argv) {
             "The time between two backups (0: only on SAVE, BGSAVE and shutdown)");
   line.text("check-backup", flags.check_backup, "Verify this backup, print a summary and exit");
   if (const auto code = line.parse(argc, argv)) return *code;
+  if (flags.is_once()) catch_stop_signals(StopMeans::kFailure);
   if (const auto good = check(flags); !good) return line.usage_error(good.error().message);
   if (!parse_duration(flags.backup_interval)) {
     return line.usage_error(fmt::format("--backup-interval {}: {}", flags.backup_interval,
@@ -326,8 +336,7 @@ int run(int argc, char** argv) {
     return line.usage_error(
         "--backup is for caches: with --data-dir, snapshots in the same format are written to DATA_DIR/raft");
   }
-  const bool is_once = flags.bootstrap || !flags.force_new_group.empty();
-  if (is_once && flags.data_dir.empty())
+  if (flags.is_once() && flags.data_dir.empty())
     return line.usage_error("--bootstrap and --force-new-group need --data-dir");
   if (flags.bootstrap && (flags.name.empty() || !flags.join.empty() || !flags.force_new_group.empty()))
     return line.usage_error(

@@ -7,7 +7,6 @@
 #include <pthread.h>
 
 #include <algorithm>
-#include <csignal>
 #include <cstdio>
 #include <memory>
 #include <optional>
@@ -17,6 +16,7 @@
 
 #include "cluster/topology/server_address.h"
 #include "common/base/log.h"
+#include "common/base/standard_streams.h"
 #include "common/cli/command_line.h"
 #include "common/cli/memory_budget.h"
 #include "common/cli/password_file.h"
@@ -25,6 +25,7 @@
 #include "common/loop/graceful_stop.h"
 #include "common/loop/process.h"
 #include "common/loop/service_manager.h"
+#include "common/loop/signals.h"
 #include "common/loop/system_rng.h"
 #include "common/net/reactor.h"
 #include "common/process/allocator.h"
@@ -123,6 +124,7 @@ void use_everywhere(const TlsContextPtr& context, Reactor& control, const Worker
 
 Result<void> serve(const Flags& flags) {
   prepare_process();
+  queue_standard_streams();
   give_memory_back_aside();
   const auto tls = TlsContext::load(flags.tls);
   if (!tls) return tls.error();
@@ -161,8 +163,7 @@ Result<void> serve(const Flags& flags) {
     certificate_ends->set(context->ends());
     use_everywhere(context, control, workers);
   });
-  SignalWatch signals(control.loop());
-  signals.on(SIGHUP, [&] {
+  const SignalWatch reloads(control.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();
     passwords.reload();
   });
@@ -199,6 +200,9 @@ Result<void> read_sentinel_peers(Flags& flags) {
 }
 
 int run(int argc, char** argv) {
+  open_standard_streams();
+  catch_stop_signals(StopMeans::kSuccess);
+  queue_reload_signal();
   Flags flags;
   CommandLine line("ringhold-proxy", "The proxy of Ringhold: one address for all shards of a cluster.");
   declare(line, flags);

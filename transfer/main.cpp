@@ -4,14 +4,14 @@
 #include <unistd.h>
 
 #include <cctype>
-#include <csignal>
-#include <cstdio>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "common/base/standard_streams.h"
 #include "common/disk/file_lock.h"
 #include "common/loop/process.h"
+#include "common/loop/signals.h"
 #include "common/net/reactor.h"
 #include "common/tls/certificate_reloader.h"
 #include "transfer/commands/program.h"
@@ -39,7 +39,7 @@ Result<std::unique_ptr<ObjectStore>> open_archive_store(Tasks& tasks, const std:
 // Unlike read(), poll() ends at a signal.
 std::optional<std::string> ask_user(std::string_view question) {
   constexpr std::size_t kAnswerBytesMax = 100;
-  std::fputs(std::string(question).c_str(), stderr);
+  write_stderr(question);
   std::string line;
   pollfd input{STDIN_FILENO, POLLIN, 0};
   char byte = 0;
@@ -48,7 +48,7 @@ std::optional<std::string> ask_user(std::string_view question) {
     if (std::isspace(static_cast<unsigned char>(byte)) == 0) line += byte;
   }
   const bool has_line = byte == '\n';
-  if (!has_line || isatty(STDIN_FILENO) != 1) std::fputc('\n', stderr);
+  if (!has_line || isatty(STDIN_FILENO) != 1) write_stderr("\n");
   return has_line || (!line.empty() && isatty(STDIN_FILENO) != 1) ? std::optional(line) : std::nullopt;
 }
 
@@ -60,7 +60,7 @@ bool is_at_terminal() {
 }
 
 Result<Report> run_on(Reactor& reactor, const Options& options) {
-  ProgressLines progress(reactor.loop(), stderr, isatty(STDERR_FILENO) == 1);
+  ProgressLines progress(reactor.loop(), write_stderr, isatty(STDERR_FILENO) == 1);
   std::unique_ptr<Network> redis;
   const Surroundings surroundings{
       .progress = &progress,
@@ -87,12 +87,9 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
   });
   // The second signal does not wait for a command that follows.
   bool was_signalled = false;
-  SignalWatch signals(reactor.loop());
-  for (const int signal : {SIGTERM, SIGINT}) {
-    signals.on(signal, [&] {
-      if (std::exchange(was_signalled, true) || !program.stop()) reactor.loop().stop();
-    });
-  }
+  const SignalWatch signals(reactor.loop(), SignalWatch::Kind::kStop, [&](int /*signal*/) {
+    if (std::exchange(was_signalled, true) || !program.stop()) reactor.loop().stop();
+  });
   reactor.loop().run();
   progress.clear();
   if (outcome) outcome->fields.texts("warnings", progress.warnings());
@@ -101,8 +98,10 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
 
 Result<Report> carry_out(Options options) {
   prepare_process();
+  if (options.request.follow) queue_standard_streams();
   const Result<TlsContextPtr> tls = options.needs_cluster() ? TlsContext::load(options.tls) : TlsContextPtr();
   if (!tls) return tls.error();
+  queue_stop_signals();  // the work directory has to be removed
   const auto work_dir =
       options.needs_work_dir() ? WorkDir::make(options.work_root) : std::unique_ptr<WorkDir>();
   if (!work_dir) return work_dir.error();
@@ -126,9 +125,9 @@ int print_outcome(const Options& options, Result<Report> outcome) {
     if (!is_ok) report.fields.text("error", report.failure);
     report.lines = {report.fields.encode()};
   }
-  for (const std::string& line : report.lines) std::puts(line.c_str());
-  const bool is_printed = std::fflush(stdout) == 0;
-  if (!is_ok) std::fputs(fmt::format("{}: {}\n", options.program, report.failure).c_str(), stderr);
+  bool is_printed = true;
+  for (const std::string& line : report.lines) is_printed = write_stdout(line + "\n") && is_printed;
+  if (!is_ok) write_stderr(fmt::format("{}: {}\n", options.program, report.failure));
   return is_ok && is_printed ? 0 : 1;
 }
 
@@ -136,7 +135,10 @@ int print_outcome(const Options& options, Result<Report> outcome) {
 }  // namespace ringhold::transfer
 
 int main(int argc, char** argv) {
+  using namespace ringhold;
   using namespace ringhold::transfer;
+  open_standard_streams();
+  catch_stop_signals(has_any_option(argc, argv, {"--follow"}) ? StopMeans::kSuccess : StopMeans::kFailure);
   const std::variant<Options, int> parsed = parse_options(argc, argv);
   const Options* options = std::get_if<Options>(&parsed);
   return options != nullptr ? print_outcome(*options, carry_out(*options)) : *std::get_if<int>(&parsed);

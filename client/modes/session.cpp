@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <cstdio>
+#include "common/base/standard_streams.h"
 
 namespace ringhold::client {
 
 int report(const Error& why) {
-  fmt::print(stderr, "ringhold: {}\n", why.message);
+  write_stderr(fmt::format("ringhold: {}\n", why.message));
   return kExitFailed;
 }
 

@@ -16,6 +16,7 @@
 #include "client/modes/settings.h"
 #include "client/text/environment.h"
 #include "common/loop/descriptor.h"
+#include "common/loop/signals.h"
 
 namespace ringhold::client {
 
@@ -46,6 +47,7 @@ int become_transfer(std::vector<std::string> words) {
   std::vector<char*> arguments = {program.data()};
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
+  block_stop_signals();
   execvp(program.c_str(), arguments.data());
   const int error = errno;
   if (is_beside || error != ENOENT)

@@ -2,13 +2,10 @@
 
 #include <fmt/format.h>
 #include <poll.h>
-#include <signal.h>
-#include <sys/signalfd.h>
 
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <cstdio>
 #include <future>
 #include <list>
 #include <mutex>
@@ -21,21 +18,13 @@
 #include "client/modes/tunnel_listener.h"
 #include "client/modes/tunnel_relay.h"
 #include "common/base/limits.h"
+#include "common/base/standard_streams.h"
 #include "common/loop/process.h"
+#include "common/loop/signals.h"
 
 namespace ringhold::client {
 
 namespace {
-
-// Nobody reads it, so after a signal it stays readable for all threads.
-Descriptor watch_stop_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGINT);
-  sigaddset(&signals, SIGTERM);
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  return Descriptor(signalfd(-1, &signals, SFD_CLOEXEC));
-}
 
 class Tunnel {
  public:
@@ -43,6 +32,7 @@ class Tunnel {
 
   Result<void> run() {
     if (Result<void> loaded = load_certificate(); !loaded) return loaded;
+    stop_ = queue_stop_signals();
     const TunnelOptions& local = *options_.tunnel;
     Result<void> listens =
         local.port ? listener_.listen_on_loopback(*local.port) : listener_.listen_at_path(local.socket);
@@ -51,9 +41,8 @@ class Tunnel {
       complain(
           Error{"warning: every process on this machine gets the rights of the certificate; --socket admits "
                 "only this user"});
-    fmt::print("tunnel from {} to {}\n", listener_.name(), options_.address.text());
-    static_cast<void>(std::fflush(stdout));
-    std::array<pollfd, 2> polled{{{listener_.socket(), POLLIN, 0}, {stop_.get(), POLLIN, 0}}};
+    write_stdout(fmt::format("tunnel from {} to {}\n", listener_.name(), options_.address.text()));
+    std::array<pollfd, 2> polled{{{listener_.socket(), POLLIN, 0}, {stop_, POLLIN, 0}}};
     while (::poll(polled.data(), polled.size(), -1) <= 0 || polled[1].revents == 0) accept();
     is_stopping_ = true;
     return {};
@@ -109,7 +98,7 @@ class Tunnel {
           tls, {.address = options_.address, .timeout = options_.timeout, .interrupt = &is_stopping_});
     };
     const Result<void> outcome =
-        relay_connection({.program = program.get(), .stop = stop_.get(), .connect = connect});
+        relay_connection({.program = program.get(), .stop = stop_, .connect = connect});
     if (!outcome) complain(outcome.error());
   }
 
@@ -124,7 +113,7 @@ class Tunnel {
   }
 
   const ClientOptions& options_;
-  Descriptor stop_ = watch_stop_signals();
+  int stop_ = -1;  // nobody reads it, so after a signal it stays readable for all threads
   TunnelListener listener_;
   TlsContextPtr tls_;
   std::atomic<bool> is_stopping_ = false;
@@ -138,6 +127,7 @@ class Tunnel {
 
 int run_tunnel(const ClientOptions& options) {
   prepare_process();
+  queue_standard_streams();
   const Result<void> outcome = Tunnel(options).run();
   return outcome ? kExitOk : report(outcome.error());
 }

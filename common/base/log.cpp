@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <cstdio>
 #include <ctime>
 #include <string>
 #include <utility>
 
+#include "common/base/standard_streams.h"
 #include "common/base/text.h"
 
 namespace ringhold::log {
@@ -62,7 +62,7 @@ void write(Level level, std::string_view text) {
   // stdout belongs to the `ready` line. A single call keeps the lines of several threads apart.
   const std::string line =
       fmt::format("{} {} {}\n", local_time_text(), level_in_line(level), escape_controls(text));
-  static_cast<void>(std::fputs(line.c_str(), stderr));
+  write_stderr(line);
 }
 
 }  // namespace ringhold::log

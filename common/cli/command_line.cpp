@@ -11,6 +11,7 @@
 
 #include "common/base/log.h"
 #include "common/base/nearest_word.h"
+#include "common/base/standard_streams.h"
 #include "common/base/text.h"
 #include "common/base/whole_number.h"
 #include "common/base/wrapping.h"
@@ -285,7 +286,7 @@ Result<void> CommandLine::read_config() {
 }
 
 void CommandLine::complain(std::string_view message) const {
-  fmt::print(stderr, "{}: {}\n", program_, on_one_line(std::string(message)));
+  write_stderr(fmt::format("{}: {}\n", program_, on_one_line(std::string(message))));
 }
 
 int CommandLine::usage_error(std::string_view message) const {

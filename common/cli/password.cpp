@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstring>
 
 #include "common/base/json_text.h"
@@ -75,6 +77,45 @@ Result<std::string> read_saved_line(int fd) {
   return text;
 }
 
+// Switches a terminal's echo off while it lives. A signal switches it on again before it takes its course.
+class HiddenTyping {
+ public:
+  HiddenTyping(int terminal, const termios& shown) : terminal_(terminal), shown_(shown) {
+    current = this;
+    struct sigaction action {};
+    action.sa_handler = [](int signal) {
+      current->restore();
+      std::raise(signal);
+    };
+    for (std::size_t i = 0; i < kSignals.size(); ++i) sigaction(kSignals[i], nullptr, &before_[i]);
+    for (std::size_t i = 0; i < kSignals.size(); ++i) {
+      if (before_[i].sa_handler != SIG_IGN) sigaction(kSignals[i], &action, nullptr);
+    }
+    termios hidden = shown;
+    hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+    tcsetattr(terminal_, TCSAFLUSH, &hidden);
+  }
+  ~HiddenTyping() {
+    restore();
+    current = nullptr;
+  }
+  HiddenTyping(const HiddenTyping&) = delete;
+  HiddenTyping& operator=(const HiddenTyping&) = delete;
+
+ private:
+  static constexpr std::array<int, 4> kSignals = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+  static inline const HiddenTyping* current = nullptr;
+
+  void restore() const {
+    tcsetattr(terminal_, TCSAFLUSH, &shown_);
+    for (std::size_t i = 0; i < kSignals.size(); ++i) sigaction(kSignals[i], &before_[i], nullptr);
+  }
+
+  int terminal_;
+  termios shown_;
+  std::array<struct sigaction, kSignals.size()> before_{};
+};
+
 }  // namespace
 
 Result<std::string> read_password_file(const std::string& path) {
@@ -99,12 +140,9 @@ Result<std::string> prompt_password(const std::string& prompt) {
   if (!terminal.ok() || tcgetattr(terminal.get(), &shown) != 0) {
     return Error{"there is no terminal to ask for the password on; give --password-file"};
   }
-  termios hidden = shown;
-  hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO);
+  const HiddenTyping hidden(terminal.get(), shown);
   (void)!::write(terminal.get(), prompt.data(), prompt.size());
-  tcsetattr(terminal.get(), TCSAFLUSH, &hidden);
   auto line = read_first_line(terminal.get());
-  tcsetattr(terminal.get(), TCSAFLUSH, &shown);
   (void)!::write(terminal.get(), "\n", 1);
   return line;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/standard_streams.h"
 #include "common/loop/service_manager.h"
 
 namespace ringhold {
@@ -16,6 +17,7 @@ constexpr std::chrono::seconds kLookInterval{5};
 
 // Other threads may still run, so nothing is taken down in order.
 [[noreturn]] void end_at_once() {
+  flush_standard_streams();
   std::_Exit(1);
 }
 
@@ -26,11 +28,7 @@ GracefulStop::GracefulStop(Loop& loop, std::function<void(Done)> stop, Options o
       stop_(std::move(stop)),
       options_(std::move(options)),
       timer_(loop.make_timer([this] { look(); })),
-      signals_(loop) {
-  for (const int signal : {SIGTERM, SIGINT}) {
-    signals_.on(signal, [this, signal] { on_signal(signal); });
-  }
-}
+      signals_(loop, SignalWatch::Kind::kStop, [this](int signal) { on_signal(signal); }) {}
 
 void GracefulStop::on_signal(int signal) {
   if (requested_) {

@@ -12,7 +12,7 @@
 #include <memory>
 
 #include "common/loop/loop.h"
-#include "common/loop/process.h"
+#include "common/loop/signals.h"
 
 namespace ringhold {
 

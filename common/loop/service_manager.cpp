@@ -5,9 +5,9 @@
 #include <sys/un.h>
 
 #include <cstddef>
-#include <cstdio>
 #include <cstdlib>
 
+#include "common/base/standard_streams.h"
 #include "common/loop/descriptor.h"
 
 namespace ringhold {
@@ -32,8 +32,7 @@ void ask_for_time(std::chrono::microseconds time) {
 }
 
 void announce_ready(const Address& address) {
-  fmt::print("ready addr={}\n", address.text());
-  std::fflush(stdout);
+  write_stdout(fmt::format("ready addr={}\n", address.text()));
   tell_service_manager("READY=1");
 }
 

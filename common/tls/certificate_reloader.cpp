@@ -26,7 +26,8 @@ void CertificateReloader::watch() {
     if (watch) {
       watches_.push_back(std::move(*watch));
     } else {
-      log::warn("cannot watch {}: send SIGHUP after changing it ({})", path, watch.error().message);
+      log::warn("cannot watch {}: after changing it, restart, or send a server SIGHUP ({})", path,
+                watch.error().message);
     }
   }
 }

@@ -20,6 +20,7 @@
 #include "common/base/log.h"
 #include "common/cli/command_line.h"
 #include "common/loop/graceful_stop.h"
+#include "common/loop/process.h"
 #include "common/net/reactor.h"
 
 namespace ringhold {

@@ -18,11 +18,6 @@ constexpr milliseconds kLogStateInterval = std::chrono::minutes(1);
 constexpr milliseconds kWarningsKeptTime = std::chrono::minutes(10);
 constexpr std::size_t kWarningsKeptMax = 1000;
 
-// The work goes on if nobody reads this any more.
-void put(std::FILE* out, std::string_view text) {
-  static_cast<void>(std::fwrite(text.data(), 1, text.size(), out));
-}
-
 }  // namespace
 
 void ProgressLines::begin(std::string_view stage) {
@@ -52,7 +47,7 @@ void ProgressLines::show(std::string_view state) {
 
 void ProgressLines::say(std::string_view text) {
   clear();
-  put(out_, fmt::format("{}\n", text));
+  write_(fmt::format("{}\n", text));
 }
 
 void ProgressLines::warn(std::string_view text) {
@@ -62,7 +57,7 @@ void ProgressLines::warn(std::string_view text) {
 }
 
 void ProgressLines::clear() {
-  if (has_line_) put(out_, "\r\x1b[K");
+  if (has_line_) write_("\r\x1b[K");
   has_line_ = false;
 }
 
@@ -76,7 +71,7 @@ bool ProgressLines::is_due(milliseconds log_interval) {
 void ProgressLines::put_state(std::string_view text) {
   if (!is_terminal_) return say(text);
   // Without wrapping, so that the next one covers it.
-  put(out_, fmt::format("\r\x1b[?7l{}\x1b[?7h\x1b[K", text));
+  write_(fmt::format("\r\x1b[?7l{}\x1b[?7h\x1b[K", text));
   has_line_ = true;
 }
 

@@ -2,10 +2,12 @@
 // then.
 #pragma once
 
-#include <cstdio>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/reactor/clock.h"
@@ -15,8 +17,10 @@ namespace ringhold::transfer {
 
 class ProgressLines final : public Progress {
  public:
-  ProgressLines(Clock& clock, std::FILE* out, bool is_terminal)
-      : clock_(clock), out_(out), is_terminal_(is_terminal) {}
+  using Write = std::function<void(std::string_view)>;
+
+  ProgressLines(Clock& clock, Write write, bool is_terminal)
+      : clock_(clock), write_(std::move(write)), is_terminal_(is_terminal) {}
 
   void begin(std::string_view stage) override;
   void advance(std::uint64_t done, std::uint64_t total) override;
@@ -34,7 +38,7 @@ class ProgressLines final : public Progress {
   void put_state(std::string_view text);
 
   Clock& clock_;
-  std::FILE* out_;
+  Write write_;
   bool is_terminal_;
   bool has_line_ = false;
   std::string stage_;

@@ -9,6 +9,7 @@
 #include "common/loop/loop.h"
 #include "common/loop/process.h"
 #include "common/loop/process_resources.h"
+#include "common/loop/signals.h"
 #include "common/loop/system_rng.h"
 #include "common/tls/alpn.h"
 #include "common/tls/ticket_cache.h"
@@ -67,16 +68,17 @@ TEST_CASE("rng: numbers differ") {
   CHECK(seen.size() == 1000);
 }
 
-TEST_CASE("signals: they arrive on the loop, and a watch may end in its own callback") {
+TEST_CASE("signals: one that came early arrives on the loop, and a watch may end in its own callback") {
   Loop loop;
-  auto watch = std::make_unique<SignalWatch>(loop);
+  queue_reload_signal();
+  std::raise(SIGHUP);
   int hangups = 0;
-  watch->on(SIGHUP, [&] {
+  std::unique_ptr<SignalWatch> watch;
+  watch = std::make_unique<SignalWatch>(loop, SignalWatch::Kind::kReload, [&](int /*signal*/) {
     ++hangups;
     watch.reset();
     loop.stop();
   });
-  std::raise(SIGHUP);
   loop.run();
   CHECK(hangups == 1);
 }

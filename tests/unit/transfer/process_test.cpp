@@ -22,21 +22,17 @@ struct SetClock final : Clock {
 };
 
 TEST_CASE("progress: a log gets an estimate now and then, and each warning once") {
-  char* text = nullptr;
-  std::size_t size = 0;
-  std::FILE* out = open_memstream(&text, &size);
+  std::string text;
   SetClock clock;
-  ProgressLines progress(clock, out, /*is_terminal=*/false);
+  ProgressLines progress(
+      clock, [&text](std::string_view more) { text += more; }, /*is_terminal=*/false);
   progress.begin("loading");
   for (std::uint64_t second = 1; second <= 5; ++second) {
     clock.time += 1s;
     progress.advance(second, 20);
     progress.warn("odd");
   }
-  REQUIRE(std::fclose(out) == 0);
-  const std::unique_ptr<char, decltype(&std::free)> owner(text, &std::free);
-  CHECK(std::string(text, size) ==
-        "loading ...\nwarning: odd\nloading: 10%, about 18 s left\nloading: 20%, about 16 s left\n");
+  CHECK(text == "loading ...\nwarning: odd\nloading: 10%, about 18 s left\nloading: 20%, about 16 s left\n");
 }
 
 TEST_CASE("work directory: what a killed process has left is removed, and nothing else") {
