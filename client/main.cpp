@@ -13,6 +13,7 @@
 #include "client/modes/interactive_mode.h"
 #include "client/modes/latency_mode.h"
 #include "client/modes/options.h"
+#include "client/modes/pipe_mode.h"
 #include "client/modes/revoke_mode.h"
 #include "client/modes/scan_mode.h"
 #include "client/modes/session.h"
@@ -55,6 +56,9 @@ Result<Session> prepare(const ClientOptions& options) {
   Session session;
   session.tls = std::move(*tls);
   session.output = {.format = choose_format(options), .style = style_of_stdout(options.colour)};
+  if (options.element_delimiter) session.output.element_delimiter = *options.element_delimiter;
+  if (options.reply_delimiter) session.output.reply_delimiter = *options.reply_delimiter;
+  session.stops_at_error = options.stops_at_error;
   session.colours_on_stderr = colours_on_stderr(options.colour);
   session.connection = {
       .address = options.address,
@@ -63,6 +67,7 @@ Result<Session> prepare(const ClientOptions& options) {
       .version = options.version.value_or(options.json ? RespVersion::k3 : RespVersion::k2),
       .credentials = std::move(*credentials),
       .database = options.database,
+      .server_name = options.server_name,
   };
   return session;
 }
@@ -94,6 +99,11 @@ int run_command(const Session& session, const ClientOptions& options) {
     if (!options.script_file.empty() && std::count(command.begin(), command.end(), ",") == 0)
       command.emplace_back(",");
     command.push_back(std::move(*argument));
+  }
+  if (options.stdin_tag) {
+    auto argument = read_whole_input(STDIN_FILENO);
+    if (!argument) return report(argument.error());
+    *std::find(command.begin(), command.end(), *options.stdin_tag) = std::move(*argument);
   }
   const Repetition repetition{options.count, options.interval};
   if (!options.script_file.empty())
@@ -159,6 +169,8 @@ int run(int argc, char** argv) {
                                   .top = options.top,
                                   .duration = options.duration});
   }
+  if (options.pipe)
+    return run_protocol(*session, STDIN_FILENO, std::chrono::seconds(options.pipe_timeout_seconds));
   if (options.stat) return run_stat(*session, {options.count, options.interval});
   if (!options.command.empty() || !options.script_file.empty()) return run_command(*session, options);
   // Into a file, there is nobody to edit lines for.

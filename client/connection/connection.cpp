@@ -13,8 +13,10 @@ namespace ringhold::client {
 
 Result<std::unique_ptr<Connection>> Connection::open(const TlsContextPtr& context,
                                                      const ConnectionOptions& options) {
-  auto transport = TlsConnection::connect(
-      context, {.address = options.address, .timeout = options.timeout, .interrupt = options.interrupt});
+  auto transport = TlsConnection::connect(context, {.address = options.address,
+                                                    .timeout = options.timeout,
+                                                    .interrupt = options.interrupt,
+                                                    .server_name = options.server_name});
   if (!transport) return transport.error();
   std::unique_ptr<Connection> connection(new Connection(std::move(*transport), options));
   if (const auto greeted = connection->greet(); !greeted) return greeted.error();
@@ -124,6 +126,12 @@ Result<ReplyValue> Connection::receive_any() {
 
 bool Connection::has_ended_as_asked() const {
   return shutdown_ == received_ && transport_->said_goodbye();
+}
+
+Result<void> Connection::discard_transaction() {
+  auto reply = call(std::vector<std::string>{"DISCARD"});
+  if (reply && reply->is_error()) reply = call(std::vector<std::string>{"UNWATCH"});
+  return reply ? Result<void>() : reply.error();
 }
 
 bool Connection::check() {

@@ -33,6 +33,7 @@ struct ConnectionOptions {
   std::optional<Credentials> credentials;
   std::uint32_t database = 0;
   const std::atomic<bool>* interrupt = nullptr;  // while true, what waits gives up; may be null
+  std::string server_name = {};                  // as in TlsConnection::Options
 };
 
 class Connection {
@@ -55,6 +56,9 @@ class Connection {
   // included. Precondition: no reply is due.
   Result<void> send(std::span<const std::string> args);
   Result<ReplyValue> receive_any();
+
+  // Ends MULTI and WATCH, if there are any. Precondition: no reply is due.
+  Result<void> discard_transaction();
 
   // Whether the connection still stands, as far as is known without sending anything.
   bool check();

@@ -74,8 +74,8 @@ Result<void> TlsConnection::open(const addrinfo& target, Deadline deadline) {
 }
 
 Result<void> TlsConnection::shake_hands(Deadline deadline) {
-  auto session =
-      TlsSession::connect(*context_, {.host = options_.address.host, .protocol = Protocol::kRedis});
+  const std::string& host = options_.server_name.empty() ? options_.address.host : options_.server_name;
+  auto session = TlsSession::connect(*context_, {.host = host, .protocol = Protocol::kRedis});
   while (true) {
     session->feed(cipher_in_.view());
     auto status = session->handshake(cipher_out_);

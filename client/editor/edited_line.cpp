@@ -41,6 +41,7 @@ KeyKind meaning_of(const Key& key) {
 
 void EditedLine::begin() {
   buffer_.clear();
+  is_cut_ = false;
   recalled_ = history_.size();
   search_.reset();
 }
@@ -59,7 +60,10 @@ Action EditedLine::handle(const Key& key) {
   if (const auto action = search_ ? handle_in_search(key) : std::nullopt) return *action;
   switch (const KeyKind kind = meaning_of(key)) {
     case KeyKind::kText:
-      if (buffer_.text().size() + key.text.size() > limits::kTypedLineBytesMax) return Action::kBeep;
+      if (buffer_.text().size() + key.text.size() > limits::kTypedLineBytesMax) {
+        is_cut_ = true;
+        return Action::kBeep;
+      }
       buffer_.insert(key.text);
       return Action::kNone;
     case KeyKind::kControl:

@@ -50,6 +50,8 @@ class EditedLine {
   void finish();
 
   const EditBuffer& buffer() const { return buffer_; }
+  // Whether text was left out because the line was too long.
+  bool is_cut() const { return is_cut_; }
   // Replaces the prompt during a search.
   std::optional<std::string> search_prompt() const;
   // Valid after kListCandidates.
@@ -75,6 +77,7 @@ class EditedLine {
   const History& history_;
   Completer completer_;
   EditBuffer buffer_;
+  bool is_cut_ = false;
   std::size_t recalled_ = 0;  // an index into the history; its size stands for the line that is being typed
   std::string typed_;         // that line, while an entry of the history is shown
   std::optional<Search> search_;

@@ -30,15 +30,29 @@ constexpr Meaning kMeanings[] = {
 
 }  // namespace
 
+void KeyReader::feed(std::string_view bytes) {
+  if (skips_paste_ && bytes == "\x03") awaits_paste_end_ = skips_paste_ = false;
+  for (const char byte : bytes) {
+    if (!skips_paste_) pending_ += byte;
+    if (last_fed_.size() == kPasteEnd.size()) last_fed_.erase(0, 1);
+    last_fed_ += byte;
+    if (byte != '~') continue;
+    if (last_fed_ == kPasteBegin) awaits_paste_end_ = true;
+    if (last_fed_ == kPasteEnd) awaits_paste_end_ = skips_paste_ = false;
+  }
+}
+
 void KeyReader::drop() {
+  skips_paste_ = awaits_paste_end_;
   pending_.clear();
   at_ = 0;
   in_paste_ = after_return_ = false;
 }
 
 bool KeyReader::take_interrupt() {
+  if (in_paste_) return false;
   const std::size_t found = rest().find('\x03');
-  if (found == std::string_view::npos || in_paste_ ||
+  if (found == std::string_view::npos ||
       rest().substr(0, found).find(kPasteBegin) != std::string_view::npos) {
     return false;
   }

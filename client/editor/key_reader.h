@@ -39,11 +39,16 @@ struct Key {
 
 class KeyReader {
  public:
-  void feed(std::string_view bytes) { pending_.append(bytes); }
+  void feed(std::string_view bytes);
   // Nothing: more bytes are needed. With `no_more` an Escape that nothing follows is the Escape key.
   std::optional<Key> next(bool no_more);
   // Whether an unfinished sequence is waiting.
   bool waits() const { return at_ < pending_.size(); }
+  std::size_t pending_bytes() const { return rest().size(); }
+  // Whether a bracketed paste has begun whose end has not been fed yet.
+  bool awaits_paste_end() const { return awaits_paste_end_; }
+  // Drops what is pending, and the rest of such a paste when it arrives. Ctrl-C ends that, should its end be
+  // lost.
   void drop();
   // If the pending input contains Ctrl-C, drops everything up to it. Call this before acting on earlier
   // input.
@@ -62,6 +67,9 @@ class KeyReader {
 
   std::string pending_;
   std::size_t at_ = 0;
+  std::string last_fed_;  // its last bytes, since a mark may be split
+  bool awaits_paste_end_ = false;
+  bool skips_paste_ = false;
   bool in_paste_ = false;
   bool after_return_ = false;  // "\r\n" is one Enter
 };

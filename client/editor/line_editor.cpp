@@ -7,6 +7,7 @@
 
 #include "client/text/characters.h"
 #include "client/text/text_table.h"
+#include "common/base/limits.h"
 
 namespace ringhold::client {
 
@@ -17,12 +18,13 @@ constexpr std::string_view kPasteMarksOff = "\x1b[?2004l";
 // An Escape that nothing follows within this time was pressed by a finger; over a slow line, a sequence may
 // be torn apart by less.
 constexpr std::chrono::milliseconds kEscapeTimeout{100};
+// More of a paste stays in the terminal until it is needed.
+constexpr std::size_t kPasteAheadBytesMax = limits::kTypedLineBytesMax;
 
 }  // namespace
 
 LineEditor::LineEditor(Options options) : options_(std::move(options)), history_(options_.history_file) {
   if (!Terminal::can_edit()) return;
-  Terminal::write(kPasteMarksOn);
   terminal_.set_reset_sequence(kPasteMarksOff);
   terminal_.set(Terminal::Mode::kQuiet);
 }
@@ -33,17 +35,20 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   line_.begin();
   view_.forget();
   terminal_.set(Terminal::Mode::kKeys);
+  Terminal::write(kPasteMarksOn);  // each time: after Ctrl-Z in a command, the shell has switched them off
   std::optional<Outcome> outcome;
   bool no_more = false;
   bool drawn = false;
   while (!outcome) {
     if (const auto key = keys_.next(no_more)) {
+      was_pasted_ = key->pasted;
       outcome = carry_out(line_.handle(*key));
       drawn = false;
       continue;
     }
     // Drawn once all that has come is taken in: a paste of a megabyte is drawn once.
-    auto event = Terminal::wait(std::chrono::milliseconds{0});
+    auto event =
+        Terminal::wait(keys_.awaits_paste_end() ? Terminal::kBurstPause : std::chrono::milliseconds{0});
     if (event == Terminal::Event::kTimeout && !drawn) {
       draw(true);
       drawn = true;
@@ -58,12 +63,13 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
     if (event == Terminal::Event::kEnd) outcome = Outcome::kEnd;
     keys_.feed(bytes);
   }
+  if (outcome == Outcome::kLine) take_rest_of_paste();
   finish_picture(outcome == Outcome::kInterrupted ? "^C" : "");
   terminal_.set(Terminal::Mode::kQuiet);
   if (outcome != Outcome::kLine) return *outcome;
   line = line_.buffer().text();
   take_early_interrupt();
-  return Outcome::kLine;
+  return line_.is_cut() ? Outcome::kTooLong : Outcome::kLine;
 }
 
 std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action action) {
@@ -97,11 +103,25 @@ std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action acti
   return std::nullopt;
 }
 
+bool LineEditor::take_input(std::chrono::milliseconds timeout) {
+  Terminal::Event event = Terminal::wait(timeout);
+  while (event == Terminal::Event::kInterrupted) event = Terminal::wait(timeout);
+  std::string bytes;
+  if (event == Terminal::Event::kInput) (void)Terminal::read(bytes);
+  keys_.feed(bytes);
+  return !bytes.empty();
+}
+
+// While a command runs, the terminal would make signals of pasted bytes, and a subcommand could read them.
+void LineEditor::take_rest_of_paste() {
+  while (keys_.awaits_paste_end() && keys_.pending_bytes() < kPasteAheadBytesMax &&
+         take_input(Terminal::kBurstPause))
+    continue;
+}
+
 // Ctrl-C that came with the line, before the terminal was told to make a signal of it.
 void LineEditor::take_early_interrupt() {
-  std::string bytes;
-  if (Terminal::wait(std::chrono::milliseconds{0}) == Terminal::Event::kInput) (void)Terminal::read(bytes);
-  keys_.feed(bytes);
+  if (keys_.pending_bytes() < kPasteAheadBytesMax) take_input(std::chrono::milliseconds{0});
   if (keys_.take_interrupt()) raise(SIGINT);
 }
 
@@ -118,7 +138,7 @@ LineEditor::Outcome LineEditor::read_plainly(std::string_view prompt, std::strin
       if (event == Terminal::Event::kEnd) return line.empty() ? Outcome::kEnd : Outcome::kLine;
       keys_.feed(bytes);
     } else if (key->kind == KeyKind::kEnter) {
-      return Outcome::kLine;
+      return line.size() >= Terminal::kCutLineBytes ? Outcome::kTooLong : Outcome::kLine;
     } else {
       line += key->kind == KeyKind::kTab ? "\t" : key->text;
     }
@@ -154,9 +174,19 @@ void LineEditor::clear_screen() {
   view_.forget();
 }
 
-void LineEditor::drop_input() {
-  keys_.drop();
-  Terminal::drop_input();
+bool LineEditor::drop_input(bool expects_more) {
+  bool has_dropped = false;
+  // Without brackets, only a pause shows where a paste ends.
+  const auto pause = [&] {
+    return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kBurstPause
+                                                         : std::chrono::milliseconds{0};
+  };
+  do {
+    has_dropped = has_dropped || keys_.awaits_paste_end() || keys_.next(/*no_more=*/true);
+    keys_.drop();
+  } while (take_input(pause()));
+  if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();  // an unfinished line cannot be read
+  return has_dropped;
 }
 
 void LineEditor::lend_terminal(const std::function<void()>& use) {

@@ -31,25 +31,30 @@ class LineEditor {
     bool colours = false;
   };
 
-  enum class Outcome { kLine, kInterrupted, kEnd };
+  enum class Outcome { kLine, kTooLong, kInterrupted, kEnd };
 
   explicit LineEditor(Options options);
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
 
   // Shows the prompt and reads one line, without its newline. kInterrupted: Ctrl-C, the line is gone. kEnd:
-  // Ctrl-D on an empty line, or the terminal is gone. From here on Ctrl-C is a SIGINT.
+  // Ctrl-D on an empty line, or the terminal is gone. kTooLong: `line` is only its beginning. From here on
+  // Ctrl-C is a SIGINT.
   Outcome read(std::string_view prompt, std::string& line);
 
   void remember(std::string_view line) { history_.add(line); }
   void clear_screen();
-  // Forgets what was typed or pasted and not read yet.
-  void drop_input();
+  // Forgets what was typed or pasted and not read yet, with the part of a paste that is still on its way.
+  // False if there was nothing. With `expects_more`, it waits a moment even then.
+  bool drop_input(bool expects_more = false);
   // Gives the terminal back as it was found while `use` runs, for another program.
   void lend_terminal(const std::function<void()>& use);
 
  private:
   Outcome read_plainly(std::string_view prompt, std::string& line);
+  // False if nothing has come in that time.
+  bool take_input(std::chrono::milliseconds timeout);
+  void take_rest_of_paste();
   void take_early_interrupt();
   // None: the line is still being edited.
   std::optional<Outcome> carry_out(EditedLine::Action action);
@@ -64,7 +69,8 @@ class LineEditor {
   LineView view_;
   EditedLine line_{history_, options_.complete};
   std::string prompt_;
-  bool beep_ = false;  // with the next picture
+  bool was_pasted_ = false;  // the last key, within brackets
+  bool beep_ = false;        // with the next picture
 };
 
 }  // namespace ringhold::client

@@ -144,7 +144,9 @@ Terminal::Event Terminal::read(std::string& bytes) {
   return Event::kInput;
 }
 
-void Terminal::drop_input() {
+void Terminal::drop_burst() {
+  std::string bytes;
+  while (wait(kBurstPause) == Event::kInput && read(bytes) == Event::kInput) bytes.clear();
   tcflush(STDIN_FILENO, TCIFLUSH);
 }
 

@@ -22,6 +22,11 @@ class Terminal {
     kQuiet,  // nothing is echoed and nothing waits for Enter, but Ctrl-C is a signal
   };
 
+  // In Mode::kLines, Linux silently cuts a line to this length (termios(3)).
+  static constexpr std::size_t kCutLineBytes = 4095;
+  // Input with shorter pauses than this is taken for one paste.
+  static constexpr std::chrono::milliseconds kBurstPause{200};
+
   // What the terminal can do; false on those that cannot move their cursor.
   static bool can_edit();
   // The size of the terminal at stdout.
@@ -44,8 +49,8 @@ class Terminal {
   static Event wait(std::chrono::milliseconds timeout = std::chrono::milliseconds{-1});
   // Appends what was typed.
   static Event read(std::string& bytes);
-  // Forgets what was typed and not read.
-  static void drop_input();
+  // Forgets what was typed and not read, and what arrives before the next pause.
+  static void drop_burst();
 
   // All of it, also to a terminal that is slow; false if `stop` becomes true or it is gone.
   static bool write(std::string_view bytes, const std::atomic<bool>* stop = nullptr);

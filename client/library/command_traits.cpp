@@ -18,6 +18,8 @@ CommandTraits traits_of(std::span<const std::string> args) {
   if (found.row == nullptr) return kUnknown;
   const CommandRow& row = *found.row;
   if (row.id == CommandId::kPing || row.id == CommandId::kEcho) return {.repeatable = true};
+  // It is routed by its keys, but EXEC on another connection would not be guarded.
+  if (row.id == CommandId::kWatch) return {.leaves_state = true};
   return {.repeatable = row.is_read_only(),
           .leaves_state = row.routing == Routing::kConnection && !row.is_read_only(),
           .waits = row.has(kBlocking) || row.has(kMayBlock),

@@ -1,4 +1,4 @@
-// The ways to run without a person: one command from the command line, or many from a pipe.
+// One command from the command line, and what that shares with pipes.
 #pragma once
 
 #include <functional>
@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "client/modes/message_mode.h"
 #include "client/modes/session.h"
 
 namespace ringhold::client {
@@ -15,10 +16,11 @@ namespace ringhold::client {
 int run_one_shot(const Session& session, const std::vector<std::string>& args, const Repetition& repetition,
                  const std::function<void(std::string_view)>& explain = {});
 
-// Commands from the file descriptor `input`, one per line, quoted as in redis-cli. They are sent ahead of
-// their replies as long as input is there, so a slow writer gets each reply at once and a fast one full
-// speed. Ends at the input's end or at `quit`. Errors are told on stderr with their line, the first ones one
-// by one; the exit code is 1 if any reply was an error or a line could not be read.
-int run_piped(const Session& session, int input);
+// --timeout is for replies that nobody waits for: at a terminal there is Ctrl-C.
+Result<std::unique_ptr<Connection>> connect_for_batch(const Session& session);
+
+// Messages have no other end than Ctrl-C, which `show` must catch from the first one on. Any other is an
+// error.
+Result<void> listen_until_interrupted(Connection& connection, const MessageSink& show);
 
 }  // namespace ringhold::client

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/modes/events_mode.h"
+#include "client/text/redis_cli_options.h"
 #include "client/text/server_url.h"
 #include "client/text/transfer_words.h"
 
@@ -11,10 +12,32 @@ namespace ringhold::client {
 namespace {
 
 // The options that take no value.
-constexpr std::string_view kFlags[] = {
-    "-h",      "--help",         "--version", "--json",    "--raw",    "--no-raw", "--latency",
-    "--wait",  "--scan",         "--bigkeys", "--stat",    "--stdin",  "-x",       "--tls",
-    "--check", "--wait-removed", "--csv",     "--memkeys", "--hotkeys"};
+constexpr std::string_view kFlags[] = {"-h",
+                                       "--help",
+                                       "--version",
+                                       "--json",
+                                       "--raw",
+                                       "--no-raw",
+                                       "--latency",
+                                       "--wait",
+                                       "--scan",
+                                       "--bigkeys",
+                                       "--stat",
+                                       "--stdin",
+                                       "-x",
+                                       "--tls",
+                                       "--check",
+                                       "--wait-removed",
+                                       "--csv",
+                                       "--memkeys",
+                                       "--hotkeys",
+                                       "--pipe",
+                                       "-2",
+                                       "-3",
+                                       "-c",
+                                       "-e",
+                                       "--stop-at-error",
+                                       "--no-auth-warning"};
 
 bool is_option(const std::string& word) {
   return word.size() > 1 && word[0] == '-' && word != "--";
@@ -110,6 +133,13 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
 CommandWords sort_words(int argc, const char* const* argv) {
   CommandWords words = sort_given_words(argc, argv);
   words.options = with_watch_values(with_hosts(std::move(words.options)));
+  for (std::size_t i = 0; i < words.options.size(); ++i) {
+    std::string& option = words.options[i];
+    if (option == "-2" || option == "-3") option = "--resp=" + option.substr(1);
+    const std::string name = option.substr(0, option.find('='));
+    if (words.absent.empty() && !replacement_of(name).empty()) words.absent = name;
+    if (takes_value(option)) ++i;
+  }
   return words;
 }
 

@@ -20,6 +20,7 @@ struct CommandWords {
   const Subcommand* subcommand = nullptr;
   bool transfer_help = false;
   std::string misplaced;  // an option before the verb of a transfer that does not say how to connect
+  std::string absent;     // the first option that only redis-cli has
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
 };

@@ -53,19 +53,10 @@ class Interactive {
 
   int run() {
     greet();
-    std::string line;
-    while (true) {
-      interrupted() = false;
-      keys_.forget();
-      switch (editor_.read(prompt(), line)) {
-        case LineEditor::Outcome::kInterrupted:
-          continue;
-        case LineEditor::Outcome::kEnd:
-          return kExitOk;
-        case LineEditor::Outcome::kLine:
-          if (!take(line)) return kExitOk;
-      }
-    }
+    while (take_next_line()) show_notice();
+    if (connection_.transaction().is_open())
+      complain("The transaction has no EXEC: nothing of it was executed.");
+    return kExitOk;
   }
 
  private:
@@ -90,24 +81,55 @@ class Interactive {
   }
 
   // False: it was the last.
+  bool take_next_line() {
+    interrupted() = false;
+    keys_.forget();
+    std::string line;
+    const LineEditor::Outcome outcome = editor_.read(prompt(), line);
+    if (outcome == LineEditor::Outcome::kTooLong) {
+      refuse(line, "not sent: the line is too long for a terminal; use a pipe, or -x");
+      drop_input(/*expects_more=*/true);
+    }
+    return outcome == LineEditor::Outcome::kLine ? take(line) : outcome != LineEditor::Outcome::kEnd;
+  }
+
+  void refuse(std::string_view line, std::string_view why) {
+    complain(why);
+    connection_.transaction().skip(line);
+  }
+
+  void drop_input(bool expects_more = false) {
+    if (!editor_.drop_input(expects_more)) return;
+    connection_.transaction().abort();
+    say("The rest of the input was not run.");
+  }
+
+  void show_notice() {
+    if (const std::string_view notice = connection_.transaction().take_notice(); !notice.empty())
+      complain(notice);
+  }
+
   bool take(const std::string& line) {
     const auto command = parse_typed_command(line);
     if (!command) {
       if (!may_bear_password(line)) editor_.remember(line);
-      complain(command.error().message);
+      refuse(line, command.error().message);
+      if (may_continue(line)) drop_input(/*expects_more=*/true);
       return true;
     }
     const auto& args = command->args;
     if (args.empty()) return true;
     if (!bears_password(args)) editor_.remember(line);
-    if (args.size() == 1 && (is(args[0], "quit") || is(args[0], "exit"))) return false;
+    if (is_quit(args)) return false;
     if (!take_own_word(args) && is_confirmed(args)) {
       for (std::uint32_t i = 0; i < command->repeat; ++i) {
-        if (!execute(args)) break;
+        if (execute(args)) continue;
+        if (i + 1 < command->repeat) connection_.transaction().abort();
+        break;
       }
     }
     // Who presses Ctrl-C wants the rest of a paste stopped as well.
-    if (interrupted()) editor_.drop_input();
+    if (interrupted()) drop_input();
     return true;
   }
 
@@ -123,8 +145,8 @@ class Interactive {
     } else if (const auto typed = find_typed_subcommand(args)) {
       run_typed(*typed);
     } else if (args[0] == "ringhold" || args[0].starts_with('-')) {
-      complain(
-          "Type the command alone. Options are for the shell: leave with Ctrl-D, and see ringhold --help");
+      refuse(args[0],
+             "Type the command alone. Options are for the shell: leave with Ctrl-D, and see ringhold --help");
     } else {
       return false;
     }
@@ -133,6 +155,10 @@ class Interactive {
 
   void run_typed(const TypedSubcommand& typed) {
     const SubcommandKind kind = typed.subcommand->kind;
+    if (connection_.transaction().is_open() && kind != SubcommandKind::kStatus &&
+        kind != SubcommandKind::kEvents)
+      return refuse(typed.words[0],
+                    fmt::format("not run: {} cannot be a part of a transaction", typed.subcommand->name));
     if (kind == SubcommandKind::kTunnel) {
       return complain(
           "tunnel runs until it is stopped, so start it in a shell: ringhold tunnel --socket PATH");
@@ -166,7 +192,8 @@ class Interactive {
     std::string answer;
     const bool is_answered = editor_.read(question + " (yes/no) ", answer) == LineEditor::Outcome::kLine;
     if (is_answered && (is(answer, "yes") || is(answer, "y"))) return true;
-    editor_.drop_input();
+    connection_.transaction().skip("");
+    drop_input();
     return false;
   }
 
@@ -175,7 +202,7 @@ class Interactive {
     ConnectionOptions to = connection_.session().connection;
     if (is_server_url(text)) {
       const auto url = parse_server_url(text);
-      if (!url) return complain(url.error().message);
+      if (!url) return refuse(args[0], url.error().message);
       to.address = url->address_or(to.address);
       to.database = url->database.value_or(0);
       if (url->password)
@@ -183,20 +210,27 @@ class Interactive {
     } else if (const auto address = parse_address(text)) {
       to.address = *address;
     } else {
-      return complain("usage: connect HOST:PORT, or connect URL");
+      return refuse(args[0], "usage: connect HOST:PORT, or connect URL");
     }
+    if (to.address.host != connection_.address().host) to.server_name.clear();
     if (const auto connected = connection_.connect_to(to); !connected) complain(connected.error().message);
   }
 
   // False if the rest of what was asked for is of no use.
   bool execute(const std::vector<std::string>& args) {
+    const std::optional<ReplyValue> withheld = connection_.withhold(args);
+    show_notice();
+    if (withheld) {
+      show_reply(*withheld, {});
+      return false;
+    }
     if (is_about_channels(args)) return ask_about_channels(args);
     const auto begun = std::chrono::steady_clock::now();
     ReplyValue reply;
     const auto failure = connection_.call(args, reply);
     if (connection_.take_renewed()) say(kRenewed);
     if (failure) {
-      tell(*failure, is_read(args));
+      tell(*failure, is_read(args) || connection_.transaction().is_open());
       return false;
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;

@@ -20,6 +20,7 @@ Result<void> LiveConnection::connect() {
 }
 
 Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
+  transaction_.abort();  // also if this fails: the next lines were meant for the other server
   auto before = std::exchange(connection_, nullptr);
   const ConnectionOptions old = std::exchange(session_.connection, to);
   auto connected = connect();
@@ -40,13 +41,32 @@ Result<void> LiveConnection::agree_again(Connection& connection) const {
   return Error{fmt::format("{}: CLIENT SETNAME {} was refused: {}", address().text(), name_, reply->text)};
 }
 
-std::optional<LiveConnection::Failure> LiveConnection::connect_if_needed() {
-  const bool was_connected = connected();
-  if (connection_ && !connection_->check()) connection_.reset();
-  if (!connection_) {
-    if (const auto made = connect(); !made) return Failure{made.error().message, false};
-    renewed_ = was_connected;
+void LiveConnection::drop() {
+  connection_.reset();
+  queued_database_.reset();
+  transaction_.abort();
+}
+
+// This is the only check of the connection: after a second one, an admitted command could go to a new one.
+std::optional<ReplyValue> LiveConnection::withhold(std::span<const std::string> args) {
+  was_closed_ = connection_ && !connection_->check();
+  if (was_closed_) drop();
+  auto withheld = transaction_.admit(args);
+  if (!withheld) return std::nullopt;
+  if (withheld->ends) {
+    queued_database_.reset();
+    if (connection_ && !connection_->discard_transaction()) drop();
   }
+  return std::move(withheld->reply);
+}
+
+std::optional<LiveConnection::Failure> LiveConnection::connect_if_needed() {
+  if (connection_) return std::nullopt;
+  if (const auto made = connect(); !made) {
+    drop();
+    return Failure{made.error().message, false};
+  }
+  renewed_ = was_closed_;
   return std::nullopt;
 }
 
@@ -55,10 +75,11 @@ std::optional<LiveConnection::Failure> LiveConnection::call(std::span<const std:
   if (auto failure = connect_if_needed()) return failure;
   auto got = connection_->call(args);
   if (!got) {
-    connection_.reset();
+    drop();
     return Failure{got.error().message, true};
   }
   reply = std::move(*got);
+  if (reply.is_error() && transaction_.has_just_opened()) transaction_.abort();
   note(args, reply);
   return std::nullopt;
 }
@@ -69,7 +90,7 @@ std::optional<LiveConnection::Failure> LiveConnection::ask_about_channels(std::s
   const auto listens = client::ask_about_channels(*connection_, args, show);
   if (listens && !*listens) return std::nullopt;
   const auto ended = listens ? listen(*connection_, show) : Result<void>(listens.error());
-  connection_.reset();
+  drop();
   return Failure{ended ? "interrupted" : ended.error().message, true};
 }
 
@@ -104,13 +125,13 @@ void LiveConnection::note(std::span<const std::string> args, const ReplyValue& r
       options.database = number;
     }
   } else if (equals_ignore_case(args[0], "shutdown")) {
-    connection_.reset();
+    drop();
   } else if (equals_ignore_case(args[0], "reset") && args.size() == 1) {
     options.version = at_start_.version;
     options.credentials = at_start_.credentials;
     options.database = at_start_.database;
     name_.clear();
-    connection_.reset();  // the next one begins as the first did
+    drop();  // the next one begins as the first did
   }
 }
 

@@ -10,6 +10,7 @@
 #include "client/modes/command_words.h"
 #include "client/modes/settings.h"
 #include "client/modes/transfer_mode.h"
+#include "client/text/redis_cli_options.h"
 #include "client/text/server_url.h"
 #include "client/text/transfer_words.h"
 #include "common/base/text.h"
@@ -27,6 +28,7 @@ constexpr const char* kSummaryHead =
     "ringhold [OPTIONS] --eval FILE [KEY...] [, ARG...]\n"
     "                                     runs a Lua script; the comma is a word of its own\n";
 constexpr const char* kSummaryTail =
+    "ringhold [OPTIONS] --pipe            loads commands in Redis's protocol from standard input\n"
     "ringhold [OPTIONS] --latency         measures how long PING takes\n"
     "ringhold [OPTIONS] --scan            prints all keys, one per line\n"
     "ringhold [OPTIONS] --bigkeys         looks for the largest keys of each type\n"
@@ -74,7 +76,30 @@ struct Texts {
   std::string port;
   std::string password;
   bool tls = true;
+  bool no_auth_warning = false;
 };
+
+void declare_script_options(CommandLine& line, ClientOptions& options) {
+  const auto into = [](std::optional<std::string>& target) {
+    return [&target](const std::string& text) {
+      target = text;
+      return Result<void>();
+    };
+  };
+  line.each("delimiter,-d", "In raw output: between the elements of a reply, in place of a newline",
+            into(options.element_delimiter));
+  line.each("terminator,-D",
+            "In raw output: after each reply, in place of a newline; '' gives a value byte for byte",
+            into(options.reply_delimiter));
+  line.each("stdin-tag,-X", "Read the argument of COMMAND that equals this word from standard input",
+            into(options.stdin_tag));
+  line.flag("stop-at-error,-e", options.stops_at_error,
+            "With COMMAND: print an error reply on stderr, and repeat no more");
+  line.flag("pipe", options.pipe,
+            "Load commands in Redis's protocol from standard input, and count the replies");
+  line.number("pipe-timeout", options.pipe_timeout_seconds, {0, 1'000'000},
+              "With --pipe: seconds to wait for a silent server; 0: for ever");
+}
 
 void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
   line.address("addr", options.address, "HOST:PORT of a proxy or a data server");
@@ -85,12 +110,17 @@ void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
   line.text("key", options.key_file, "Its private key");
   line.text("ca,--cacert", options.ca_file, "The CA that signs the servers' certificates");
   line.flag("tls", texts.tls, "Has no effect, as there is always TLS; for command lines of redis-cli");
+  line.flag("no-auth-warning,-c", texts.no_auth_warning,
+            "Have no effect, as there is no warning and every server forwards commands; for command lines of "
+            "redis-cli");
+  line.text("sni", options.server_name,
+            "The name to ask the server for, and to expect in its certificate; default: the host");
   line.text("user", options.user, "Authenticate as this user; asks for the password");
   line.text("password-file", options.password_file, "File whose first line is the password (mode 0600)");
   line.text("pass,-a", texts.password, "The password itself, which others on this machine may see");
-  line.choice<std::optional<RespVersion>>("resp", options.version,
-                                          {{"2", RespVersion::k2}, {"3", RespVersion::k3}},
-                                          "Version of the protocol; without it 2, with --json 3");
+  line.choice<std::optional<RespVersion>>(
+      "resp", options.version, {{"2", RespVersion::k2}, {"3", RespVersion::k3}},
+      "Version of the protocol; also -2 and -3; without it 2, with --json 3");
   line.number("database,-n", options.database, {0, 1'000'000}, "Which database to SELECT");
   line.duration("timeout", options.timeout,
                 "For connecting, and for a silent server unless its reply is waited for on a terminal");
@@ -273,6 +303,7 @@ std::vector<std::string> modes_of(const ClientOptions& options) {
   if (options.hotkeys) modes.emplace_back("--hotkeys");
   if (!options.script_file.empty()) modes.emplace_back("--eval");
   if (options.stat) modes.emplace_back("--stat");
+  if (options.pipe) modes.emplace_back("--pipe");
   return modes;
 }
 
@@ -303,6 +334,15 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
     return "-x needs a COMMAND, whose last argument it reads";
   }
   if (options.reads_last_argument && options.script_file == "-") return "-x and --eval - exclude each other";
+  if (options.stdin_tag && (options.reads_last_argument || options.script_file == "-"))
+    return "-X cannot share the standard input with -x or --eval -";
+  if (options.stdin_tag && (words.subcommand != nullptr ||
+                            std::count(words.command.begin(), words.command.end(), *options.stdin_tag) == 0))
+    return "-X TAG needs a COMMAND with TAG among its arguments";
+  if (!options.pipe && find_last_option(words.options, {"--pipe-timeout"}))
+    return "--pipe-timeout belongs to --pipe";
+  if (options.pipe && (options.json || options.csv || options.count > 0 || options.interval.count() > 0))
+    return "--pipe runs its input once and prints no replies, so it takes no --json, --csv, -r or -i";
   if (options.bigkeys && options.count > 0)
     return "--count is of no use to --bigkeys, which looks at all keys";
   if (options.watch && !status) return "--watch belongs to 'status'";
@@ -330,12 +370,16 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   ClientOptions options;
   CommandLine line("ringhold", summary());
   if (has_stray_url(words)) return line.usage_error("a URL goes after -u, as a word of its own");
+  if (!words.absent.empty())
+    return line.usage_error(
+        fmt::format("{} is an option of redis-cli only: {}", words.absent, replacement_of(words.absent)));
   const Settings settings = find_settings();
   options.ca_file = settings.ca_file();
   options.cert_file = settings.cert_file();
   options.key_file = settings.key_file();
   Texts texts;
   declare(line, options, texts);
+  declare_script_options(line, options);
   const std::vector<std::string> all = with_settings(words.options, settings);
   std::vector<const char*> arguments = {argv[0]};
   for (const std::string& word : all) arguments.push_back(word.c_str());

@@ -28,6 +28,7 @@ struct ClientOptions {
   std::string key_file = "certs/client.key";
   bool names_certificate = false;  // an option or a file of options has chosen these two
   std::string ca_file = "certs/ca.crt";
+  std::string server_name;              // --sni
   std::string user;                     // empty, and no password either: none is needed
   std::string password_file;            // empty, and `password` too: ask for it
   std::optional<std::string> password;  // from -a, -u or the environment
@@ -38,6 +39,8 @@ struct ClientOptions {
   bool csv = false;
   bool raw = false;  // neither of these two: raw unless stdout is a terminal
   bool no_raw = false;
+  std::optional<std::string> element_delimiter;  // -d
+  std::optional<std::string> reply_delimiter;    // -D
   ColourChoice colour = ColourChoice::kAuto;
   bool latency = false;                               // --latency
   bool scan = false;                                  // --scan
@@ -52,6 +55,10 @@ struct ClientOptions {
   std::string script_file;                            // --eval; `command` has its keys and arguments
   bool stat = false;                                  // --stat
   bool reads_last_argument = false;                   // -x
+  std::optional<std::string> stdin_tag;               // -X
+  bool stops_at_error = false;                        // -e
+  bool pipe = false;                                  // --pipe
+  std::uint32_t pipe_timeout_seconds = 30;            // ... --pipe-timeout; 0: none
   std::uint32_t count = 0;                            // of repetitions, PINGs, lines; 0: not given
   std::chrono::milliseconds interval{0};              // between them; 0: not given
   const Subcommand* subcommand = nullptr;             // its words are in `command`

@@ -35,7 +35,8 @@ std::vector<std::string> child_words(const TypedSubcommand& typed, const Session
     words.insert(words.end(), {"--user", session.connection.credentials->user});
   if (options.json) words.emplace_back("--json");
   if (typed.subcommand->kind != SubcommandKind::kTransfer) {
-    words.insert(words.end(), {"--timeout", fmt::format("{}ms", options.timeout.count()), "--color",
+    words.insert(words.end(), {"--sni", session.connection.server_name, "--timeout",
+                               fmt::format("{}ms", options.timeout.count()), "--color",
                                session.output.style.colours ? "always" : "never"});
   }
   // There is no shell to expand "~/".

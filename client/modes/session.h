@@ -17,6 +17,7 @@ struct Session {
   ConnectionOptions connection;
   OutputStyle output;
   bool colours_on_stderr = false;
+  bool stops_at_error = false;  // -e
 };
 
 // How often a mode asks, and the pause between two times. 0: the mode's default.

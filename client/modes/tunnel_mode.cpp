@@ -94,8 +94,10 @@ class Tunnel {
   // The rest may run on any thread.
   void serve(Descriptor program, const TlsContextPtr& tls) {
     const auto connect = [&] {
-      return TlsConnection::connect(
-          tls, {.address = options_.address, .timeout = options_.timeout, .interrupt = &is_stopping_});
+      return TlsConnection::connect(tls, {.address = options_.address,
+                                          .timeout = options_.timeout,
+                                          .interrupt = &is_stopping_,
+                                          .server_name = options_.server_name});
     };
     const Result<void> outcome =
         relay_connection({.program = program.get(), .stop = stop_, .connect = connect});

@@ -147,7 +147,7 @@ class Writer {
   bool stopped_ = false;
 };
 
-void append_raw(std::string& out, const ReplyValue& reply) {
+void append_raw(std::string& out, const ReplyValue& reply, std::string_view delimiter) {
   switch (reply.kind) {
     case Kind::kNull:
     case Kind::kNullArray:
@@ -167,8 +167,8 @@ void append_raw(std::string& out, const ReplyValue& reply) {
     case Kind::kPush:
       for (std::size_t i = 0; i < reply.elements.size(); ++i) {
         const bool value_of_map = reply.kind == Kind::kMap && i % 2 == 1;
-        if (i > 0) out += value_of_map ? ' ' : '\n';
-        append_raw(out, reply.elements[i]);
+        if (i > 0) out += value_of_map ? " " : delimiter;
+        append_raw(out, reply.elements[i], delimiter);
       }
       return;
     default:
@@ -210,9 +210,9 @@ std::string format_for_terminal(const ReplyValue& reply, Style style) {
   return out;
 }
 
-std::string format_raw(const ReplyValue& reply) {
+std::string format_raw(const ReplyValue& reply, std::string_view delimiter) {
   std::string out;
-  append_raw(out, reply);
+  append_raw(out, reply, delimiter);
   return out;
 }
 

@@ -21,7 +21,7 @@ std::string format_for_terminal(const ReplyValue& reply, Style style = {});
 bool write_for_terminal(const ReplyValue& reply, Style style, const Sink& sink);
 
 // For pipes: the bytes alone, one element per line; without the newline that stands behind each reply.
-std::string format_raw(const ReplyValue& reply);
+std::string format_raw(const ReplyValue& reply, std::string_view delimiter = "\n");
 
 // For --csv: all elements on one line, texts as by quoted(), NULL for nil; without a newline.
 std::string format_csv(const ReplyValue& reply);

@@ -73,8 +73,8 @@ Result<void> LineReader::take(std::size_t bytes) {
   return Error{fmt::format("line {} of the input: {}", before + 1, decoded.error().message)};
 }
 
-bool LineReader::would_wait() const {
-  pollfd descriptor{.fd = input_, .events = POLLIN, .revents = 0};
+bool would_wait(int input) {
+  pollfd descriptor{.fd = input, .events = POLLIN, .revents = 0};
   return ::poll(&descriptor, 1, 0) == 0;
 }
 
@@ -93,8 +93,12 @@ bool LineReader::find_stretch() {
 bool LineReader::next(std::string_view& line) {
   if (stretch_ == 0 && !find_stretch()) return false;
   std::string_view stretch = pending_.view().substr(taken_, stretch_);
+  has_newlines_ = has_newlines_ || stretch.ends_with('\n');
   if (stretch.ends_with('\n')) stretch.remove_suffix(1);
   line = stretch.substr(0, end_of_command(stretch));
+  constexpr std::string_view kBlanks(" \t\r\0", 4);
+  has_doubtful_end_ = has_newlines_ && !line.empty() &&
+                      stretch.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
   const std::size_t taken = std::min(line.size() + 1, stretch_);
   taken_ += taken;
   stretch_ -= taken;

@@ -14,6 +14,9 @@
 
 namespace ringhold::client {
 
+// Whether reading the descriptor would have to wait.
+bool would_wait(int input);
+
 class LineReader {
  public:
   explicit LineReader(int input) : input_(input) {}
@@ -22,9 +25,11 @@ class LineReader {
   // one. Views that next() gave are no longer valid.
   Result<bool> fill();
   // Whether fill() would have to wait.
-  bool would_wait() const;
+  bool would_wait() const { return client::would_wait(input_); }
   // False if no whole line is left.
   bool next(std::string_view& line);
+  // Whether that line ended at a '\r' although others end with '\n', so that it may be the half of a value.
+  bool has_doubtful_end() const { return has_doubtful_end_; }
 
   std::uint64_t lines() const { return lines_; }  // that were given out
   std::uint64_t bytes() const { return bytes_; }  // that were read
@@ -42,6 +47,8 @@ class LineReader {
   std::size_t searched_ = 0;  // of the unfinished line, to look at no byte twice
   std::uint64_t lines_ = 0;
   std::uint64_t bytes_ = 0;
+  bool has_newlines_ = false;
+  bool has_doubtful_end_ = false;
   bool at_end_ = false;
 };
 

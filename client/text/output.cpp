@@ -52,14 +52,19 @@ std::string render_reply(const ReplyValue& reply, std::span<const std::string> a
   if (format == OutputFormat::kTerminal && gets_document(args)) {
     if (std::optional<std::string> lines = indented_document(reply)) return std::move(*lines);
   }
+  if (format == OutputFormat::kRaw && !replies_with_text(args)) {
+    std::string bytes = format_raw(reply, output.element_delimiter);
+    bytes += output.reply_delimiter;
+    return bytes;
+  }
   if (replies_with_text(args)) {
     std::string text = format_raw(reply);
     // Redis's texts end their last line themselves; whichever does not is helped.
-    if (!text.empty() && text.back() != '\n') text += '\n';
+    if (!text.empty() && text.back() != '\n') text += output.reply_delimiter;
     return text;
   }
   if (format == OutputFormat::kCsv) return format_csv(reply) + "\n";
-  return format == OutputFormat::kRaw ? format_raw(reply) + "\n" : format_for_terminal(reply, output.style);
+  return format_for_terminal(reply, output.style);
 }
 
 bool print(const std::string& text) {

@@ -21,6 +21,9 @@ enum class OutputFormat : std::uint8_t {
 struct OutputStyle {
   OutputFormat format = OutputFormat::kTerminal;
   Style style;
+  // For kRaw; views into the options.
+  std::string_view element_delimiter = "\n";
+  std::string_view reply_delimiter = "\n";
 };
 
 // All that is to be printed for the reply to `args`.

@@ -8,7 +8,7 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr std::string_view kOwnSwitches[] = {"--json", "--tls"};
+constexpr std::string_view kOwnSwitches[] = {"--json", "--tls", "--no-auth-warning", "-c", "-e"};
 constexpr std::string_view kOwnValuedOptions[] = {
     "--addr", "--host",          "-h",     "--port", "-p",       "--cert", "--key", "--ca", "--cacert",
     "--user", "--password-file", "--pass", "-a",     "--config", "--url",  "-u"};

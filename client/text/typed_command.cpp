@@ -6,6 +6,7 @@
 
 #include "client/text/subcommands.h"
 #include "common/base/text.h"
+#include "common/base/text_file.h"
 #include "common/command/command_table.h"
 #include "common/resp/split_arguments.h"
 
@@ -33,12 +34,35 @@ bool has_password_option(std::span<const std::string> args) {
          });
 }
 
+// Commands have names in ASCII. What stands in one of a file that was saved or copied in an odd way; empty if
+// nothing does.
+std::string describe_bad_name(std::string_view name) {
+  if (name.find('\0') != std::string_view::npos) {
+    return "a zero byte in the command's name: this line is in another encoding than the first; save the "
+           "file as "
+           "UTF-8";
+  }
+  constexpr std::size_t kNameBytesMax = 64;  // behind that, it is data
+  for (std::size_t at = 0; at < std::min(name.size(), kNameBytesMax); ++at) {
+    if (const std::string_view what = describe_lookalike(name.substr(at)); !what.empty())
+      return fmt::format("in the command's name is {}", what);
+  }
+  return "";
+}
+
+// "*3" or "$5".
+bool is_protocol_header(std::span<const std::string_view> words) {
+  return words.size() == 1 && (words[0].starts_with('*') || words[0].starts_with('$')) &&
+         parse_int64(words[0].substr(1));
+}
+
 }  // namespace
 
 Result<TypedCommand> parse_typed_command(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
   if (!split_arguments(line, storage, words)) return Error{"Invalid argument(s)"};  // redis-cli's words
+  if (is_protocol_header(words)) return Error{"this is Redis's protocol: load it with ringhold --pipe"};
   TypedCommand command;
   if (words.size() > 1) {
     if (const auto repeat = parse_int64(words[0])) {
@@ -49,8 +73,20 @@ Result<TypedCommand> parse_typed_command(std::string_view line) {
       words.erase(words.begin());
     }
   }
+  if (std::string why = words.empty() ? "" : describe_bad_name(words[0]); !why.empty())
+    return Error{std::move(why)};
   command.args.assign(words.begin(), words.end());
   return command;
+}
+
+bool may_continue(std::string_view line) {
+  std::string storage;
+  std::vector<std::string_view> words;
+  return !split_arguments(line, storage, words) || is_protocol_header(words);
+}
+
+bool is_quit(std::span<const std::string> args) {
+  return args.size() == 1 && (is(args[0], "quit") || is(args[0], "exit"));
 }
 
 std::vector<std::uint32_t> key_positions_so_far(std::span<const std::string_view> args) {

@@ -17,8 +17,12 @@ struct TypedCommand {
   std::uint32_t repeat = 1;       // "5 incr x"
 };
 
-// Splits a line as redis-cli does. Unbalanced quotes, and a repeat prefix out of range, are errors.
+// Splits a line as redis-cli does. Unbalanced quotes, a repeat prefix out of range, a name that is not plain
+// text, and a header of the protocol are errors.
 Result<TypedCommand> parse_typed_command(std::string_view line);
+// For a line with an error: whether the next lines may be a part of its values, and so must not be run.
+bool may_continue(std::string_view line);
+bool is_quit(std::span<const std::string> args);
 
 // The positions of the keys among the first arguments of a command, which need not be whole yet; ascending.
 std::vector<std::uint32_t> key_positions_so_far(std::span<const std::string_view> args);

@@ -8,27 +8,9 @@ from harness.case import case
 from harness.cluster import Cluster, standalone
 from harness.processes import run
 from harness.replicas import ReplicatedCluster
-from harness.terminal import Terminal
+from harness.terminal import Prompt
 
 NOT_DONE = "Not all keys were searched yet; Tab goes on."
-
-
-class Prompt(Terminal):
-    """The client with the certificates that it chooses itself."""
-
-    def __init__(self, node, *words):
-        self.history = workspace.new_folder("history") / "history"
-        env = {"RINGHOLD_HISTORY": str(self.history), "RINGHOLD_CERTS": str(node.certs.folder)}
-        super().__init__([workspace.CLIENT, "-p", node.port, *words], columns=160, rows=60, env=env)
-        self.until(lambda lines: lines and re.fullmatch(r"\S+>", lines[-1]), "no first prompt", 30)
-
-    def enter(self, line):
-        """Types the rest of a line; returns the lines between it and the next prompt."""
-        self.pump(0)
-        self.screen.clear()
-        self.type(line + "\r")
-        self.until(lambda lines: len(lines) > 1 and re.fullmatch(r"\S+>", lines[-1]), f"no prompt after {line!r}", 30)
-        return self.screen.lines()[1:-1]
 
 
 @case()

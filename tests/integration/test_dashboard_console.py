@@ -47,6 +47,12 @@ def is_a_connection_like_any_other():
         send(page, "SELECT 16\nSET misplaced 1", "The commands after it were not sent")
         send(page, "WATCH w\nQUIT", "No key is watched any more")
         send(page, "MULTI\nSET unguarded 1\nEXEC", "The WATCH has ended", "The commands after it were not sent")
+        for loss, said in (("QUIT", "The connection is closed"), ("SUBSCRIBE news", "cannot listen"), ('SET a "open', "A quote is not closed")):
+            send(page, "MULTI\nINCR half", "QUEUED")
+            send(page, loss, said, "The transaction is aborted")
+            send(page, "INCR half", "The transaction is aborted")
+            send(page, "EXEC", "Nothing was executed")
+            send(page, "EXISTS half", "(integer) 0")
         assert not three.exists("misplaced") and not three.exists("unguarded")
 
         three.rpush("many", *range(50_000))

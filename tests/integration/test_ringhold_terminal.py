@@ -63,7 +63,7 @@ def flushall_asks_first():
             terminal.type(answer)
             terminal.ends_with("Nothing was deleted.", prompt(server))
         terminal.type("clear\rFLUSHALL\rSET a 1\rSET b 2\r")
-        terminal.ends_with(f"{question} SET a 1", "Nothing was deleted.", prompt(server))
+        terminal.ends_with(f"{question} SET a 1", "The rest of the input was not run.", "Nothing was deleted.", prompt(server))
         assert redis.dbsize() == 1, "the rest of a paste is dropped with it"
         terminal.type("FLUSHALL\r")
         terminal.ends_with(question)
@@ -543,7 +543,8 @@ def progress_bar():
         result = server.ringhold(input='SET a x\n' + 'INCR a\n' * 50 + 'GET "a\n')
         lines = result.stderr.splitlines()
         assert result.returncode == 1 and lines[0].startswith("ringhold: line 2: ERR value is not"), lines
-        assert len(lines) == 22 and lines[-2:] == ["ringhold: ... and 31 errors more", "ringhold: 51 of 52 commands failed"], lines
+        assert len(lines) == 23 and lines[-3:-1] == ["ringhold: ... and 30 errors more", "ringhold: 50 of 51 commands failed"], lines
+        assert lines[-1].startswith("ringhold: line 52: Invalid argument(s); it was not run"), lines
 
 
 @case()

@@ -7,7 +7,8 @@ import {CONSOLE_LIMITS, replyLines} from './replies.js';
 
 const LISTENS = /^([ps]?subscribe|monitor)$/, PROSE = /^(info|lolwut|metrics|events|client (list|info)|cluster (info|nodes|status|show)|(memory|latency) doctor)\b/;
 // The commands that follow one of these rely on it.
-const PREPARES = /^(select|auth|hello|watch|multi)$/;
+const PREPARES = /^(select|auth|hello|watch|multi)$/, ENDS = /^(exec|discard)$/;
+const ABORTED = 'The transaction is aborted: nothing is sent up to its EXEC or DISCARD.';
 
 export class ConsoleSession {
   // print(kind, text), with the kinds 'reply', 'error' and 'note'.
@@ -17,7 +18,7 @@ export class ConsoleSession {
     this.connection = null;
     this.user = '';
     this.db = 0;
-    this.transaction = null;  // after MULTI: {db}, which EXEC will select
+    this.transaction = null;  // after MULTI: {db, isAborted}; EXEC will select db
     this.watch = 'none';  // or 'active', or 'lost' with its connection
     this.state = 'idle';  // or 'waiting' for a reply, or 'listening'
     this.hasHeard = false;
@@ -50,42 +51,66 @@ export class ConsoleSession {
     return LISTENS.test(name) && this.transaction ? 'The console cannot listen within a transaction.' : null;
   }
 
+  // Takes the name of each command that is not executed. Nothing of its transaction may be executed then.
+  async skip(name) {
+    if (name === 'watch' && !this.transaction) this.watch = 'lost';
+    if (name === 'multi') this.transaction ??= {db: this.db};
+    if (!this.transaction) return;
+    if (!this.transaction.isAborted) this.print('note', ABORTED);
+    this.transaction.isAborted = true;
+    if (ENDS.test(name)) {
+      Object.assign(this, {transaction: null, watch: 'none'});
+      for (const command of ['DISCARD', 'UNWATCH']) if (this.connection?.isOpen) await this.connection.send([command]).catch(() => {});
+      this.print('note', 'The transaction has ended. Nothing was executed.');
+    }
+    this.onChange();
+  }
+
   // Resolves to whether further commands may follow.
   async run(words) {
     const name = words[0].toLowerCase(), refusal = this.refusalOf(name, words);
+    let isDone = false;
     try {
-      if (name === 'multi' && this.watch === 'lost') {
-        this.watch = 'none';
-        throw new Error('The WATCH has ended with its connection. Nothing was sent; begin again.');
+      if (name === 'multi' && this.watch === 'lost') throw new Error('The WATCH has ended. Nothing was sent; begin again.');
+      if (this.transaction?.isAborted) {
+        if (name === 'discard') return true;
+        throw new Error(ABORTED);
       }
       if (refusal) throw new Error(refusal + ' Nothing was sent.');
       this.setState('waiting');
       await this.connect();
       if (this.state !== 'waiting') return false;
       if (LISTENS.test(name)) {
+        isDone = true;
         this.hasHeard = false;
         this.connection.post(words);
         this.setState('listening');
         return false;
       }
+      const {transaction} = this;
+      // Once EXEC is sent, it may be executed even if the connection is lost.
+      if ((transaction && ENDS.test(name)) || name === 'reset') {
+        Object.assign(this, {transaction: null, watch: 'none'});
+      }
       const reply = await this.connection.send(words);
+      isDone = !(reply instanceof ReplyError && name === 'multi');
       this.show(reply, PROSE.test(words.slice(0, 2).join(' ').toLowerCase()));
-      await this.follow(name, words, reply);
+      await this.follow(name, words, reply, transaction);
       return !(reply instanceof ReplyError && PREPARES.test(name));
     } catch (error) {
       this.print('error', error.message);
       return false;
     } finally {
+      if (!isDone) await this.skip(name);
       if (this.state === 'waiting') this.setState('idle');
     }
   }
 
-  async follow(name, words, reply) {
-    const {transaction} = this;
-    if (name === 'exec' || name === 'discard' || name === 'reset') this.transaction = null;
-    if ((transaction && !this.transaction) || name === 'reset' || (name === 'unwatch' && !transaction)) this.watch = 'none';
+  // `transaction` is the one that was open before the command.
+  async follow(name, words, reply, transaction) {
+    if (name === 'unwatch' && !transaction) this.watch = 'none';
     if (reply instanceof ReplyError) return;
-    if (name === 'watch') this.watch = 'active';
+    if (name === 'watch' && this.watch === 'none') this.watch = 'active';
     if (name === 'multi') this.transaction = {db: this.db};
     if (name === 'select') (transaction ?? this).db = Number(words[1]);
     if (name === 'exec' && reply !== null && transaction) this.db = transaction.db;
@@ -109,10 +134,11 @@ export class ConsoleSession {
 
   takeEnd(connection) {
     if (connection !== this.connection) return;
-    const lost = (this.transaction ? 'The transaction is discarded. ' : '') + (this.watch === 'active' ? 'No key is watched any more. ' : '');
+    const lost = (this.transaction ? ABORTED + ' ' : '') + (this.watch === 'active' ? 'No key is watched any more. ' : '');
     if (this.watch === 'active') this.watch = 'lost';
     this.print('note', 'The connection is closed. ' + lost + 'The next command opens a new one, in database ' + this.db + ', as the user of this page.');
-    Object.assign(this, {transaction: null, user: ''});
+    if (this.transaction) this.transaction.isAborted = true;
+    this.user = '';
     this.setState('idle');
   }
 

@@ -52,6 +52,7 @@ async function runCommand({line, words}) {
     el('p', {}, warning)];
   if (!warning || await openDialog({title: 'Run ' + name + '?', body, confirm: 'Run ' + name, isDangerous: true})) return session.run(words);
   printBlock('note', 'Nothing was sent.');
+  await session.skip(words[0].toLowerCase());
   return false;
 }
 
@@ -65,10 +66,12 @@ async function submitLine() {
     for (const [i, command] of commands.entries()) {
       if (await runCommand(command)) continue;
       if (i + 1 < commands.length) printBlock('note', 'The commands after it were not sent.');
+      for (const {words} of commands.slice(i + 1)) await session.skip(words[0].toLowerCase());
       break;
     }
   } catch (error) {
     printBlock('error', error.message);
+    await session.skip('');
   }
   isSending = false;
 }

@@ -162,11 +162,11 @@ class Terminal:
         limit = time.monotonic() + 30
         while data:
             expect_limit(time.monotonic() < limit, "the program takes no more input")
-            if select.select([], [self.fd], [], 0)[1]:
+            if select.select([self.fd], [self.fd], [], 0.05)[1]:
                 with contextlib.suppress(BlockingIOError):
                     data = data[os.write(self.fd, data[:1024]) :]
             else:
-                self.pump(0.05)  # it may wait for its output to be read, and take nothing meanwhile
+                self.pump(0)  # it may wait for its output to be read, and take nothing meanwhile
 
     def paste(self, text):
         self.type("\x1b[200~" + text + "\x1b[201~")
@@ -243,3 +243,21 @@ class Terminal:
     def modes(self):
         """Of the terminal: local flags."""
         return termios.tcgetattr(self.fd)[3]
+
+
+class Prompt(Terminal):
+    """The client with the certificates that it chooses itself."""
+
+    def __init__(self, node, *words):
+        self.history = workspace.new_folder("history") / "history"
+        env = {"RINGHOLD_HISTORY": str(self.history), "RINGHOLD_CERTS": str(node.certs.folder)}
+        super().__init__([workspace.CLIENT, "-p", node.port, *words], columns=160, rows=60, env=env)
+        self.until(lambda lines: lines and re.fullmatch(r"\S+>", lines[-1]), "no first prompt", 30)
+
+    def enter(self, line):
+        """Types the rest of a line; returns the lines between it and the next prompt."""
+        self.pump(0)
+        self.screen.clear()
+        self.type(line + "\r")
+        self.until(lambda lines: len(lines) > 1 and re.fullmatch(r"(not )?\S+>", lines[-1]), f"no prompt after {line!r}", 30)
+        return self.screen.lines()[1:-1]

@@ -27,8 +27,9 @@ TEST_CASE("CommandTraits: only what the table calls reading may be repeated") {
 }
 
 TEST_CASE("CommandTraits: what stays on a connection") {
-  for (const Words& words : {Words{"CLIENT", "SETNAME", "x"}, Words{"SELECT", "0"}, Words{"HELLO", "3"},
-                             Words{"AUTH", "pw"}, Words{"READONLY"}, Words{"NOSUCH"}, Words{}}) {
+  for (const Words& words :
+       {Words{"CLIENT", "SETNAME", "x"}, Words{"SELECT", "0"}, Words{"HELLO", "3"}, Words{"AUTH", "pw"},
+        Words{"READONLY"}, Words{"WATCH", "k"}, Words{"MULTI"}, Words{"NOSUCH"}, Words{}}) {
     CHECK_MESSAGE(traits_of(words).leaves_state, (words.empty() ? "" : words[0]));
   }
   for (const Words& words : {Words{"SET", "k", "v"}, Words{"INFO"}, Words{"DBSIZE"}, Words{"GET"}}) {

@@ -1,0 +1,173 @@
+#include "client/modes/pipe_mode.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "client/editor/terminal.h"
+#include "client/modes/batch_mode.h"
+#include "client/modes/piped_commands.h"
+#include "client/text/line_reader.h"
+#include "client/text/protocol_reader.h"
+#include "client/text/status_fields.h"
+#include "client/text/typed_command.h"
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+namespace {
+
+// Goes on to the next line that is not blank, as far as there is any by now.
+bool skip_blank_lines(LineReader& lines) {
+  for (bool more = true;;) {
+    std::string_view line;
+    while (lines.next(line)) {
+      if (line.find_first_not_of(" \t\r") != std::string_view::npos) return true;
+    }
+    if (!more || lines.would_wait()) return false;
+    const auto filled = lines.fill();
+    more = filled && *filled;
+  }
+}
+
+// The commands before a fault of the input are run, and their replies shown.
+Error stop_at(Error fault, PipedCommands& commands) {
+  const auto drained = commands.drain();
+  if (!drained) return drained.error();
+  return fault;
+}
+
+// False: it was the last line to be run.
+Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_terminal,
+                      PipedCommands& commands) {
+  const std::uint64_t number = lines.lines();
+  const auto stop = [&](std::string_view why) {
+    return stop_at(
+        Error{fmt::format("line {}: {}; it was not run, nor what follows, which may be a part of a value",
+                          number, why)},
+        commands);
+  };
+  if (is_terminal && line.size() >= Terminal::kCutLineBytes) return stop("it is too long for a terminal");
+  if (lines.has_doubtful_end()) return stop("a carriage return outside of quotes");
+  const auto command = parse_typed_command(line);
+  if (!command && may_continue(line)) return stop(command.error().message);
+  if (!command) {
+    const auto refused = commands.refuse(line, command.error().message, number);
+    return refused ? Result<bool>(true) : refused.error();
+  }
+  if (is_quit(command->args)) return false;
+  for (std::uint32_t i = 0; i < command->repeat && !command->args.empty() && !commands.listens(); ++i) {
+    if (const auto added = commands.add(command->args, number); !added) return added.error();
+  }
+  return !commands.listens();
+}
+
+// `run_arrived` runs the whole commands that `reader` has, and returns false after the last one.
+template <typename Reader, typename Run>
+Result<void> run_input(int input, Reader& reader, PipedCommands& commands, const Run& run_arrived) {
+  for (bool more = true; more;) {
+    // Whoever writes slowly waits for these replies, perhaps before writing more.
+    if (would_wait(input)) {
+      if (auto drained = commands.drain(); !drained) return drained;
+    }
+    const Result<bool> filled = reader.fill();
+    if (!filled) return stop_at(filled.error(), commands);
+    const Result<bool> goes_on = run_arrived();
+    if (!goes_on) return goes_on.error();
+    more = *filled && *goes_on;
+    if (*goes_on) commands.record_bytes(reader.bytes());
+  }
+  return commands.drain();
+}
+
+Result<void> run_lines(int input, PipedCommands& commands) {
+  LineReader lines(input);
+  const bool is_terminal = isatty(input) == 1;
+  auto done = run_input(input, lines, commands, [&]() -> Result<bool> {
+    for (std::string_view line; lines.next(line);) {
+      if (auto goes_on = run_line(line, lines, is_terminal, commands); !goes_on || !*goes_on) return goes_on;
+    }
+    return true;
+  });
+  // The shell would run the rest of a paste.
+  if (!done && is_terminal) Terminal::drop_burst();
+  if (!done || !commands.listens()) return done;
+  if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))
+    commands.count_error(fmt::format("not run, nor what follows: line {} listens until Ctrl-C", last),
+                         lines.lines());
+  return commands.listen();
+}
+
+Result<bool> run_requests(ProtocolReader& reader, PipedCommands& commands) {
+  for (std::vector<std::string> args;;) {
+    const auto found = reader.next(args);
+    if (!found) return stop_at(found.error(), commands);
+    if (!*found) return true;
+    if (is_quit(args)) return false;
+    // No reply is printed anyway, and without replies errors would go unnoticed.
+    if (args.size() == 3 && equals_ignore_case(args[0], "client") && equals_ignore_case(args[1], "reply"))
+      continue;
+    const auto taken = is_about_channels(args)
+                           ? commands.refuse(args[0], "--pipe cannot listen to messages", reader.commands())
+                           : commands.add(args, reader.commands());
+    if (!taken) return taken.error();
+  }
+}
+
+std::string counted(std::uint64_t number, std::string_view what) {
+  return fmt::format("{} {}{}", count_text(static_cast<double>(number)), what, number == 1 ? "" : "s");
+}
+
+// For people who watched, and for everybody whose commands have failed.
+void sum_up(const ProgressFigures& figures, const Progress& progress) {
+  const double seconds = std::max(progress.elapsed().count(), 1e-3);
+  if (figures.errors > kErrorsReportedMax) {
+    fmt::print(stderr, "ringhold: ... and {} more\n", counted(figures.errors - kErrorsReportedMax, "error"));
+  }
+  if (figures.errors > 0) {
+    fmt::print(stderr, "ringhold: {} of {} failed\n", count_text(static_cast<double>(figures.errors)),
+               counted(figures.commands, "command"));
+  } else if (progress.was_shown()) {
+    fmt::print(stderr, "{} in {:.1f} s, {}/s, no errors\n", counted(figures.commands, "command"), seconds,
+               count_text(static_cast<double>(figures.commands) / seconds));
+  }
+}
+
+int conclude(const Result<void>& done, PipedCommands& commands, const Progress& progress) {
+  commands.finish();
+  if (done || commands.figures().errors > kErrorsReportedMax) sum_up(commands.figures(), progress);
+  if (!done) return report(done.error());
+  return commands.figures().errors > 0 ? kExitFailed : kExitOk;
+}
+
+}  // namespace
+
+int run_piped(const Session& session, int input) {
+  const auto connection = connect_for_batch(session);
+  if (!connection) return report(connection.error());
+  Progress progress(input, session.output.style.unicode, session.colours_on_stderr);
+  PipedCommands commands(**connection, session, progress, PipedCommands::Input::kLines);
+  return conclude(run_lines(input, commands), commands, progress);
+}
+
+int run_protocol(const Session& session, int input, std::chrono::seconds timeout) {
+  const auto connection = connect_for_batch(session);
+  if (!connection) return report(connection.error());
+  (*connection)->set_timeout(timeout);
+  Progress progress(input, session.output.style.unicode, session.colours_on_stderr);
+  PipedCommands commands(**connection, session, progress, PipedCommands::Input::kProtocol);
+  ProtocolReader reader(input);
+  auto done = run_input(input, reader, commands, [&] { return run_requests(reader, commands); });
+  if (const std::size_t at = done ? std::string::npos : done.error().message.find("--timeout");
+      at != std::string::npos)
+    done = Error{std::string(done.error().message).insert(at + 2, "pipe-")};
+  const int code = conclude(done, commands, progress);
+  // Scripts look for this line of redis-cli.
+  const ProgressFigures& figures = commands.figures();
+  return print(fmt::format("errors: {}, replies: {}\n", figures.errors + (done ? 0 : 1), figures.commands))
+             ? code
+             : kExitFailed;
+}
+
+}  // namespace ringhold::client

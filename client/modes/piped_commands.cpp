@@ -1,0 +1,186 @@
+#include "client/modes/piped_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/modes/batch_mode.h"
+#include "client/modes/interrupt.h"
+#include "client/text/typed_command.h"
+#include "common/base/limits.h"
+#include "common/base/text.h"
+
+namespace ringhold::client {
+
+namespace {
+
+// Commands are sent ahead of their replies up to these bounds; the servers' own are of this order.
+const std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
+constexpr std::size_t kAheadBytesMax = limits::kInFlightBytesMax;
+// What is sent in one go.
+constexpr std::size_t kSendBytes = 32 * limits::kKiB;
+// Replies are printed in pieces of about this size.
+constexpr std::size_t kPrintBytes = 64 * limits::kKiB;
+
+bool may_change_rights(std::string_view name) {
+  return equals_ignore_case(name, "auth") || equals_ignore_case(name, "hello") ||
+         equals_ignore_case(name, "reset") || equals_ignore_case(name, "acl");
+}
+
+}  // namespace
+
+Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint64_t number) {
+  last_number_ = number;
+  // Otherwise the user could not be told that a transaction on a lost connection has done nothing.
+  if (transaction_.is_open() && sent_.empty() && !connection_.check())
+    return Error{
+        fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
+  if (const auto withheld = transaction_.admit(args)) {
+    if (auto drained = drain(); !drained) return drained;
+    ++figures_.commands;
+    show(withheld->reply, {number, 0, {}});
+    return withheld->ends ? connection_.discard_transaction() : Result<void>();
+  }
+  if (transaction_.has_just_opened()) return open_transaction(args, number);
+  if (is_about_channels(args)) return ask_about_channels(args, number);
+  if (may_change_rights(args[0])) accepts_multi_ = false;
+  if (input_ == Input::kLines && may_block(args)) connection_.set_timeout(std::chrono::milliseconds{0});
+  return send(args, number);
+}
+
+// After a refused MULTI, the server would run the next commands one by one, so they wait for its reply. That
+// is done once for a run of transactions: otherwise each would cost a round trip, and a commit of its own.
+Result<void> PipedCommands::open_transaction(const std::vector<std::string>& args, std::uint64_t number) {
+  if (auto sent = send(args, number); !sent) return sent;
+  if (accepts_multi_ && args.size() == 1 && equals_ignore_case(args[0], "multi")) return {};
+  if (auto drained = drain(); !drained) return drained;
+  accepts_multi_ = !was_error_;
+  if (was_error_) transaction_.abort();
+  return {};
+}
+
+Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint64_t number) {
+  constexpr std::size_t kArgumentOverhead = 16;  // "$12\r\n...\r\n"
+  connection_.queue(args);
+  std::size_t bytes = 0;
+  for (const std::string& arg : args) bytes += arg.size() + kArgumentOverhead;
+  const bool text = output_.format != OutputFormat::kJson && replies_with_text(args);
+  sent_.push_back({number, bytes, text ? args : std::vector<std::string>{}});
+  unsent_bytes_ += bytes;
+  ahead_bytes_ += bytes;
+  if (unsent_bytes_ >= kSendBytes) {
+    if (const auto flushed = flush(); !flushed) return flushed.error();
+  }
+  if (sent_.size() < kAheadCommandsMax && ahead_bytes_ < kAheadBytesMax) return {};
+  return receive_until(sent_.size() / 2, kAheadBytesMax / 2);
+}
+
+Result<void> PipedCommands::drain() {
+  accepts_multi_ = false;  // the input may pause now, for any time
+  if (auto received = receive_until(0, 0); !received) return received;
+  return print_pending();
+}
+
+Result<void> PipedCommands::refuse(std::string_view line, const std::string& why, std::uint64_t number) {
+  last_number_ = number;
+  transaction_.skip(line);
+  if (auto drained = drain(); !drained) return drained;
+  if (input_ == Input::kLines) unprinted_ += why + "\n";
+  count_error(why, number);
+  return {};
+}
+
+// These have one answer for each channel, so they cannot be counted like other replies.
+Result<void> PipedCommands::ask_about_channels(const std::vector<std::string>& args, std::uint64_t number) {
+  if (auto drained = drain(); !drained) return drained;
+  progress_.hide();
+  ++figures_.commands;
+  const auto listens = client::ask_about_channels(connection_, args, [&](const ReplyValue& message) {
+    if (confirms_subscription(args, message)) catch_interrupts();
+    show(message, {number, 0, {}});
+    return print_pending().ok();
+  });
+  if (!listens) return listens.error();
+  listens_ = *listens;
+  return {};
+}
+
+Result<void> PipedCommands::listen() {
+  return listen_until_interrupted(connection_, [this](const ReplyValue& message) {
+    show(message, {last_number_, 0, {}});
+    return print_pending().ok();
+  });
+}
+
+void PipedCommands::count_error(const std::string& why, std::uint64_t number) {
+  ++figures_.commands;
+  report_error(why, number);
+}
+
+void PipedCommands::finish() {
+  (void)print_pending();
+  progress_.hide();
+  if (!transaction_.is_open()) return;
+  figures_.errors = std::max<std::uint64_t>(figures_.errors, 1);
+  report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed", unit(),
+                           last_number_)});
+}
+
+void PipedCommands::record_bytes(std::uint64_t bytes) {
+  figures_.bytes = bytes;
+  progress_.update(figures_);
+}
+
+Result<void> PipedCommands::flush() {
+  unsent_bytes_ = 0;
+  return connection_.flush();
+}
+
+Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t bytes) {
+  if (unsent_bytes_ > 0) {
+    if (auto flushed = flush(); !flushed) return flushed;
+  }
+  while (!sent_.empty() && (sent_.size() > commands || ahead_bytes_ > bytes)) {
+    auto reply = connection_.receive();
+    if (!reply) {
+      return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message, unit(),
+                               sent_.front().number)};
+    }
+    hide_echoed_url(*reply);
+    ++figures_.commands;
+    show(*reply, sent_.front());
+    ahead_bytes_ -= sent_.front().bytes;
+    sent_.pop_front();
+    if (unprinted_.size() < kPrintBytes) continue;
+    if (auto printed = print_pending(); !printed) return printed;
+  }
+  return {};
+}
+
+void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
+  if (input_ == Input::kLines) unprinted_ += render_reply(reply, command.args, output_);
+  was_error_ = reply.is_error();
+  if (!was_error_) return;
+  if (reply.text.starts_with("NOPERM")) accepts_multi_ = false;
+  report_error(reply.text, command.number);
+}
+
+// After what is printed already, for those who see both on one terminal.
+void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
+  constexpr std::size_t kErrorBytesMax = 300;
+  if (figures_.errors++ >= kErrorsReportedMax) return;
+  (void)print_pending();
+  progress_.hide();
+  report(Error{fmt::format("{} {}: {}", unit(), number, printable(why, kErrorBytesMax))});
+}
+
+Result<void> PipedCommands::print_pending() {
+  if (unprinted_.empty()) return {};
+  progress_.hide_if_shared();
+  const bool printed = print(unprinted_);
+  unprinted_.clear();
+  if (!printed) return Error{"cannot write to the standard output"};
+  return {};
+}
+
+}  // namespace ringhold::client
