@@ -187,6 +187,27 @@ def hooks_before_the_first_sync_need_nothing_that_comes_with_it():
     assert run(pods_of(early)["resize-upgrade"]["spec"]["containers"][0]["command"]).returncode == 0
 
 
+@case(timeout=180)
+def a_sync_changes_neither_cache_nor_domain():
+    def sync(installed, wanted):
+        shape = rendered(installed)["ConfigMap", "rh-ringhold-servers"]["data"]["shape"]
+        *shell, script = pods_of(rendered(wanted))["resize-upgrade"]["spec"]["containers"][0]["command"]
+        script = script.replace("/var/tmp", str(workspace.new_folder("hook")))
+        return run([*shell, f'ringhold() {{ echo "$@"; }}\n{script}'], env={"SHAPE": shape})
+
+    for installed, wanted in (("cache=false", "cache=true"), ("cache=true", "replicas=1"), ("shards=2", "clusterDomain=cluster")):
+        hook = sync(installed, wanted)
+        assert hook.returncode == 1 and "cannot be changed" in hook.stderr and not hook.stdout, hook
+    assert sync("shards=2", "shards=3").stdout.startswith("cluster apply")
+
+
+@case(timeout=180)
+def the_endpoint_is_only_for_s3():
+    pods = pods_of(rendered("backup.to=s3://b/new,restore.from=s3://b/old,backup.serviceAccount.name=role,s3.endpoint=https://s3.example"))
+    for name in ("backup", "restore"):
+        assert [one["name"] for one in pods[name]["spec"]["containers"][0]["env"] if "ENDPOINT" in one["name"]] == ["AWS_ENDPOINT_URL_S3"]
+
+
 @contextlib.contextmanager
 def kubernetes_api(config_maps):
     """It takes patches of these, by name. Yields a pod's variables, and the folder of its account."""

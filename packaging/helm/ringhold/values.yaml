@@ -134,7 +134,8 @@ monitoring:
 s3:
   # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Not needed with a role: see backup.serviceAccount.
   secret: ""
-  # https://HOST[:PORT] of another service than AWS.
+  # https://HOST[:PORT] of another service than AWS, or of a VPC endpoint. It is not used for STS: for that, put
+  # AWS_ENDPOINT_URL_STS into the Secret.
   endpoint: ""
   region: ""
   # Connect to BUCKET.HOST of that endpoint.

@@ -13,7 +13,8 @@ The spec of a pod that uses the bucket, up to and with the settings of its one c
 {{ include "ringhold.tool" (merge (dict "role" "admin" "volumes" $volumes "mounts" $mounts) .) }}
       {{- include "ringhold.items" .env | indent 6 }}
       {{- with $values.s3.endpoint }}
-      - {name: AWS_ENDPOINT_URL, value: {{ quote . }}}
+      {{- /* AWS_ENDPOINT_URL would also get a role's identity token, which is meant for STS. */}}
+      - {name: AWS_ENDPOINT_URL_S3, value: {{ quote . }}}
       {{- end }}
       {{- with $values.s3.region }}
       - {name: AWS_REGION, value: {{ quote . }}}

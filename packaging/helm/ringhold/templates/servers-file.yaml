@@ -13,8 +13,12 @@
 {{- /* Empty at the install, and for tools that only render. */}}
 {{- $before := (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-servers" $name)).data | default dict }}
 {{- $shapeBefore := $before.shape | default "{}" | fromJson }}
-{{- if and $shapeBefore (or (ne $shapeBefore.cache $shape.cache) (ne $shapeBefore.domain $shape.domain)) }}
-{{- fail "`cache` and `clusterDomain` cannot be changed: install another release, and restore a backup into it" }}
+{{- $fixed := pick $shape "cache" "domain" }}
+{{- $refusal := "`cache` and `clusterDomain` cannot be changed: install another release, and restore a backup into it" }}
+{{- range $key, $value := $fixed }}
+{{- if and $shapeBefore (ne (get $shapeBefore $key) $value) }}
+{{- fail $refusal }}
+{{- end }}
 {{- end }}
 {{- $revisionBefore := (get $before "servers.json" | default "{}" | fromJson).revision | int64 }}
 {{- $revision := .Values.revision | default (max (now | unixEpoch) (add1 $revisionBefore)) | int64 }}
@@ -57,6 +61,10 @@ spec:
             - pipefail
             - -c
             - |
+              # A tool that only renders the chart could not compare these with what is installed.
+              {{- range $key, $value := $fixed }}
+              [[ -z ${SHAPE-} || $SHAPE == *'{{ toJson $key }}:{{ toJson $value }}'* ]] || { echo '{{ $refusal }}' >&2; exit 1; }
+              {{- end }}
               {{- if eq $hook "upgrade" }}
               {{- if $.Release.IsInstall }}
               # Tools that only render the chart run this at every sync, also at the first.
