@@ -54,7 +54,10 @@ std::optional<rdb::Form> Reader::read_form(rdb::Input& in) const {
     byte = in.byte();
   }
   const auto form = rdb::form_of(byte, is_valkey ? rdb::Dialect::kValkey : rdb::Dialect::kRedis);
-  if (!form || !is_within(options_.scope, *form)) in.fail(fmt::format("the type {} is unknown", byte));
+  if (!form || !is_within(options_.scope, *form))
+    in.fail(rdb::is_hash_template(byte, payload_version(payload_))
+                ? std::string(rdb::kHashTemplatesUnknown)
+                : fmt::format("the type {} is unknown", byte));
   return in.ok() ? form : std::nullopt;
 }
 

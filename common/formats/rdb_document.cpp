@@ -14,6 +14,9 @@ constexpr std::uint64_t kTextEncoding = 3;
 constexpr std::uint64_t kCborEncoding = 4;
 
 void refuse_document(Input& in, ValueVisitor& visitor, const Error& error) {
+  if (in.options().has_exact_documents && json::is_unsupported_value(error))
+    return stop_unless(
+        visitor.unfit(Unfit::kNotExact, "Ringhold cannot hold this JSON document: " + error.message), in);
   if (!error.message.starts_with(limits::kBeyondDocumentLimits))
     return in.fail("a JSON document is damaged: " + error.message);
   stop_unless(visitor.unfit(Unfit::kTooLarge, limits::kBeyondDocumentLimits), in);
@@ -37,11 +40,15 @@ void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor) {
   // CBOR may have one byte for five of the text.
   in.take_room(stored.view().size() * (encoding == kCborEncoding ? 2 : 1));
   if (!in.ok()) return;
+  const auto floats =
+      in.options().has_exact_documents ? json::PackedFloats::kExact : json::PackedFloats::kShortened;
   const Result<std::string> converted =
-      encoding == kCborEncoding ? json::text_of_cbor(stored.view()) : std::string();
+      encoding == kCborEncoding ? json::text_of_cbor(stored.view(), floats) : std::string();
   if (!converted) return refuse_document(in, visitor, converted.error());
   const auto document = json::Canonical::of(encoding == kCborEncoding ? *converted : stored.view());
   if (!document) return refuse_document(in, visitor, document.error());
+  if (encoding != kCborEncoding && document->text() != stored.view())
+    visitor.original_document(stored.view());
   stop_unless(visitor.document(document->text()), in);
 }
 

@@ -104,6 +104,8 @@ class FileParser {
       in_.fail(
           "Valkey saved this while it was importing slots, whose keys are incomplete; save it again "
           "afterwards");
+    } else if (is_hash_template(static_cast<std::uint8_t>(opcode), static_cast<std::uint64_t>(version_))) {
+      in_.fail(std::string(kHashTemplatesUnknown));
     } else if (opcode == Opcode::kEnterpriseIdle) {
       in_.fail("the type 107 is unknown: the data is damaged, or from Redis Enterprise on flash");
     } else {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
 
 namespace ringhold::rdb {
 
@@ -88,6 +89,14 @@ constexpr std::optional<Form> form_of(std::uint8_t byte, Dialect dialect) {
   const Form last = dialect == Dialect::kValkey ? Form::kStream3 : Form::kArray;
   return byte == kUnused || form > last ? std::nullopt : std::optional(form);
 }
+
+// Redis 8.10 can store the names of a hash's fields once, in a template: types 29 to 32, and opcode 242.
+constexpr bool is_hash_template(std::uint8_t byte, std::uint64_t version) {
+  return version >= 15 && version < kFirstValkeyVersion && ((byte >= 29 && byte <= 32) || byte == 242);
+}
+inline constexpr std::string_view kHashTemplatesUnknown =
+    "Ringhold cannot read the hash templates of Redis 8.10 (RDB version 15), which HIMPORT and the settings "
+    "hash-*-template-entries make: turn these off, and create those hashes again with HSET";
 
 constexpr Type type_of(Form form) {
   switch (form) {

@@ -38,6 +38,9 @@ struct ReadOptions {
   // False, as in logs below kLevelOfRedis88: documents do not fit, streams lose their producers, and released
   // entries go to a consumer without a name.
   bool keeps_redis88 = true;
+  // False, as in logs below kLevelOfJsonFilters: packed floats lose digits, and a document that is not UTF-8
+  // counts as damaged.
+  bool has_exact_documents = true;
 };
 
 // A string that is kept as small as the input had it.

@@ -21,7 +21,7 @@ struct Item {
   std::int64_t deadline = -1;  // ms, from 1 to limits::kFieldDeadlineMax; -1: none
 };
 
-enum class Unfit : std::uint8_t { kOtherType, kTooLarge };
+enum class Unfit : std::uint8_t { kOtherType, kTooLarge, kNotExact };
 
 // A value causes calls of only one of these functions, and an empty collection none. Views are valid during
 // the call. False stops the reading: the input fails.
@@ -32,6 +32,8 @@ class ValueVisitor {
   virtual bool item(const Item& item) = 0;
   virtual bool stream(const Stream& stream) = 0;
   virtual bool document(std::string_view canonical_text) = 0;
+  // Comes before document() if the source has saved another text than the canonical one.
+  virtual void original_document(std::string_view /*text*/) {}
   // The value was skipped. `detail` is a clause, such as "the stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
 };

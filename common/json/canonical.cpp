@@ -18,6 +18,10 @@ namespace ringhold::json {
 
 namespace {
 
+constexpr std::string_view kNumberOutOfRange = "number out of range";
+constexpr std::string_view kInvalidUtf8 = "invalid UTF-8";
+constexpr std::string_view kInvalidEscape = "invalid escape";
+
 bool is_digit_at(std::string_view text, std::size_t at) {
   return at < text.size() && text[at] >= '0' && text[at] <= '9';
 }
@@ -186,7 +190,7 @@ class Canonicalizer {
     const std::string_view text = in_.substr(at_, *end - at_);
     if (!is_surely_canonical(text)) {
       const std::optional<Number> number = Number::parse(text);
-      if (!number) return fail("number out of range");
+      if (!number) return fail(kNumberOutOfRange);
       flush(at_);
       number->append_to(out_);
       kept_ = *end;
@@ -217,10 +221,10 @@ class Canonicalizer {
     if (peek() != '\\') {
       const std::size_t length = utf8_sequence_length(in_.substr(at_));
       at_ += length;
-      return length > 0 || fail("invalid UTF-8");
+      return length > 0 || fail(kInvalidUtf8);
     }
     flush(at_);
-    if (!read_escape(in_, at_, out_)) return fail("invalid escape");
+    if (!read_escape(in_, at_, out_)) return fail(kInvalidEscape);
     kept_ = at_;
     return out_.size() <= limits::kDocumentBytesMax || fail(limits::kBeyondDocumentLimits);
   }
@@ -321,6 +325,11 @@ Result<Canonical> Canonical::of(std::string_view text) {
     value.depth_ = depth_of(value.text());
   }
   return value;
+}
+
+bool is_unsupported_value(const Error& error) {
+  return error.message.starts_with(kNumberOutOfRange) || error.message.starts_with(kInvalidUtf8) ||
+         error.message.starts_with(kInvalidEscape);
 }
 
 bool read_escape(std::string_view text, std::size_t& at, std::string& out) {

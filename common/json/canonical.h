@@ -28,6 +28,10 @@ class Canonical {
   std::uint32_t depth_ = 0;
 };
 
+// Whether an error of Canonical::of is about a string or number that other parsers accept: bytes that are not
+// UTF-8, half a surrogate pair, or a number beyond all doubles.
+bool is_unsupported_value(const Error& error);
+
 // Reads the escape whose backslash is at `at`, appends its character in canonical form, and moves `at` behind
 // it. False if it is malformed, or half of a surrogate pair.
 bool read_escape(std::string_view text, std::size_t& at, std::string& out);

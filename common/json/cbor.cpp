@@ -40,7 +40,7 @@ struct NarrowFloat {
     return std::ldexp(std::nearbyint(std::ldexp(value, -scale)), scale);
   }
 
-  // The double with the fewest digits that rounds to the value: Redis shows 0.1, not 0.10000000149011612.
+  // The double with the fewest digits that rounds to the value.
   double shortest(double value) const {
     constexpr int kDigitsMax = 9;
     for (int digits = 1; digits <= kDigitsMax && value != 0 && std::isfinite(value); ++digits) {
@@ -61,7 +61,7 @@ constexpr NarrowFloat kSingle{8, 23};
 // Its functions return false after a mistake.
 class CborReader {
  public:
-  explicit CborReader(std::string_view cbor) : in_(cbor) {}
+  CborReader(std::string_view cbor, PackedFloats floats) : in_(cbor), floats_(floats) {}
 
   Result<std::string> read() && {
     if (read_item(0) && at_ < in_.size()) fail("there is more behind the value");
@@ -153,6 +153,11 @@ class CborReader {
     return has_room();
   }
 
+  double packed_value(const NarrowFloat& format, std::uint64_t bits) const {
+    const double value = format.value_of(bits);
+    return floats_ == PackedFloats::kExact ? value : format.shortest(value);
+  }
+
   // The bits of a tag from 64 to 87 are 010fsell: float, signed, little-endian, and the width.
   bool read_packed_array(std::uint64_t tag) {
     constexpr std::uint64_t kBrainHalves = 65536;  // Redis's own
@@ -175,7 +180,7 @@ class CborReader {
       const bool is_negative = (tag & 8U) != 0 && bits >> (8 * width - 1) != 0;
       if (!append(!is_float ? Number::of_integer(bits - (is_negative ? Number::Integer{1} << (8 * width) : 0))
                   : width == 8 ? Number::of_double(std::bit_cast<double>(bits))
-                               : Number::of_double(narrow.shortest(narrow.value_of(bits)))))
+                               : Number::of_double(packed_value(narrow, bits))))
         return false;
     }
     out_ += ']';
@@ -183,6 +188,7 @@ class CborReader {
   }
 
   std::string_view in_;
+  PackedFloats floats_;
   std::size_t at_ = 0;
   std::string out_;
   std::string_view cause_;
@@ -190,8 +196,8 @@ class CborReader {
 
 }  // namespace
 
-Result<std::string> text_of_cbor(std::string_view cbor) {
-  return CborReader(cbor).read();
+Result<std::string> text_of_cbor(std::string_view cbor, PackedFloats floats) {
+  return CborReader(cbor, floats).read();
 }
 
 }  // namespace ringhold::json

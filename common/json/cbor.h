@@ -2,6 +2,7 @@
 // in RFC 8746.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -9,7 +10,11 @@
 
 namespace ringhold::json {
 
+// What becomes of the packed floats of 16 and 32 bits. kShortened changes their values, and is only for logs
+// below kLevelOfJsonFilters.
+enum class PackedFloats : std::uint8_t { kExact, kShortened };
+
 // The text still has to pass Canonical::of.
-Result<std::string> text_of_cbor(std::string_view cbor);
+Result<std::string> text_of_cbor(std::string_view cbor, PackedFloats floats = PackedFloats::kExact);
 
 }  // namespace ringhold::json

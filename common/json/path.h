@@ -55,6 +55,9 @@ struct Path {
   Selectors selectors;
   std::vector<Expression> expressions;
   std::vector<Operand> operands;
+  // As in Redis, a filter behind a scalar tests that scalar, and an index before the first element means the
+  // first. False, as in RFC 9535 and in logs below kLevelOfJsonFilters: neither matches.
+  bool is_lenient = true;
 };
 
 }  // namespace ringhold::json

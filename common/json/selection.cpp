@@ -104,7 +104,7 @@ class Walk {
   bool follow(const Match& value, Steps steps, Found& found) {
     if (!budget_.step(limits::kValueSteps)) return false;
     if (steps.empty()) return arrive(value, found);
-    if (!is_container(kind_of(text_.substr(value.at)))) return true;
+    if (!is_container(kind_of(text_.substr(value.at)))) return follow_scalar(value, steps, found);
     if (steps.front().descends && !ends_.is_made()) ends_.make(text_, budget_);
     std::size_t count = 1;
     while (!steps[count - 1].ends_segment) ++count;
@@ -114,6 +114,18 @@ class Walk {
     if (!goes_on || !steps.front().descends) return goes_on;
     return for_children(value, [&](const Match& child) { return follow(child, steps, found); });
   }
+
+  // Behind `..`, its parent's filter has tested it already. A path may have thousands of filters in a row,
+  // which the depth of the document does not bound, so this is a loop.
+  bool follow_scalar(const Match& value, Steps steps, Found& found) {
+    const auto passes = [&](const Selector& step) {
+      return step.kind == Selector::Kind::kFilter && step.ends_segment && !step.descends &&
+             holds(static_cast<std::size_t>(step.first.value_or(0)), value);
+    };
+    return !path_.is_lenient || !std::ranges::all_of(steps, passes) || arrive(value, found);
+  }
+
+  std::int64_t clamp_index(std::int64_t index) const { return index < 0 && path_.is_lenient ? 0 : index; }
 
   bool enter(Children& children) {
     return children.enter() && budget_.step(limits::kValueSteps + children.name().size());
@@ -154,6 +166,7 @@ class Walk {
       std::int64_t before = selector.first.value_or(0);
       if (before < 0 && !for_children(parent, [&before](const Match&) { return (++before, true); }))
         return false;
+      before = clamp_index(before);
       return before < 0 ||
              follow_one(parent, rest, found, [&before](const Children&) { return before-- == 0; });
     }
@@ -197,7 +210,7 @@ class Walk {
       return follow(elements[static_cast<std::size_t>(index)], rest, found);
     };
     if (selector.kind == Selector::Kind::kIndex) {
-      const std::int64_t index = from_front(selector.first.value_or(0));
+      const std::int64_t index = clamp_index(from_front(selector.first.value_or(0)));
       return index < 0 || index >= size || take(index);
     }
     const std::int64_t step = selector.step;

@@ -23,6 +23,8 @@ void Splices::replace_by_copy(std::size_t at, std::size_t end, std::string_view 
 
 // Neighbours go together, with the comma behind the last of them, or else with that before the first.
 std::size_t Splices::remove(Matches values) {
+  // A filter may match a document that is one scalar. As in Redis, that stays.
+  if (!values.empty() && values.front().depth == 0) return 0;
   keep_outermost(values);
   for (std::size_t i = 0; i < values.size(); ++i) {
     std::size_t start = values[i].start;

@@ -299,7 +299,8 @@ void restore(CommandContext& context) {
                                .unpacked_bytes_max = limits::kBulkBytesMax,
                                .room_bytes = room.left(),
                                .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70,
-                               .keeps_redis88 = takes_newest_options(context)});
+                               .keeps_redis88 = takes_newest_options(context),
+                               .has_exact_documents = context.store.level() >= kLevelOfJsonFilters});
   const std::optional<dumps::Type> type = checked_type(context, payload, room);
   if (!type) return;
 

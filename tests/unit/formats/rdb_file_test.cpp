@@ -155,7 +155,8 @@ TEST_CASE("rdb file: documents in each encoding of their module") {
   CHECK(document(2, "[1]", hex("02 01  05 0169")) == "0 d:[1]\n");
   // {"a": [1, -2, 1.5], "b": two int16, "c": a bfloat16, "d": a float32}
   CHECK(document(4, hex("a4 6161 83 01 21 f93e00  6162 d84d 44 0100ffff  6163 da00010000 42 c03f  6164 d855 "
-                        "44 cdcccc3d")) == "0 d:{\"a\":[1,-2,1.5],\"b\":[1,-1],\"c\":[1.5],\"d\":[0.1]}\n");
+                        "44 cdcccc3d")) ==
+        "0 d:{\"a\":[1,-2,1.5],\"b\":[1,-1],\"c\":[1.5],\"d\":[0.10000000149011612]}\n");
   CHECK(document(5, "1").find("encoding 5 of its module") != std::string::npos);
   CHECK(document(3, std::string(129, '[') + std::string(129, ']')).find("(a document may have") !=
         std::string::npos);

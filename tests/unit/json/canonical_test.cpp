@@ -136,10 +136,10 @@ TEST_CASE("cbor: the examples of RFC 8949, and packed arrays") {
       {"d8484200ff", "[0,-1]"},
       {"d84d44d4fe2c01", "[-300,300]"},
       {"d84f480000000000000080", "[-9223372036854775808]"},
-      {"d85444662e003c", "[0.1,1.0]"},
-      {"d85548cdcccc3d0000c842", "[0.1,100.0]"},
+      {"d85444662e003c", "[0.0999755859375,1.0]"},
+      {"d85548cdcccc3d0000c842", "[0.10000000149011612,100.0]"},
       {"d856489a9999999999b93f", "[0.1]"},
-      {"da00010000449a3e80bf", "[0.3,-1.0]"},
+      {"da00010000449a3e80bf", "[0.30078125,-1.0]"},
       {"d85540", "[]"},
       {"8201", "the value is cut off at byte 2 of its CBOR"},
       {"a10102", "a name is no text at byte 2 of its CBOR"},
@@ -148,6 +148,25 @@ TEST_CASE("cbor: the examples of RFC 8949, and packed arrays") {
       {"c100", "a tag is unknown at byte 1 of its CBOR"}};
   for (const auto& [hex, text] : values) CHECK(of_cbor(hex) == text);
   CHECK(text_of_cbor(std::string(1000, '\x81')).error().message.starts_with(limits::kBeyondDocumentLimits));
+}
+
+TEST_CASE("cbor: every packed value of 16 bits keeps its value") {
+  const auto unpacked = [](std::string cbor, std::uint32_t bits) {
+    cbor += {'\x42', static_cast<char>(bits), static_cast<char>(bits >> 8U)};
+    const auto text = text_of_cbor(cbor);
+    return text ? std::stod(text->substr(1)) : HUGE_VAL;
+  };
+  for (std::uint32_t bits = 0; bits <= 0xFFFF; ++bits) {
+    // Each is a float with fewer bits; the half has a smaller bias, too.
+    const auto brain = static_cast<double>(std::bit_cast<float>(bits << 16U));
+    const double half =
+        static_cast<double>(std::bit_cast<float>((bits & 0x8000U) << 16U | (bits & 0x7FFFU) << 13U)) *
+        0x1p112;
+    REQUIRE(unpacked({'\xDA', 0, 1, 0, 0}, bits) == (std::isfinite(brain) ? brain : HUGE_VAL));
+    REQUIRE(unpacked("\xD8\x54", bits) == (std::fabs(half) < 65536 ? half : HUGE_VAL));
+    REQUIRE(unpacked("\xD8\x45", bits) == bits);
+    REQUIRE(unpacked("\xD8\x4D", bits) == static_cast<std::int16_t>(bits));
+  }
 }
 
 }  // namespace ringhold::json

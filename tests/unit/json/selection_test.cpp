@@ -79,7 +79,7 @@ class TreeModel {
         const bool passes =
             value.is_object() && value.contains("a") && value["a"].is_number() && value["a"] > 1;
         if (kind == 0 || (kind == 1 && parent.is_object() && child.key() == name) || (kind == 4 && passes) ||
-            (parent.is_array() && ((kind == 2 && at == wanted) || (kind == 3 && at >= wanted))))
+            (parent.is_array() && ((kind == 2 && at == std::max(wanted, 0)) || (kind == 3 && at >= wanted))))
           found.push_back(&value);
         ++at;
       }
@@ -160,6 +160,12 @@ TEST_CASE("paths: slices, filters and legacy forms") {
       {"$.n[3:0:-2]", "3,1"},
       {"$.n[-99:99999999999999999999:4]", "0,4"},
       {"$.n[::0]", ""},
+      {"$.n[-6]", "0"},
+      {"$.n[-9,9]", "0"},
+      {"$.max[?(@>1)][?(@<3)]", "2"},
+      {"$.max[?(@>2)]", ""},
+      {"$.max[?(@>1)].a", ""},
+      {"$.n..[?(@>3)]", "4"},
       {"$.n[ 1 , 1 ]", "1,1"},
       {"$.n[?@ > $.max]", "3,4"},
       {"$.n[?(@<1 || @>=3 && @!=4)]", "0,3"},

@@ -1,0 +1,36 @@
+// Results of JSON commands that a level has corrected.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <utility>
+
+#include "common/formats/dump_payload.h"
+#include "common/formats/rdb_document.h"
+#include "tests/unit/replica/two_replicas.h"
+
+namespace ringhold::testing {
+
+TEST_CASE("filters on scalars, early indexes and packed floats replay as they ran") {
+  dumps::Writer packed;
+  packed.type(rdb::Type::kOther);
+  packed.length(rdb::module_type_id({std::string(rdb::kDocumentModuleType), 4}));
+  packed.length(rdb::kStringPart);
+  packed.text(std::string{'\xD8', 0x54, 0x42, 0, 0x70});
+  packed.length(rdb::kEndOfParts);
+  const std::string payload = std::move(packed).finish();
+  for (const ReleaseLevel level : {kLevelOfJson, kLevelOfJsonFilters}) {
+    const bool is_old = level == kLevelOfJson;
+    TwoReplicas shard(level);
+    shard.apply_one({"JSON.SET", "d", "$", "[3]"});
+    CHECK(shard.apply_one({"JSON.NUMINCRBY", "d", "$[0][?(@>0)]", "-1"}) ==
+          (is_old ? "$2\r\n[]\r\n" : "$3\r\n[2]\r\n"));
+    CHECK(shard.apply_one({"JSON.DEL", "d", "$[-5]"}) == (is_old ? ":0\r\n" : ":1\r\n"));
+    shard.apply_one({"JSON.SET", "d", "$", "3"});
+    CHECK(shard.apply_one({"JSON.DEL", "d", "$[?(@>0)]"}) == ":0\r\n");
+    shard.apply_one({"RESTORE", "p", "0", payload});
+    CHECK(shard.apply_one({"JSON.ARRPOP", "p"}) == (is_old ? "$6\r\n8190.0\r\n" : "$6\r\n8192.0\r\n"));
+    CHECK(shard.agree());
+  }
+}
+
+}  // namespace ringhold::testing
