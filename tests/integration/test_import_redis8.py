@@ -92,23 +92,26 @@ def history_of(model):
 
 # The modules of these servers do not agree on what these commands do.
 DISPUTED = [
-    *(("JSON.SET", key, "$", text) for key, text in (("emptied", '{"a":1}'), ("cleared", '["x",true]'), ("trimmed", "[0,1,2]"))),
+    *(("JSON.SET", key, "$", text) for key, text in (("emptied", '{"a":1}'), ("cleared", '{"a":true}'), ("trimmed", "[0,1,2]"))),
     ("JSON.DEL", "emptied", "$.a"),
     ("JSON.SET", "emptied", "$", "[]", "NX"),
-    ("JSON.CLEAR", "cleared", "$[*]"),
+    ("JSON.CLEAR", "cleared", "$.a"),
+    ("JSON.SET", "renewed", "$", 1),
+    ("PEXPIREAT", "renewed", 2**42),
+    ("JSON.SET", "renewed", "$", 2),
     ("JSON.ARRTRIM", "trimmed", "$", -1, 2),
 ]
-OUTCOMES = {"redis7": [b"{}", b'["x",true]', b"[2]"], "redis8": [b"[]", b'["x",true]', b"[2]"], "valkey9": [b"{}", b'["",false]', b"[0,1,2]"]}
+OUTCOMES = {"redis7": [b"{}", b'{"a":true}', b"[2]"], "redis8": [b"[]", b'{"a":true}', b"[2]"], "valkey9": [b"{}", b'{"a":false}', b"[0,1,2]"]}
 
 
 @case(timeout=600, variants={name: name for name in OUTCOMES})
 def documents_become_what_they_are_at_their_source(release):
-    model, file = DocumentModel(10), workspace.new_folder("aof") / "appendonly.aof"
-    history = b"".join(encode(*words) for words in DISPUTED) + history_of(model)
+    file = workspace.new_folder("aof") / "appendonly.aof"
+    history = b"".join(encode(*words) for words in DISPUTED)
 
     def check(node):
         with node.connect() as client:
-            model.check(client)
+            assert (client.command("TTL", "renewed") == -1) == (release == "valkey9")
             assert client.command("JSON.MGET", "emptied", "cleared", "trimmed", ".") == OUTCOMES[release]
 
     with RealRedis(release, *AT_ONCE) as source, Cluster(2) as target, socket.create_server(("127.0.0.1", 0)) as listener:
@@ -130,7 +133,7 @@ def documents_become_what_they_are_at_their_source(release):
 
 @case()
 def documents_come_from_an_append_only_file():
-    model, file = DocumentModel(10), workspace.new_folder("aof") / "appendonly.aof"
+    model, file = DocumentModel(10, names=["a", "b", "a b", ""]), workspace.new_folder("aof") / "appendonly.aof"
     file.write_bytes(history_of(model) + encode("BF.ADD", "filter", "x"))
     with Cluster(2) as target, target.proxy.connect() as client:
         assert done(target.proxy, "import", file, "--skip", "module")["misfit_types"] == [{"type": "Bloom filters", "keys": 1}]

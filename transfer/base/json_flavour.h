@@ -8,14 +8,26 @@
 
 namespace ringhold::transfer {
 
-// Ringhold's commands are those of Redis Stack.
-enum class JsonFlavour : std::uint8_t { kRedisStack, kRedis8, kValkey };
+// Those of Redis are in the order of their releases.
+enum class JsonFlavour : std::uint8_t {
+  kValkey,
+  kRedisStack,
+  kRedis8,     // deletes a key whose document has become empty
+  kRedis84,    // also packs arrays of numbers; up to Redis 8.8
+  kLaterRedis  // its paths are not known
+};
 
 // By the versions in INFO or in an RDB file; one that is absent is empty.
 inline JsonFlavour json_flavour_of(std::string_view redis_version, std::string_view valkey_version) {
   if (!valkey_version.empty()) return JsonFlavour::kValkey;
-  const bool is_newer = parse_uint64(redis_version.substr(0, redis_version.find('.'))).value_or(0) >= 8;
-  return is_newer ? JsonFlavour::kRedis8 : JsonFlavour::kRedisStack;
+  const auto first_number = [](std::string_view text) {
+    return parse_uint64(text.substr(0, text.find('.'))).value_or(0);
+  };
+  const std::uint64_t major = first_number(redis_version);
+  const std::uint64_t minor = first_number(redis_version.substr(redis_version.find('.') + 1));
+  if (major < 8) return JsonFlavour::kRedisStack;
+  if (major > 8 || minor > 8) return JsonFlavour::kLaterRedis;
+  return minor <= 2 ? JsonFlavour::kRedis8 : JsonFlavour::kRedis84;
 }
 
 }  // namespace ringhold::transfer

@@ -9,8 +9,8 @@ namespace ringhold::transfer {
 namespace {
 
 // By Misfit.
-constexpr std::array<std::string_view, 5> kMisfitNames = {"field-deadlines", "module", "too-large",
-                                                          "database", "function"};
+constexpr std::array<std::string_view, 6> kMisfitNames = {"field-deadlines", "module",   "too-large",
+                                                          "database",        "function", "not-exact"};
 
 }  // namespace
 

@@ -55,7 +55,7 @@ struct Record {
 };
 
 // Why something of a source does not fit into Ringhold.
-enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction };
+enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction, kNotExact };
 // The detail of kFieldDeadlines.
 inline constexpr std::string_view kFieldDeadlinesUnknown =
     "its shard does not know deadlines on fields yet: upgrade all its servers";
@@ -77,7 +77,7 @@ class RecordSink {
   // In place of all records of a key. `detail` completes the sentence "it does not fit: ...".
   virtual Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
                                    std::string_view detail) = 0;
-  // Something that is no key was left out or changed. Each text comes once, not once for each key.
+  // Something was left out or changed. Each text comes once.
   virtual void warn(std::string_view /*text*/) {}
   // Called at least once for each megabyte, in any unit; it lets other tasks run.
   virtual void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) {}

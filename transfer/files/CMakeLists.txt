@@ -1,12 +1,12 @@
 # Redis's commands as Ringhold's, and a store's keys as records.
 ringhold_library(rh_transfer_writes
-  SOURCES redis_writes.cpp store_records.cpp
-  LINKS rh_transfer_base rh_backup rh_command rh_topology)
+  SOURCES json_exactness.cpp json_paths.cpp json_writes.cpp redis_writes.cpp store_records.cpp
+  LINKS rh_transfer_base rh_backup rh_command rh_json rh_topology)
 
 # RDB files and DUMP payloads as records, and records as an RDB file.
 ringhold_library(rh_transfer_rdb
   SOURCES rdb_export.cpp rdb_records.cpp
-  LINKS rh_transfer_base rh_backup rh_formats)
+  LINKS rh_transfer_writes rh_transfer_base rh_backup rh_formats)
 
 # What a Redis leaves on its disk, as a source.
 ringhold_library(rh_transfer_files

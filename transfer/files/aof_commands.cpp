@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "common/base/text.h"
+#include "transfer/files/json_writes.h"
 
 namespace ringhold::transfer {
 
@@ -31,7 +32,7 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 }
 
 Result<void> AofCommands::translate(CommandWords words) {
-  switch (rewrite_redis_write(words, now_, rewritten_, flavour_)) {
+  switch (rewrite_redis_write(words, now_, rewritten_)) {
     case WriteKind::kWrite:
     case WriteKind::kFieldDeadlines:
       break;
@@ -39,6 +40,11 @@ Result<void> AofCommands::translate(CommandWords words) {
       // A later EVALSHA needs it.
       if (words.size() == 3 && equals_ignore_case(words[0], "script") && equals_ignore_case(words[1], "load"))
         break;
+      return {};
+    case WriteKind::kJson:
+      for (const std::vector<std::string_view>& write : split_json_write(words)) {
+        if (Result<void> taken = sink_.take_command(database_, write); !taken) return taken;
+      }
       return {};
     case WriteKind::kUnknown:
       return take_unknown(words);

@@ -15,8 +15,8 @@ namespace ringhold::transfer {
 
 class AofCommands {
  public:
-  AofCommands(AofSink& sink, UnixMs now, JsonFlavour flavour, std::set<std::string>& warnings)
-      : sink_(sink), now_(now), flavour_(flavour), warnings_(warnings) {}
+  AofCommands(AofSink& sink, UnixMs now, std::set<std::string>& warnings)
+      : sink_(sink), now_(now), warnings_(warnings) {}
 
   // The commands of a transaction are passed on at once, as there may be any number of them.
   Result<void> take(CommandWords words, std::uint64_t offset);
@@ -31,7 +31,6 @@ class AofCommands {
 
   AofSink& sink_;
   UnixMs now_;
-  JsonFlavour flavour_;
   std::set<std::string>& warnings_;
   SourceDatabase database_ = 0;
   std::optional<std::uint64_t> open_transaction_;

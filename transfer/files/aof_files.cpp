@@ -129,7 +129,7 @@ Result<void> AofFiles::read_file(std::size_t index, AofSink& sink, const ReadPie
 Result<void> AofFiles::read_commands(std::size_t index, aof::Reader& reader, AofSink& sink,
                                      const ReadPiece& read_piece) {
   const std::string& path = files_[index].path;
-  AofCommands commands(sink, options_.now, flavour_, warnings_);
+  AofCommands commands(sink, options_.now, warnings_);
   while (true) {
     const Result<bool> has_command = reader.next();
     if (!has_command)

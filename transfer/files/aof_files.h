@@ -37,6 +37,8 @@ class AofFiles final : public AofLog {
   Result<void> hold_open(std::size_t readings);
   // True once, after the reading that has found an unfinished transaction.
   bool has_new_end() { return std::exchange(has_new_end_, false); }
+  // As the RDB at the beginning says, if there is one. It is set before a sink gets the first command.
+  const std::optional<JsonFlavour>& flavour() const { return flavour_; }
   // These two are complete after a reading has succeeded.
   const std::set<std::string>& warnings() const { return warnings_; }
   std::uint64_t fingerprint() const;
@@ -60,7 +62,7 @@ class AofFiles final : public AofLog {
   std::optional<std::uint64_t> end_;  // in the last file: the MULTI that has no EXEC
   bool has_new_end_ = false;
   std::set<std::string> warnings_;
-  JsonFlavour flavour_ = JsonFlavour::kRedisStack;  // as the RDB at the beginning says
+  std::optional<JsonFlavour> flavour_;
 };
 
 }  // namespace ringhold::transfer

@@ -16,7 +16,8 @@ using CommandWords = std::span<const std::string_view>;
 // A misfit may also come between commands: it replaces its key.
 class AofSink : public RecordSink {
  public:
-  // A command of Ringhold, MOVE or SWAPDB. It is never SELECT, MULTI or EXEC.
+  // A command of Ringhold, MOVE, SWAPDB, or a JSON write to one key as the source has logged it. It is never
+  // SELECT, MULTI or EXEC.
   virtual Result<void> take_command(SourceDatabase database, CommandWords words) = 0;
 };
 

@@ -9,6 +9,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/nested_command.h"
 #include "transfer/files/aof_commands.h"
+#include "transfer/files/json_writes.h"
 #include "transfer/files/rdb_records.h"
 
 namespace ringhold::transfer {
@@ -39,8 +40,10 @@ void find_command_keys(CommandWords words, std::vector<std::uint32_t>& positions
   }
 }
 
-AofReplay::AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max)
+AofReplay::AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max,
+                     const std::optional<JsonFlavour>& flavour)
     : now_(now),
+      flavour_(flavour),
       bytes_max_(bytes_max),
       next_check_bytes_(bytes_max.value_or(0)),
       keys_(now),
@@ -97,6 +100,10 @@ Result<void> AofReplay::check_size() {
 }
 
 Result<void> AofReplay::dispatch(const Call& call) {
+  if (is_json_command(call.words)) {
+    execute_json(call);
+    return {};
+  }
   const CommandRow* const row = find_command_row(call.words);
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
@@ -147,6 +154,48 @@ Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) 
   if (std::any_of(std::begin(kScriptRefusals), std::end(kScriptRefusals), is_cause))
     return refused(printable(error, 200));
   return count_failure(call, error);
+}
+
+void AofReplay::execute_json(const Call& call) {
+  if (!flavour_)
+    warn(
+        "the append-only file does not name its server, so its JSON commands are taken as those of Redis "
+        "Stack. "
+        "If it is from Valkey or Redis 8, documents may not be exact: let that load the file and SAVE, and "
+        "import the RDB");
+  const std::string_view key = call.words[1];
+  const Entry* entry = call.store.peek(call.store.hash(key));
+  const UnixMs deadline = entry == nullptr ? kNoDeadline : entry->deadline();
+  JsonOrigin origin{.flavour = flavour_.value_or(JsonFlavour::kRedisStack)};
+  if (entry == nullptr || entry->type() == ValueType::kJson)
+    origin.document = entry == nullptr ? "" : entry->packed();
+  const std::optional<JsonTranslation> known = translate_json_write(call.words, origin);
+  const auto executes = [&](const std::vector<std::string>& command) {
+    const std::vector<std::string_view> words(command.begin(), command.end());
+    return execute_translated({call.database, words, call.store});
+  };
+  if (known && std::ranges::all_of(known->commands, executes)) {
+    if (!known->rounding.empty()) warn(not_exact_warning(call.database, key, known->rounding));
+  } else if (keys_.misfit(call.store, key) == nullptr) {
+    keys_.set_misfit(
+        call.store, key,
+        {Misfit::kNotExact,
+         fmt::format("it is not exact after a {} that Ringhold cannot repeat as the source has executed it; "
+                     "let the source load the file and SAVE, and import that RDB",
+                     to_upper(printable(call.words[0])))},
+        deadline);
+  }
+}
+
+// A new document ends the doubt about the old one, but not about a deadline: the key may have been deleted.
+bool AofReplay::execute_translated(const Call& call) {
+  const std::string_view key = call.words[1];
+  const ScratchKeys::MisfitCause* cause = keys_.misfit(call.store, key);
+  if (cause != nullptr && cause->first == Misfit::kNotExact && replaces_document(call.words) &&
+      call.store.peek(call.store.hash(key))->deadline() == kNoDeadline)
+    ScratchKeys::erase(call.store, key, now_);
+  const CommandRow* row = find_command_row(call.words);
+  return row != nullptr && run_handler_of(call, *row).empty();
 }
 
 std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& row) {
@@ -251,11 +300,6 @@ bool AofReplay::spreads_misfit(const Call& call) {
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
   if (mentions(reply, "WRONGTYPE") && spreads_misfit(call)) return {};
-  // The modules log only what has succeeded, so going on would lose this write.
-  if (to_upper(call.words[0]).starts_with("JSON."))
-    return Error{fmt::format(
-        "{} {} cannot be replayed ({}); let the source load the file and SAVE, and import that RDB",
-        to_upper(call.words[0]), printable(call.words[1]), printable(reply, 200))};
   if (failed_.count++ > 0) return {};
   failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
                                 call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));

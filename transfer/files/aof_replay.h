@@ -11,7 +11,9 @@
 #include "common/command/command_table.h"
 #include "dataserver/commands/function_libraries.h"
 #include "dataserver/scripts/script_engine.h"
+#include "transfer/base/json_flavour.h"
 #include "transfer/files/aof_log.h"
+#include "transfer/files/json_exactness.h"
 #include "transfer/files/scratch_keys.h"
 
 namespace ringhold::transfer {
@@ -24,20 +26,20 @@ struct FailedCommands {
 
 class AofReplay final : public AofSink {
  public:
-  // It fails as soon as its keys, without the largest, take more than `bytes_max`.
-  AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max);
+  // It fails as soon as its keys, without the largest, take more than `bytes_max`. `flavour` must outlive it.
+  AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max, const std::optional<JsonFlavour>& flavour);
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
   Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
                            std::string_view detail) override;
   Result<void> take_command(SourceDatabase database, CommandWords words) override;
-  void warn(std::string_view text) override { warnings_.emplace(text); }
+  void warn(std::string_view text) override { warnings_.add(text); }
 
   // Whether that was why it has failed.
   bool is_too_large() const { return is_too_large_; }
   const FailedCommands& failed() const { return failed_; }
-  const std::set<std::string>& warnings() const { return warnings_; }
+  const std::set<std::string>& warnings() const { return warnings_.all(); }
   // Libraries, then keys. It can be repeated.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
 
@@ -51,6 +53,9 @@ class AofReplay final : public AofSink {
   Result<void> dispatch(const Call& call);
   Result<void> execute(const Call& call, const CommandRow& row);
   Result<void> execute_script(const Call& call, const CommandRow& row);
+  void execute_json(const Call& call);
+  // False if the key is not as at the source afterwards.
+  bool execute_translated(const Call& call);
   // The error reply, or nothing.
   std::string_view run_handler_of(const Call& call, const CommandRow& row);
   Result<void> create_claiming_consumer(const Call& call);
@@ -63,6 +68,7 @@ class AofReplay final : public AofSink {
   Result<void> check_size();
 
   UnixMs now_;
+  const std::optional<JsonFlavour>& flavour_;
   std::optional<std::uint64_t> bytes_max_;
   std::uint64_t next_check_bytes_;
   bool is_too_large_ = false;
@@ -75,7 +81,7 @@ class AofReplay final : public AofSink {
   ByteBuffer reply_;
   std::vector<std::uint32_t> positions_;
   FailedCommands failed_;
-  std::set<std::string> warnings_;
+  KeyWarnings warnings_;
 };
 
 // The positions of the keys that a command of an AofSink names; none if it is malformed.

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <list>
-#include <set>
 
 #include "common/base/checksum.h"
 #include "transfer/files/aof_replay.h"
@@ -35,7 +34,7 @@ class AofSource final : public Source {
     if (!done && files_->has_new_end()) done = read_pieces();
     if (!done) return done;
     for (const std::string& text : files_->warnings()) sink.warn(text);
-    for (const std::string& text : warnings_) sink.warn(text);
+    for (const std::string& text : warnings_.all()) sink.warn(text);
     if (failed_.count > 0)
       sink.warn(
           fmt::format("{} of the commands in the append-only file failed; Redis goes on after such, too. One "
@@ -82,7 +81,7 @@ class AofSource final : public Source {
       const Stretch stretch = all.within(before, before + piece->share);
       const std::optional<std::uint64_t> bound =
           piece->is_bounded ? std::optional(limits::kReplayBytes) : std::nullopt;
-      auto replay = std::make_unique<AofReplay>(options_.now, bound);
+      auto replay = std::make_unique<AofReplay>(options_.now, bound, files_->flavour());
       double part_read = 0;
       const OnProgress report = progress_in(stretch.within(0, 0.5));
       Result<void> done =
@@ -102,7 +101,7 @@ class AofSource final : public Source {
   }
 
   Result<void> yield(const AofReplay& replay, Stretch stretch) {
-    warnings_.insert(replay.warnings().begin(), replay.warnings().end());
+    for (const std::string& text : replay.warnings()) warnings_.add(text);
     if (failed_.count == 0) failed_.example = replay.failed().example;
     failed_.count += replay.failed().count;
     return replay.yield(*sink_, progress_in(stretch));
@@ -126,7 +125,7 @@ class AofSource final : public Source {
     if (!made) return made.error();
     if (made->partitions.empty()) {
       piece->is_bounded = false;
-      warnings_.insert(
+      warnings_.add(
           fmt::format("the append-only file needs more than {} MB of memory for its replay: {}. An RDB "
                       "would not",
                       limits::kReplayBytes / limits::kMiB, made->obstacle));
@@ -156,7 +155,7 @@ class AofSource final : public Source {
   Pieces pieces_;
   std::unique_ptr<AofReplay> whole_;  // if the file was not split
   std::size_t next_split_ = 0;
-  std::set<std::string> warnings_;
+  KeyWarnings warnings_;
   // Of the present reading:
   RecordSink* sink_ = nullptr;
   double progress_ = 0;

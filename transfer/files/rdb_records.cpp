@@ -15,6 +15,7 @@
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
 #include "transfer/base/limits.h"
+#include "transfer/files/json_exactness.h"
 
 namespace ringhold::transfer {
 
@@ -53,7 +54,10 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   const std::optional<Error>& sink_error() const { return sink_error_; }
   SourceDatabase stream_database() const { return stream_database_; }
-  JsonFlavour flavour() const { return json_flavour_of(redis_version_, valkey_version_); }
+  std::optional<JsonFlavour> flavour() const {
+    if (redis_version_.empty() && valkey_version_.empty()) return std::nullopt;
+    return json_flavour_of(redis_version_, valkey_version_);
+  }
 
   void begin_record(const Record& key, rdb::Type type) {
     record_ = key;
@@ -109,8 +113,17 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     return give({&text, 1}, /*is_last=*/true);
   }
 
+  void original_document(std::string_view text) override {
+    const std::string change = describe_rounding(text);
+    if (change.empty()) return;
+    if (const auto warning = rounded_.add(not_exact_warning(record_.database, record_.key, change)))
+      sink_.warn(*warning);
+  }
+
   bool unfit(rdb::Unfit reason, std::string_view detail) override {
-    const Misfit misfit = reason == rdb::Unfit::kTooLarge ? Misfit::kTooLarge : Misfit::kModule;
+    const Misfit misfit = reason == rdb::Unfit::kTooLarge   ? Misfit::kTooLarge
+                          : reason == rdb::Unfit::kNotExact ? Misfit::kNotExact
+                                                            : Misfit::kModule;
     return passed(sink_.take_misfit(record_.database, record_.key, misfit, detail));
   }
 
@@ -230,6 +243,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   std::vector<std::size_t> ends_;  // of each of them
   std::vector<std::string_view> views_;
   std::set<std::string, std::less<>> warnings_;
+  KeyWarnings rounded_;
   std::optional<Error> sink_error_;
   SourceDatabase stream_database_ = 0;
   std::string redis_version_;

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,7 +23,7 @@ struct RdbSummary {
   // The database that a replication stream behind it begins with (the field repl-stream-db); 0 if it does not
   // say.
   SourceDatabase stream_database = 0;
-  JsonFlavour flavour = JsonFlavour::kRedisStack;
+  std::optional<JsonFlavour> flavour;  // nullopt if it does not name its server
 };
 
 // Errors of the file begin with "at byte N: ", and the caller adds its name; those of the sink are unchanged.

@@ -9,6 +9,7 @@
 #include "common/command/command_table.h"
 #include "common/command/foreign_types.h"
 #include "common/command/stream_options.h"
+#include "transfer/files/json_writes.h"
 
 namespace ringhold::transfer {
 
@@ -20,7 +21,6 @@ struct Rewriting {
   Words words;
   UnixMs now;
   std::vector<std::string>& out;
-  JsonFlavour flavour;
 
   void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
   // Makes it `name`, the key, and `rest`.
@@ -288,36 +288,6 @@ std::vector<std::string> record_of_xadd(Words words) {
           name.empty() ? automatic_name(add->fields) : std::string(name), std::string(words[at])};
 }
 
-// --- documents ---
-
-// Redis passes over an assignment that has no place, where Ringhold refuses the whole command.
-WriteKind rewrite_json_mset(const Rewriting& command) {
-  return command.words.size() % 3 == 1 ? command.become("JSON.SET", command.words.subspan(2, 2))
-                                       : WriteKind::kUnknown;
-}
-
-// Redis 8 deletes a key whose document has become empty. Valkey also clears strings and booleans.
-template <JsonFlavour Flavour>
-WriteKind add_json_option(const Rewriting& command) {
-  if (command.flavour != Flavour) return WriteKind::kWrite;
-  const std::string_view rest[] = {command.words.size() > 2 ? command.words[2] : ".",
-                                   Flavour == JsonFlavour::kRedis8 ? "PRUNE" : "SCALARS"};
-  return command.become(command.words[0], rest);
-}
-
-// Valkey does not count from the end: a negative start is 0, and a negative stop leaves nothing.
-WriteKind rewrite_json_arrtrim(const Rewriting& command) {
-  if (command.flavour != JsonFlavour::kValkey) return WriteKind::kWrite;
-  const Words words = command.words;
-  const bool keeps_nothing = words[4].starts_with('-');
-  const std::string_view rest[] = {words[2],
-                                   keeps_nothing               ? "1"
-                                   : words[3].starts_with('-') ? "0"
-                                                               : words[3],
-                                   keeps_nothing ? "0" : words[4]};
-  return command.become(words[0], rest);
-}
-
 // --- by name ---
 
 template <WriteKind Kind>
@@ -366,11 +336,6 @@ constexpr RewriteRule kRewriteRules[] = {
     {"xadd", 5, rewrite_stream_options},
     {"xtrim", 4, rewrite_stream_options},
     {"xdelex", 5, rewrite_xdelex},
-    {"json.mset", 4, rewrite_json_mset},
-    {"json.del", 2, add_json_option<JsonFlavour::kRedis8>},
-    {"json.forget", 2, add_json_option<JsonFlavour::kRedis8>},
-    {"json.clear", 2, add_json_option<JsonFlavour::kValkey>},
-    {"json.arrtrim", 5, rewrite_json_arrtrim},
     // It changes only the value's form.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
     {"publish", 3, always<WriteKind::kIgnored>},
@@ -381,6 +346,7 @@ constexpr RewriteRule kRewriteRules[] = {
 
 WriteKind kind_by_row(Words words) {
   const CommandRow* row = find_command_row(words);
+  if (is_json_command(words) && (row == nullptr || !row->is_read_only())) return WriteKind::kJson;
   if (row == nullptr || row->is_short_form() || row->has(kInternal)) return WriteKind::kUnknown;
   if (!row->is_for_shards() || row->routing == Routing::kShard) return WriteKind::kUnknown;
   return row->is_read_only() ? WriteKind::kIgnored : WriteKind::kWrite;
@@ -389,24 +355,20 @@ WriteKind kind_by_row(Words words) {
 }  // namespace
 
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
-                              std::vector<std::string>& rewritten, JsonFlavour flavour) {
+                              std::vector<std::string>& rewritten) {
   rewritten.clear();
   for (const RewriteRule& rule : kRewriteRules) {
     if (rule.name.size() != words[0].size() || !equals_ignore_case(rule.name, words[0])) continue;
-    return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten, flavour});
+    return words.size() < rule.words_min ? WriteKind::kUnknown : rule.apply({words, now, rewritten});
   }
   return kind_by_row(words);
 }
 
 std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words) {
   std::vector<std::vector<std::string>> writes;
-  if (equals_ignore_case(words[0], "json.mset")) {
-    for (std::size_t at = 4; at + 2 < words.size(); at += 3)
-      writes.push_back(
-          {"JSON.SET", std::string(words[at]), std::string(words[at + 1]), std::string(words[at + 2])});
-  } else if (equals_ignore_case(words[0], "xadd") && std::ranges::any_of(words, [](std::string_view word) {
-               return is_any_of(word, {"idmp", "idmpauto"});
-             })) {
+  if (equals_ignore_case(words[0], "xadd") && std::ranges::any_of(words, [](std::string_view word) {
+        return is_any_of(word, {"idmp", "idmpauto"});
+      })) {
     if (std::vector<std::string> record = record_of_xadd(words); !record.empty())
       writes.push_back(std::move(record));
   }
@@ -416,11 +378,8 @@ std::vector<std::vector<std::string>> further_writes(std::span<const std::string
 std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words) {
   const std::string name = to_upper(words[0]);
   const ForeignType* type = foreign_type_of_command(name);
-  // The commands of other modules have a dot in their names. One that changes a document must not be passed
-  // over.
-  if (words.size() < 2 || name.starts_with("JSON.") ||
-      (type == nullptr && name.find('.') == std::string::npos))
-    return std::nullopt;
+  // The commands of other modules have a dot in their names.
+  if (words.size() < 2 || (type == nullptr && name.find('.') == std::string::npos)) return std::nullopt;
   if (type == &search_indexes()) return ModuleWrite();
   ModuleWrite write{.keys = {},
                     .misfit = type != nullptr ? type->misfit()

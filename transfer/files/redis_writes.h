@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "common/base/ids.h"
-#include "transfer/base/json_flavour.h"
 
 namespace ringhold::transfer {
 
@@ -23,6 +22,7 @@ enum class WriteKind : std::uint8_t {
   kWrite,
   kIgnored,         // it changes nothing that Ringhold keeps
   kFieldDeadlines,  // it is a write, to the hash words[1], that needs kLevelOfFieldDeadlines
+  kJson,            // json_writes.h translates it
   // No single command of Ringhold has its effect: commands of modules, and whatever is malformed.
   kUnknown,
 };
@@ -30,11 +30,10 @@ enum class WriteKind : std::uint8_t {
 // `rewritten` is cleared, and stays empty if the words can be used as they are. Relative deadlines count from
 // `now`, except that of RESTORE. Precondition: `words` is not empty.
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
-                              std::vector<std::string>& rewritten,
-                              JsonFlavour flavour = JsonFlavour::kRedisStack);
+                              std::vector<std::string>& rewritten);
 
 // The commands that a write needs beside that one, which must be executed behind it: XIDMPRECORD for an XADD
-// with IDMP, and all assignments of a JSON.MSET but the first. Precondition: its kind is kWrite.
+// with IDMP. Precondition: its kind is kWrite.
 std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words);
 
 struct ModuleWrite {

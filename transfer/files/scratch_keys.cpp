@@ -131,7 +131,7 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   const Entry* const old = (*target)->peek((*target)->hash(to.name));
   if (entry == nullptr || entry == old || (old != nullptr && !replaces)) return false;
   if (const MisfitCause* const cause = cause_of(entry)) {
-    set_misfit(**target, to.name, *cause);
+    set_misfit(**target, to.name, *cause, entry->deadline());
     return true;
   }
   Record record{.database = to.database,
@@ -158,7 +158,7 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   return true;
 }
 
-void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCause& cause) {
+void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCause& cause, UnixMs deadline) {
   const bool is_full = causes_.size() >= kMisfitCausesMax;
   const MisfitCause kept = is_full ? MisfitCause(cause.first, "Ringhold cannot hold its value") : cause;
   const auto index =
@@ -170,6 +170,10 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   stream.edit([index](CountedHeap&, StreamValue& value) {
     value.marks = {.last = {index, 0}, .added = kStandInMark};
   });
+  if (deadline == kNoDeadline) return;
+  const HashedKey hashed = store.hash(key);
+  Place place = store.find(hashed, now_, Use::kWrite);
+  store.set_deadline(hashed, place, deadline);
 }
 
 const ScratchKeys::MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key) const {

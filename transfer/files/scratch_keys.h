@@ -47,7 +47,8 @@ class ScratchKeys {
   static void erase(Store& store, std::string_view key, UnixMs now);
 
   // These two are about the selected database of `store`.
-  void set_misfit(Store& store, std::string_view key, const MisfitCause& cause);
+  void set_misfit(Store& store, std::string_view key, const MisfitCause& cause,
+                  UnixMs deadline = kNoDeadline);
   const MisfitCause* misfit(const Store& store, std::string_view key) const;
   bool may_have_misfits() const { return !causes_.empty(); }
 

@@ -63,6 +63,7 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
   // The source has accepted these commands, whatever a client of Ringhold may send.
   master.parser =
       RequestParser({.bulk_bytes_max = limits::kRequestBytesMax, .arguments_max = limits::kRequestBytesMax});
+  master.fetcher.emplace(tasks_, following_.source, index);
   master.translator.emplace(
       WriteTranslator::Options{&following_.selection, &run_.target(), &following_.progress,
                                run_.spec().databases, following_.source.slots(index),
@@ -112,6 +113,7 @@ Result<void> Applier::work_once() {
     } else if (masters_[index].replication != following_.links[index]->newest()) {
       worked = replace_copy(index);
     }
+    if (worked) worked = fetch_stale_keys(index);
   }
   if (worked) worked = send(1);
   if (worked && !is_readable_) worked = open_for_reading();
@@ -238,6 +240,7 @@ Result<void> Applier::apply_writes(std::size_t index) {
           {next, offset, offset + master.parser.consumed(), master.translator->database()});
     rest.remove_prefix(master.parser.consumed());
     master.parsed += master.parser.consumed();
+    if (!master.translator->stale_keys().empty()) master.at.has_stale_keys = true;
     if (taken) taken = check_size(master.translator->batch());
     if (!taken) return taken;
     if (master.translator->is_in_transaction()) continue;
@@ -260,6 +263,17 @@ Result<void> Applier::check_size(const WriteBatch& batch) const {
                            format_bytes(limits::kBulkBytesMax))};
 }
 
+Result<void> Applier::make_room_for(const WriteBatch& batch) {
+  for (const std::size_t shard : shards_) {
+    const TargetShard& to = run_.target().shards[shard];
+    if (!to.info.is_durable || batch.bytes_for(shard) <= durable_step_bytes_max()) continue;
+    return Error{fmt::format(
+        "the source has executed a command or transaction with {} for shard '{}', which takes {}",
+        format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(durable_step_bytes_max()))};
+  }
+  return send(1);
+}
+
 bool Applier::lacks(std::size_t shard, std::size_t master) const {
   return masters_[master].at.mark.offset > stored_[shard][master].mark.offset;
 }
@@ -269,16 +283,7 @@ Result<void> Applier::commit(std::size_t index) {
   WriteTranslator& translator = *master.translator;
   WriteBatch& batch = translator.batch();
   const bool stands_alone = batch.has_clear() || batch.bytes() >= run_.step_bytes();
-  if (stands_alone) {
-    for (const std::size_t shard : shards_) {
-      const TargetShard& to = run_.target().shards[shard];
-      if (!to.info.is_durable || batch.bytes_for(shard) <= durable_step_bytes_max()) continue;
-      return Error{fmt::format(
-          "the source has executed a command or transaction with {} for shard '{}', which takes {}",
-          format_bytes(batch.bytes_for(shard)), to.name.name, format_bytes(durable_step_bytes_max()))};
-    }
-    if (Result<void> sent = send(1); !sent) return sent;
-  }
+  if (Result<void> made = stands_alone ? make_room_for(batch) : Result<void>(); !made) return made;
   const std::uint64_t end = master.replication->start.offset + master.parsed;
   master.at.has_skipped_keys = translator.has_skipped_keys();
   if (translator.has_written()) master.last_write = end;
@@ -365,6 +370,74 @@ Error Applier::ask_for_copy(std::size_t index) {
   return sent ? Error{"a shard has lost writes that others depend on"} : sent.error();
 }
 
+// --- stale keys ---
+
+Result<void> Applier::fetch_stale_keys(std::size_t index) {
+  Master& master = masters_[index];
+  if (!master.at.has_stale_keys || master.translator->is_in_transaction()) return {};
+  WriteTranslator& translator = *master.translator;
+  const std::optional<StreamMark> applied = sent(index);
+  // A shard that is ahead after a restart would pass over the commands that must follow the value.
+  const auto is_ahead = [&](std::size_t shard) {
+    return stored_[shard][index].mark.offset > master.at.mark.offset;
+  };
+  if (applied && master.fetcher->is_due() && following_.links[index]->is_streaming() &&
+      std::ranges::none_of(shards_, is_ahead)) {
+    const std::string before = master.fetcher->trouble();
+    Result<void> loaded = master.fetcher->work(
+        translator.stale_keys(), *applied,
+        [&](const SourceKey& key, const WholeValue& value) { return load_fetched(translator, key, value); });
+    if (!loaded) return loaded;
+    if (before.empty() && !master.fetcher->trouble().empty()) following_.progress.warn(describe_stale_keys());
+  }
+  master.at.has_skipped_keys = translator.has_skipped_keys();
+  master.at.has_stale_keys = !translator.stale_keys().empty();
+  return master.at.has_stale_keys ? Result<void>() : send(0);
+}
+
+Result<void> Applier::load_fetched(WriteTranslator& translator, const SourceKey& key,
+                                   const WholeValue& value) {
+  WriteBatch& batch = translator.batch();
+  Result<void> good = translator.take_fetched(key, value);
+  if (good) good = check_size(batch);
+  if (good && batch.bytes() >= run_.step_bytes()) good = make_room_for(batch);
+  if (!good) return good;
+  for (const WriteBatch::Operation& operation : batch.operations())
+    batch.write(operation, run_.writer(operation.shard));
+  translator.begin_batch();
+  return send(run_.step_bytes());
+}
+
+std::size_t Applier::stale_key_count() const {
+  std::size_t count = 0;
+  for (const Master& master : masters_)
+    count += master.translator ? master.translator->stale_keys().size() : 0;
+  return count;
+}
+
+std::vector<SourceKey> Applier::stale_keys(std::size_t count_max) const {
+  std::vector<SourceKey> keys;
+  for (const Master& master : masters_) {
+    if (!master.translator) continue;
+    for (const auto& [key, mark] : master.translator->stale_keys()) {
+      if (keys.size() == count_max) return keys;
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
+std::string Applier::describe_stale_keys() const {
+  std::string text =
+      fmt::format("not exact until fetched from the source: {}", counted(stale_key_count(), "key"));
+  for (const auto& [database, key] : stale_keys(limits::kStaleKeysRefusedMax))
+    text += fmt::format(", '{}' of database {}", printable(key, 200), database);
+  for (const Master& master : masters_) {
+    if (master.fetcher && !master.fetcher->trouble().empty()) return text + "; " + master.fetcher->trouble();
+  }
+  return text;
+}
+
 // --- steps ---
 
 std::string Applier::position(std::size_t shard) const {
@@ -373,6 +446,8 @@ std::string Applier::position(std::size_t shard) const {
     const Master& master = masters_[index];
     if (master.at.copy != 0) {
       if (lacks(shard, index) || position[index].copy == 0) position[index] = master.at;
+      position[index].has_stale_keys = master.at.has_stale_keys;
+      if (master.at.has_skipped_keys) position[index].has_skipped_keys = true;
       position[index].mark.id = master.replication->start.id;
     }
     position[index].address = following_.source.address(index);

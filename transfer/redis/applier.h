@@ -59,6 +59,11 @@ class Applier {
   // The offset behind its last command that did more than delete.
   std::uint64_t last_write(std::size_t master) const { return masters_[master].last_write; }
   std::uint64_t copies() const { return copies_; }
+  std::size_t stale_key_count() const;
+  // The first of them.
+  std::vector<SourceKey> stale_keys(std::size_t count_max) const;
+  // A sentence that names some, and says why they are not fetched.
+  std::string describe_stale_keys() const;
   // Whether beginning anew may help after an error.
   bool has_lost_steps() const { return needs_copy_ || reader_.has_lost_steps(); }
 
@@ -74,6 +79,7 @@ class Applier {
     std::shared_ptr<Replication> replication;
     MasterPosition at;  // behind the last whole batch
     std::optional<WriteTranslator> translator;
+    std::optional<StaleKeyFetcher> fetcher;
     RequestParser parser;
     ByteBuffer input;
     std::uint64_t parsed = 0;  // of the replication's writes; `input` has the next ones
@@ -97,6 +103,10 @@ class Applier {
   Result<void> follow_spanning(std::size_t index, const Spanning& place);
   Result<void> write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end);
   Error ask_for_copy(std::size_t index);
+  Result<void> fetch_stale_keys(std::size_t index);
+  Result<void> load_fetched(WriteTranslator& translator, const SourceKey& key, const WholeValue& value);
+  // Sends what the writers have, so that the batch gets steps of its own.
+  Result<void> make_room_for(const WriteBatch& batch);
   Result<void> check_size(const WriteBatch& batch) const;
   bool lacks(std::size_t shard, std::size_t master) const;
 

@@ -79,6 +79,7 @@ Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
     return Refusal("the copy of the source is not complete yet: wait until the import is in step");
   std::vector<StreamMark> first;
   Result<Refusal> refusal = catch_up(first);
+  if (refusal && refusal->empty() && is_forced) refusal = wait_for_stale_keys();
   if (refusal && !refusal->empty() && is_forced)
     following_.progress.warn(*refusal + "; ending with what has been received");
   if (!refusal || is_forced) return refusal ? Refusal() : refusal;
@@ -96,12 +97,23 @@ Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
       !quiet)
     return quiet.error();
   std::vector<StreamMark> second;
-  if (!is_written_to()) refusal = catch_up(second);
+  if (!is_written_to()) refusal = wait_for_stale_keys();
+  if (refusal && refusal->empty() && !is_written_to()) refusal = catch_up(second);
   if (!refusal) return refusal;
   if (is_written_to())
     return Refusal(
         "the source is still being written to: stop the application's writes there, then repeat the command");
   return refusal->empty() ? Refusal() : *refusal + kForceAdvice;
+}
+
+Result<CutOver::Refusal> CutOver::wait_for_stale_keys() {
+  for (std::size_t left = applier_.stale_key_count(); left > 0; left = applier_.stale_key_count()) {
+    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const auto has_ended = [&] { return applier_.stale_key_count() < left || tasks_.now() >= until; };
+    if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
+    if (applier_.stale_key_count() >= left) return applier_.describe_stale_keys();
+  }
+  return Refusal();
 }
 
 std::uint64_t CutOver::bytes_missing(const std::vector<StreamMark>& ends) const {

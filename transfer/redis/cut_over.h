@@ -36,6 +36,8 @@ class CutOver {
   Result<void> run_beside(const std::function<void()>& work);
   Result<Refusal> decide(bool is_forced);
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
+  // Until no key is stale, or they get no fewer.
+  Result<Refusal> wait_for_stale_keys();
   std::uint64_t bytes_missing(const std::vector<StreamMark>& ends) const;
 
   Following following_;

@@ -1,6 +1,7 @@
 // `ringhold import --finish`: asks the importer through the job, and waits for its answer (cut_over.h).
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "transfer/base/times.h"
@@ -43,6 +44,16 @@ Result<Report> report_no_open_import(const Target& target, const JobChoice& choi
   Report report = finished_report(last->spec);
   report.lines.push_back("it had been finished already, at " + format_time(last->changed_at));
   return report;
+}
+
+void warn_of_stale_keys(const LoadJob& job, Progress& progress) {
+  const std::optional<SourceShape> shape = decode_source_note(job.spec.note);
+  if (shape && std::ranges::any_of(decode_position(job.position, shape->masters.size()),
+                                   &MasterPosition::has_stale_keys))
+    progress.warn(
+        "documents wait to be fetched from the source. Those that remain are not exact: the importer names "
+        "them "
+        "when it ends, and so does `ringhold verify`");
 }
 
 class FinishCall {
@@ -160,6 +171,7 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   if (!*chosen) return report_no_open_import(*target, choice);
   target->choose_job((*chosen)->name);
   const LoadJob* job = target->open_job();
+  if (is_forced) warn_of_stale_keys(*job, progress);
   Result<void> ended;
   if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
   // Once one shard has ended the job, all have had their last step; the importer may not live to end them.

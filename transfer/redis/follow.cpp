@@ -145,7 +145,11 @@ class FollowAttempt {
     });
     const bool goes_on = job != nullptr && known && known->has_slots_of(source_.shape().masters);
     Result<void> begun = goes_on ? resume(target) : begin(target, is_first);
-    if (begun) return follow();
+    if (begun) {
+      Result<Report> report = follow();
+      name_stale_keys();
+      return report;
+    }
     if (run_ == nullptr && !is_passing_) {
       report_.failure = begun.error().message;
       return std::move(report_);
@@ -285,6 +289,15 @@ class FollowAttempt {
     good = judge_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
     if (!good) return good.error();
     return std::move(fit.contents());
+  }
+
+  // No other process knows them, and `--finish --force` keeps them as they are.
+  void name_stale_keys() {
+    const std::vector<SourceKey> named = applier_->stale_keys(KeyWarnings::kKeysNamedMax);
+    for (const auto& [database, key] : named)
+      progress_.warn(
+          not_exact_warning(database, key, "it has not been fetched from the source since its last write"));
+    if (applier_->stale_key_count() > named.size()) progress_.warn(applier_->describe_stale_keys());
   }
 
   Result<Report> follow() {

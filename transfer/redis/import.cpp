@@ -6,6 +6,7 @@
 
 #include "common/base/text.h"
 #include "common/command/command_table.h"
+#include "transfer/redis/backlog.h"
 #include "transfer/redis/copies.h"
 #include "transfer/redis/follow.h"
 #include "transfer/redis/key_reader.h"
@@ -148,7 +149,8 @@ class SpooledRedisSource final : public Source {
 bool is_followed_in_another_form(std::string_view name) {
   constexpr std::string_view kNames[] = {"delex",   "delifeq", "migrate",        "msetex",     "pfdebug",
                                          "xcfgset", "xdelex",  "restore-asking", "xidmprecord"};
-  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+  return name.starts_with("json.") ||
+         std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }
 
 Result<void> add_unfollowed_commands(RedisNode& node, std::set<std::string>& names) {
@@ -207,6 +209,8 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
                             .own_plan = own_plan};
       });
   if (report && request.is_dry_run) report_unfollowed_commands(redis.source(), progress, *report);
+  if (report && request.is_dry_run && !options.scan)
+    report_backlogs(cluster.tasks(), redis.source(), *report);
   return report;
 }
 

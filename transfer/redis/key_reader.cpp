@@ -83,6 +83,26 @@ Result<KeyReader::Keys> KeyReader::absent_ones(SourceDatabase database, Keys key
   return absent;
 }
 
+Result<StreamMark> KeyReader::end_of_stream() {
+  const Result<RedisInfo> info = node_.info();
+  if (!info) return info.error();
+  return StreamMark{info->replication_id(), info->number("master_repl_offset")};
+}
+
+Result<void> KeyReader::print_documents(
+    SourceDatabase database, const Keys& keys,
+    const std::function<void(const std::string&, const ReplyValue&)>& visit) {
+  const Result<bool> selected = select(database);
+  if (!selected || !*selected) return selected ? Result<void>() : selected.error();
+  for (const std::string& key : keys) node_.connection().send({"JSON.GET", key, "."});
+  for (const std::string& key : keys) {
+    const Result<ReplyValue> reply = node_.receive();
+    if (!reply) return reply.error();
+    visit(key, *reply);
+  }
+  return {};
+}
+
 // A node that does not tell them has all its keys dumped.
 Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
   std::vector<std::uint64_t> sizes(keys.size());

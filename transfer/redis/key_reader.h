@@ -25,12 +25,23 @@ class KeyReader {
   std::map<SourceDatabase, std::uint64_t> databases(const Selection& selection, Progress& progress) const;
   // False before Redis 7.0, which only tells the time that is left.
   bool has_exact_deadlines() const { return has_exact_deadlines_; }
+  const Address& address() const { return node_.address(); }
+  JsonFlavour flavour() const {
+    return json_flavour_of(info_.text("redis_version"), info_.text("valkey_version"));
+  }
+  // Behind all writes that this node has executed.
+  Result<StreamMark> end_of_stream();
 
+  // False if the node has no such database. The functions below call it themselves.
+  Result<bool> select(SourceDatabase database);
   // SCAN may return a key twice.
   Result<void> scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit);
   // The sink gets nothing for a key that does not exist.
   Result<void> read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink);
   Result<Keys> absent_ones(SourceDatabase database, Keys keys);
+  // Visits the reply to JSON.GET of each key, which may be an error.
+  Result<void> print_documents(SourceDatabase database, const Keys& keys,
+                               const std::function<void(const std::string&, const ReplyValue&)>& visit);
   // Their code. None if the node has no functions; a warning if it does not show them.
   Result<std::vector<std::string>> libraries(Progress& progress);
 
@@ -38,8 +49,6 @@ class KeyReader {
   KeyReader(Tasks& tasks, RedisNode node, RedisInfo info)
       : tasks_(&tasks), node_(std::move(node)), info_(std::move(info)) {}
 
-  // False if the node has no such database.
-  Result<bool> select(SourceDatabase database);
   Result<std::vector<std::uint64_t>> sizes_of(std::span<const std::string> keys);
   Result<void> dump(std::span<const std::string> keys, RecordSink& sink);
   Result<void> read_large(const std::string& key, std::uint64_t bytes, RecordSink& sink);

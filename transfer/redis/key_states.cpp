@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "dataserver/load/value_digest.h"
+#include "transfer/files/json_exactness.h"
 #include "transfer/redis/limits.h"
 
 namespace ringhold::transfer {
@@ -34,7 +35,9 @@ class DigestSink final : public RecordSink {
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;
     states[std::string(record.key)] = {true, digest_.value(), record.deadline,
-                                       is_too_large ? std::optional(Misfit::kTooLarge) : std::nullopt};
+                                       is_too_large ? std::optional(Misfit::kTooLarge) : std::nullopt,
+                                       std::exchange(rounding_, {})};
+    if (record.type == ValueType::kJson) keep_document(record);
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
@@ -44,9 +47,22 @@ class DigestSink final : public RecordSink {
     return {};
   }
 
+  void warn(std::string_view text) override { rounding_ = change_in_warning(text); }
+
   std::map<std::string, KeyState> states;
+  std::map<std::string, std::string> documents;  // as an import stores them
+  KeyReader::Keys postponed;  // documents beyond limits::kDumpPipelineBytes, which must be read again
 
  private:
+  void keep_document(const Record& record) {
+    if (documents.empty()) document_bytes_ = 0;
+    if (document_bytes_ >= limits::kDumpPipelineBytes) return void(postponed.emplace_back(record.key));
+    document_bytes_ += record.items.front().size();
+    documents.insert_or_assign(std::string(record.key), record.items.front());
+  }
+
+  std::size_t document_bytes_ = 0;
+  std::string rounding_;  // in the next record
   const Target& target_;
   Database database_;
   UnixMs now_;
@@ -54,6 +70,26 @@ class DigestSink final : public RecordSink {
   std::string text_;  // of a string
   std::size_t largest_ = 0;
 };
+
+// The digest of a document comes from the importer's own conversion. Only the text that the source prints can
+// show a mistake in that.
+Result<void> compare_with_printed(KeyReader& reader, SourceDatabase database, DigestSink& sink,
+                                  std::string& refusal) {
+  KeyReader::Keys keys;
+  for (const auto& [key, text] : sink.documents) keys.push_back(key);
+  if (keys.empty()) return {};
+  const bool packs_floats = reader.flavour() >= JsonFlavour::kRedis84;
+  Result<void> read =
+      reader.print_documents(database, keys, [&](const std::string& key, const ReplyValue& reply) {
+        if (reply.is_error()) {
+          refusal = reply.text;
+        } else if (!reply.is_null()) {
+          sink.states[key].change = describe_change(reply.text, sink.documents[key], packs_floats);
+        }
+      });
+  sink.documents.clear();
+  return read;
+}
 
 }  // namespace
 
@@ -70,7 +106,7 @@ void KeyStates::use_target(Target target) {
 }
 
 bool KeyStates::are_equal(const KeyState& a, const KeyState& b) const {
-  if (a.exists != b.exists || a.digest != b.digest ||
+  if (a.exists != b.exists || a.digest != b.digest || a.change != b.change ||
       (a.deadline == kNoDeadline) != (b.deadline == kNoDeadline))
     return false;
   const std::chrono::milliseconds apart(std::abs(a.deadline - b.deadline));
@@ -130,7 +166,15 @@ Result<void> KeyStates::read_source(SourceDatabase from, Database to, const Keys
   DigestSink sink(target_, to, cluster_.tasks().wall_ms());
   const std::vector<Keys> groups = by_master(keys);
   for (std::size_t master = 0; master < readers_.size(); ++master) {
-    if (Result<void> read = readers_[master].read(from, groups[master], sink); !read) return read;
+    const auto read_keys = [&](std::span<const std::string> some) {
+      const Result<void> read = readers_[master].read(from, some, sink);
+      return read ? compare_with_printed(readers_[master], from, sink, print_refusal_) : read;
+    };
+    Result<void> read = read_keys(groups[master]);
+    for (const std::string& key : std::exchange(sink.postponed, {})) {
+      if (read) read = read_keys({&key, 1});
+    }
+    if (!read) return read;
   }
   for (std::size_t at = 0; at < keys.size(); ++at) states[at].source = sink.states[keys[at]];
   return {};

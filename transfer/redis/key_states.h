@@ -18,6 +18,7 @@ struct KeyState {
   std::uint64_t digest = 0;  // ValueDigest
   UnixMs deadline = kNoDeadline;
   std::optional<Misfit> misfit;  // of the source's; it has no digest then
+  std::string change = {};       // of the source's: what an import changes in this document
 };
 
 struct StatePair {
@@ -37,6 +38,8 @@ class KeyStates {
   // Those of the keys that the source does not have.
   Result<Keys> absent_at_source(SourceDatabase database, const Keys& keys);
   bool are_equal(const KeyState& a, const KeyState& b) const;
+  // The source's error if it has refused to print a document; else empty.
+  const std::string& print_refusal() const { return print_refusal_; }
 
  private:
   // The last has the keys of slots that no master has.
@@ -50,6 +53,7 @@ class KeyStates {
   Cluster& cluster_;
   const RedisSource& source_;
   std::vector<KeyReader> readers_;
+  std::string print_refusal_;
   Target target_;
   std::vector<ShardLink> links_;  // by shard
 };

@@ -51,6 +51,14 @@ inline constexpr auto kStalledShardTime = std::chrono::seconds(5);
 // After SIGTERM, what has been translated may still reach the shards.
 inline constexpr auto kFollowStopTime = std::chrono::seconds(2);
 
+// Keys of one master that wait to be fetched; each takes about 150 bytes and its name.
+inline constexpr std::size_t kStaleKeysMax = 1'000'000;
+// Fetching holds up the stream for about so long, and then pauses as long.
+inline constexpr auto kFetchSlice = std::chrono::milliseconds(100);
+// A dry run watches a master's writes for the first time, and advises a backlog for a break of the second.
+inline constexpr auto kWriteRateTime = std::chrono::milliseconds(200);
+inline constexpr auto kAdvisedBreak = std::chrono::seconds(60);
+
 // --- The cut-over ---
 // The importer and `--finish` look at the job this often.
 inline constexpr auto kFinishPollInterval = std::chrono::milliseconds(100);
@@ -61,6 +69,9 @@ inline constexpr auto kFinishSilenceMax = std::chrono::seconds(30);
 inline constexpr auto kFinishQuietTime = std::chrono::seconds(1);
 // The importer refuses if it gets no nearer to the master's offset for so long.
 inline constexpr auto kCatchUpPatience = std::chrono::seconds(5);
+
+// Stale keys that a refusal names.
+inline constexpr std::size_t kStaleKeysRefusedMax = 10;
 
 // --- Reading keys: --scan and verify ---
 // Keys of one SCAN: about a millisecond of the source's time with their DUMPs.

@@ -77,8 +77,10 @@ Result<void> MasterLink::begin(ReplicaConnection& connection) {
     return {};
   }
   if (from)
-    progress_.warn(fmt::format("{} cannot continue where the import was, and sends all its keys again",
-                               source_.address(options_.master).text()));
+    progress_.warn(
+        fmt::format("{} cannot continue where the import was, and sends all its keys again; a larger "
+                    "repl-backlog-size there covers longer breaks",
+                    source_.address(options_.master).text()));
   is_copying_ = true;
   auto copy = std::make_unique<Spool>(space_, limits::kSpooledCopyBytesMax);
   Result<void> received = connection.receive_copy(*copy, [this](std::uint64_t bytes, std::uint64_t size) {

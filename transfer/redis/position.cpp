@@ -10,6 +10,8 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr std::uint8_t kSourceNoteVersion = 1;
+constexpr unsigned kHasSkippedKeys = 1;
+constexpr unsigned kHasStaleKeys = 2;
 
 void write_node_address(WireWriter& out, const Address& address) {
   out.bytes(address.host);
@@ -53,7 +55,8 @@ std::string encode_position(const ShardPosition& position) {
     out.bytes(master.mark.id);
     out.varint(master.mark.offset);
     out.varint(master.database);
-    out.u8(master.has_skipped_keys ? 1 : 0);
+    out.u8(static_cast<std::uint8_t>((master.has_skipped_keys ? kHasSkippedKeys : 0U) |
+                                     (master.has_stale_keys ? kHasStaleKeys : 0U)));
     write_node_address(out, master.address);
   }
   return std::string(bytes.view());
@@ -67,7 +70,9 @@ ShardPosition decode_position(std::string_view bytes, std::size_t masters) {
     master.mark.id = in.bytes();
     master.mark.offset = in.varint();
     master.database = static_cast<SourceDatabase>(in.varint());
-    master.has_skipped_keys = in.u8() != 0;
+    const unsigned flags = in.u8();
+    master.has_skipped_keys = (flags & kHasSkippedKeys) != 0;
+    master.has_stale_keys = (flags & kHasStaleKeys) != 0;
     master.address = read_node_address(in);
   }
   return in.done() ? position : ShardPosition(masters);
@@ -107,7 +112,9 @@ std::optional<Resumption> find_resumption(const std::vector<ShardPosition>& shar
   const MasterPosition* most = least;
   for (const ShardPosition& shard : shards) {
     const MasterPosition& position = shard[master];
-    if (position.copy == 0 || position.copy != least->copy || position.has_skipped_keys) return std::nullopt;
+    if (position.copy == 0 || position.copy != least->copy || position.has_skipped_keys ||
+        position.has_stale_keys)
+      return std::nullopt;
     if (position.mark.offset < least->mark.offset) least = &position;
     if (position.mark.offset > most->mark.offset) most = &position;
   }

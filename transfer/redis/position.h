@@ -2,7 +2,8 @@
 //
 //   note      u8 1 | u8 is a cluster | v masters | master ... | v nodes | address ...
 //   master    address | v ranges | (v first slot | v count) ...
-//   position  for each master: u64 copy | bytes id | v offset | v database | u8 has skipped keys | address
+//   position  for each master: u64 copy | bytes id | v offset | v database | u8 flags | address
+//   flags     1: has skipped keys; 2: has stale keys
 #pragma once
 
 #include <cstdint>
@@ -23,6 +24,8 @@ struct MasterPosition {
   // Only the process that has left keys out knows which later commands it has to drop.
   bool has_skipped_keys = false;
   Address address;  // where the master was
+  // Likewise, only that process knows which keys it has yet to fetch.
+  bool has_stale_keys = false;
 };
 using ShardPosition = std::vector<MasterPosition>;
 

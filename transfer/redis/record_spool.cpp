@@ -80,7 +80,7 @@ Result<void> RecordSpool::keep_frame() {
 
 Result<void> RecordSpool::replay(RecordSink& sink) {
   const Error damaged{"a file in --work-dir has been damaged: repeat the command"};
-  for (const std::string& text : warnings_) sink.warn(text);
+  for (const std::string& text : warnings_.all()) sink.warn(text);
   ByteBuffer input;
   std::vector<std::string_view> items;
   for (std::uint64_t offset = 0; offset < spool_.size();) {

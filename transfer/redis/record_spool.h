@@ -1,11 +1,11 @@
 // RecordSpool: keeps the records of a source that changes, so that they can be read several times.
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "common/base/byte_buffer.h"
 #include "transfer/base/records.h"
+#include "transfer/files/json_exactness.h"
 #include "transfer/redis/spool.h"
 
 namespace ringhold::transfer {
@@ -18,7 +18,7 @@ class RecordSpool final : public RecordSink {
   Result<void> take_library(std::string_view code) override;
   Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
                            std::string_view detail) override;
-  void warn(std::string_view text) override { warnings_.emplace(text); }
+  void warn(std::string_view text) override { warnings_.add(text); }
 
   // Gives the sink all that was taken so far.
   Result<void> replay(RecordSink& sink);
@@ -28,7 +28,7 @@ class RecordSpool final : public RecordSink {
 
   Spool spool_;
   ByteBuffer frame_;  // scratch
-  std::set<std::string> warnings_;
+  KeyWarnings warnings_;
 };
 
 }  // namespace ringhold::transfer

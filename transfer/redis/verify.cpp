@@ -29,6 +29,7 @@ std::string describe_difference(const StatePair& pair) {
   if (!pair.target.exists) return "is missing in the cluster";
   if (!pair.source.exists) return "is only in the cluster";
   if (pair.source.digest != pair.target.digest) return "has another value";
+  if (!pair.source.change.empty()) return "is not exact: " + pair.source.change;
   return fmt::format("has another deadline: {} at the source, {} in the cluster",
                      describe_deadline(pair.source.deadline), describe_deadline(pair.target.deadline));
 }
@@ -51,6 +52,10 @@ class Verification {
     if (done) done = settle();
     if (done && !selection_.is_partial()) done = compare_libraries();
     if (!done) return done.error();
+    if (!states_.print_refusal().empty())
+      progress_.warn(
+          "documents are compared only as the import reads them, since the source has refused JSON.GET: " +
+          printable(states_.print_refusal(), 200));
     return make_report();
   }
 

@@ -10,9 +10,11 @@
 #include "common/command/scatter_traits.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/load/step_runner.h"
+#include "transfer/files/json_writes.h"
 #include "transfer/files/rdb_records.h"
 #include "transfer/files/redis_writes.h"
 #include "transfer/redis/function_writes.h"
+#include "transfer/redis/limits.h"
 #include "transfer/redis/redis_source.h"
 #include "transfer/redis/spanning_write.h"
 
@@ -21,27 +23,6 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr std::string_view kNeedsUpgrade = "its shard does not know yet: upgrade all its servers";
-
-// The value of RESTORE, whole.
-struct RestoredValue final : RecordSink {
-  Result<void> take(const Record& record) override {
-    form = record.form();
-    items.insert(items.end(), record.items.begin(), record.items.end());
-    return {};
-  }
-  Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit reason,
-                           std::string_view why) override {
-    misfit = reason;
-    detail = why;
-    return {};
-  }
-
-  ItemForm form;
-  std::vector<std::string> items;
-  std::optional<Misfit> misfit;
-  std::string detail;
-};
 
 // The place of the first such word from `first` on, or the number of words.
 std::size_t place_of_option(Words words, std::size_t first, std::string_view option) {
@@ -92,8 +73,8 @@ bool WriteTranslator::is_wanted(std::string_view key) const {
          (skipped_.empty() || !skipped_.contains({database_, std::string(key)}));
 }
 
-void WriteTranslator::stop_skipping(std::string_view key) {
-  if (!skipped_.empty()) skipped_.erase({database_, std::string(key)});
+bool WriteTranslator::stop_skipping(std::string_view key) {
+  return !skipped_.empty() && skipped_.erase({database_, std::string(key)}) > 0;
 }
 
 Result<void> WriteTranslator::select(std::string_view number) {
@@ -119,14 +100,18 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
     return take_across_databases(words, words[1], words[2]);
   if (words.size() == 3 && equals_ignore_case(name, "move"))
     return take_across_databases(words, std::to_string(database_), words[2]);
-  const JsonFlavour flavour = options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack;
-  switch (rewrite_redis_write(words, now, rewritten_, flavour)) {
+  switch (rewrite_redis_write(words, now, rewritten_)) {
     case WriteKind::kIgnored:
       return {};
     case WriteKind::kFieldDeadlines:
       if (is_taken_ && target_ && !options_.target->knows_field_deadlines(words[1], *target_))
         return leave_out(words[1], Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
       break;
+    case WriteKind::kJson:
+      for (const std::vector<std::string_view>& write : split_json_write(words)) {
+        if (Result<void> taken = take_json(write, now); !taken) return taken;
+      }
+      return {};
     case WriteKind::kUnknown:
       return take_unknown(words);
     case WriteKind::kWrite:
@@ -174,6 +159,48 @@ Result<void> WriteTranslator::take_write(Words words, UnixMs now) {
   return take_on_keys(*row, words);
 }
 
+Result<void> WriteTranslator::take_json(Words words, UnixMs now) {
+  const std::string_view key = words[1];
+  if (!is_taken_ || !options_.selection->takes(database_, key)) return {};
+  if (!target_) return add(words, key);
+  if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
+  const std::optional<JsonTranslation> known =
+      translate_json_write(words, {options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack,
+                                   options_.target->shards[owner(key)].info.level});
+  if (!known) return mark_stale(words, key);
+  for (const std::vector<std::string>& command : known->commands) {
+    views_.assign(command.begin(), command.end());
+    // A document that was left out fits now, but only the source knows its deadline.
+    const bool returns = replaces_document(views_) && stop_skipping(key);
+    if (Result<void> taken = returns ? mark_stale(words, key) : take_write(views_, now); !taken) return taken;
+  }
+  if (!is_wanted(key)) return {};
+  has_written_ = true;
+  if (!known->rounding.empty()) warn(not_exact_warning(database_, key, known->rounding));
+  return {};
+}
+
+Result<void> WriteTranslator::mark_stale(Words words, std::string_view key) {
+  if (!is_wanted(key)) return {};
+  has_written_ = true;
+  stale_[{database_, std::string(key)}].reset();
+  if (stale_.size() <= limits::kStaleKeysMax) return {};
+  return Error{fmt::format("{} makes more than {} wait to be fetched from the source: allow its user DUMP",
+                           to_upper(printable(words[0])), counted(limits::kStaleKeysMax, "key"))};
+}
+
+Result<void> WriteTranslator::take_fetched(const SourceKey& key, const WholeValue& value) {
+  const std::string of_stream = std::to_string(database_);
+  Result<void> taken = select(std::to_string(key.first));
+  if (taken && is_wanted(key.second))
+    taken = add_value(std::array<std::string_view, 2>{"DUMP", key.second}, value);
+  return taken ? select(of_stream) : taken;
+}
+
+void WriteTranslator::warn(std::string_view text) {
+  if (const auto warning = warnings_.add(text)) options_.progress->warn(*warning);
+}
+
 Result<void> WriteTranslator::take_unknown(Words words) {
   if (!is_taken_) return {};
   const std::optional<ModuleWrite> write = find_module_write(words);
@@ -198,6 +225,7 @@ Result<void> WriteTranslator::take_across_databases(Words words, std::string_vie
 
 void WriteTranslator::take_flush(bool is_of_all) {
   std::erase_if(skipped_, [&](const SourceKey& key) { return is_of_all || key.first == database_; });
+  std::erase_if(stale_, [&](const auto& key) { return is_of_all || key.first.first == database_; });
   options_.databases.for_each([&](Database database) {
     if (!is_of_all && database != target_) return;
     batch_.add_clear(database, options_.slots);
@@ -210,42 +238,66 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   const std::string_view key = words[1];
   if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
   stop_skipping(key);
+  stale_.erase({database_, std::string(key)});
   if (!is_wanted(key)) return {};
   if (!target_) return add(words, key);
   const UnixMs ttl = parse_int64(words[2]).value_or(-1);
   const UnixMs base = place_of_option(words, 4, "absttl") < words.size() ? 0 : now;
   if (ttl < 0 || ttl > std::numeric_limits<UnixMs>::max() - base) return take_unknown(words);
-  RestoredValue value;
-  if (const Result<void> read = read_dump(words[3], {.database = database_, .key = key}, value); !read)
+  WholeValue value;
+  WholeValues sink([&value](std::string_view /*key*/, WholeValue whole) {
+    value = std::move(whole);
+    return Result<void>();
+  });
+  const Record about{.database = database_, .key = key, .deadline = ttl == 0 ? kNoDeadline : base + ttl};
+  if (const Result<void> read = read_dump(words[3], about, sink); !read)
     return cannot_follow(words, "has a value that cannot be read: " + read.error().message);
+  return add_value(words, value);
+}
+
+// `cause` has the key as its second word.
+Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
+  const std::string_view key = cause[1];
+  for (const std::string& text : value.warnings) warn(text);
   if (value.misfit) return leave_out(key, *value.misfit, value.detail);
   if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
     return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
   const std::vector<std::string_view> items(value.items.begin(), value.items.end());
   if (level_of_items(value.form, items) > options_.target->shards[owner(key)].info.level)
-    return cannot_follow(words, kNeedsUpgrade);
+    return cannot_follow(cause, kNeedsUpgrade);
+  const std::uint64_t bytes_max = options_.target->shards[owner(key)].info.value_bytes_max;
+  if (value.form.type == ValueType::kJson && items.front().size() > bytes_max)
+    return leave_out(key, Misfit::kTooLarge,
+                     fmt::format("a document may have {} at its shard", format_bytes(bytes_max)));
   has_written_ = true;
   if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
-  batch_.add_key(
-      owner(key),
-      {value.form.type, ttl == 0 ? kNoDeadline : base + ttl, 0, *target_, value.form.has_field_deadlines},
-      key);
+  batch_.add_key(owner(key), {value.form.type, value.deadline, 0, *target_, value.form.has_field_deadlines},
+                 key);
   batch_.add_words(items);
   return {};
 }
 
 Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
-  const bool sets_document = row.id == CommandId::kJsonSet && (words[2] == "$" || words[2] == ".");
-  const bool replaces =
-      row.routing == Routing::kSplit || row.id == CommandId::kSet || (sets_document && words.size() == 4);
+  const bool replaces = row.routing == Routing::kSplit || row.id == CommandId::kSet;
+  const bool ignores_old_value = row.routing == Routing::kSplit || (replaces && words.size() == 3);
+  bool has_stale_key = false;
   std::size_t wanted = 0;
   for (const std::uint32_t at : keys_) {
     if (options_.slots != nullptr && !(*options_.slots)[slot_of(words[at]).value]) return resharding_error();
     if (replaces) stop_skipping(words[at]);
     if (is_wanted(words[at])) ++wanted;
+    if (stale_.empty()) continue;
+    const SourceKey key(database_, words[at]);
+    if (ignores_old_value) stale_.erase(key);
+    has_stale_key = has_stale_key || stale_.contains(key);
   }
   if (wanted == 0) return {};
   if (wanted < keys_.size() && row.routing != Routing::kSplit) return take_partly_wanted(row, words);
+  if (has_stale_key) {
+    Result<void> marked;
+    for (std::size_t i = 0; i < keys_.size() && marked; ++i) marked = mark_stale(words, words[keys_[i]]);
+    return marked;
+  }
   has_written_ = has_written_ || !(only_deletes(row) || row.id == CommandId::kHdel);
   if (row.routing == Routing::kSplit && keys_.size() > 1) return take_split(row, words);
   if (Result<void> readable = check_patterns(row, words); !readable) return readable;

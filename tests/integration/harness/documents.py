@@ -13,12 +13,12 @@ def text_of(value):
     return json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def draw_value(rng, depth=2):
+def draw_value(rng, names, depth=2):
     kind = rng.randrange(4 if depth else 1)
     if kind == 2:
-        return [draw_value(rng, depth - 1) for _ in range(rng.randrange(4))]
+        return [draw_value(rng, names, depth - 1) for _ in range(rng.randrange(4))]
     if kind == 3:
-        return {name: draw_value(rng, depth - 1) for name in rng.sample(NAMES, rng.randrange(4))}
+        return {name: draw_value(rng, names, depth - 1) for name in rng.sample(names, rng.randrange(4))}
     return rng.choice(SCALARS)
 
 
@@ -45,8 +45,8 @@ def merged(value, patch):
 class DocumentModel:
     """Each document counts its edits in several places, so an edit that is lost, repeated or half applied shows."""
 
-    def __init__(self, count, large=0, seed=1):
-        self.rng = random.Random(seed)
+    def __init__(self, count, large=0, seed=1, names=NAMES):
+        self.rng, self.names = random.Random(seed), names
         pad = lambda number: "." * 200_000 * (number < large)
         self.documents = {f"doc:{number}": {"n": 0, "v": {}, "pad": pad(number), "tail": {"n": 0}} for number in range(count)}
 
@@ -79,14 +79,14 @@ class DocumentModel:
     def draw_edit(self, key):
         rng, document = self.rng, self.documents[key]
         path, parent, step = rng.choice([("$.v", document, "v"), *places_in(document["v"], "$.v")])
-        old, new = parent[step], draw_value(rng)
+        old, new = parent[step], draw_value(rng, self.names)
         if rng.random() < 0.15 and parent is not document:
             del parent[step]
             return "JSON.DEL", key, path
         if isinstance(old, list) and rng.random() < 0.8:
             return self.edit_array(key, path, old, new)
         if isinstance(old, dict) and rng.random() < 0.8:
-            name = rng.choice(NAMES)
+            name = rng.choice(self.names)
             if rng.random() < 0.5:
                 old[name] = new
                 return "JSON.SET", key, f"{path}[{json.dumps(name)}]", json.dumps(new)

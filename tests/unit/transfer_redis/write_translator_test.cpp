@@ -99,11 +99,17 @@ TEST_CASE_FIXTURE(TranslatorFixture, "the keys of modules are left out, and no o
 TEST_CASE_FIXTURE(TranslatorFixture, "the writes of Redis 8.8 reach a shard that knows them") {
   for (TargetShard& shard : target.shards) shard.info.level = kLevelOfRedis88;
   CHECK(translate("JSON.MSET a $ 1 b $.x 2; JSON.DEL a $") ==
-        "0: JSON.SET a $ 1; 0: JSON.SET b $.x 2; 0: JSON.DEL a $");
+        "0: JSON.SET a $ 1; 0: JSON.SET b $.x 2; 0: DEL a");
   CHECK(translate("XADD s MAXLEN ~ 5 LIMIT 9 IDMP p i 1-0 f v") ==
         "0: XADD s MAXLEN ~ 5 LIMIT 9 1-0 f v; 0: XIDMPRECORD s p i 1-0");
-  REQUIRE(selection.add_skipped("module").ok());
-  CHECK(stops("JSON.NUMPOWBY a $ 2", "does not have"));
+}
+
+TEST_CASE_FIXTURE(TranslatorFixture, "commands on a stale key are dropped until it is replaced") {
+  for (TargetShard& shard : target.shards) shard.info.level = kLevelOfJson;
+  CHECK(translate("JSON.NUMPOWBY a $ 2; PERSIST a; COPY a b; JSON.TOGGLE b $.x; JSON.DEL c $[-1]").empty());
+  CHECK(has_written);
+  CHECK(translate("JSON.NUMPOWBY a $ 2; DEL a; INCR a") == "0: DEL a; 0: INCR a");
+  CHECK(translate("JSON.NUMPOWBY a $ 2; FLUSHDB; INCR a") == "0: clear; 0: INCR a");
 }
 
 TEST_CASE_FIXTURE(TranslatorFixture, "only selected keys are followed") {

@@ -1,0 +1,49 @@
+// WholeValues: a sink that joins the parts of each key, which must follow each other, and passes the key on.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "transfer/base/records.h"
+
+namespace ringhold::transfer {
+
+struct WholeValue {
+  ItemForm form;
+  UnixMs deadline = kNoDeadline;
+  std::vector<std::string> items;  // none: the key does not exist, or does not fit
+  std::optional<Misfit> misfit;
+  std::string detail;  // of the misfit
+  std::vector<std::string> warnings;
+};
+
+class WholeValues final : public RecordSink {
+ public:
+  using Take = std::function<Result<void>(std::string_view key, WholeValue value)>;
+  explicit WholeValues(Take take_whole) : take_(std::move(take_whole)) {}
+
+  Result<void> take(const Record& record) override {
+    if (record.is_first) value_.items.clear();
+    value_.form = record.form();
+    value_.deadline = record.deadline;
+    value_.items.insert(value_.items.end(), record.items.begin(), record.items.end());
+    return record.is_last ? take_(record.key, std::exchange(value_, {})) : Result<void>();
+  }
+  Result<void> take_library(std::string_view /*code*/) override { return {}; }
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit reason,
+                           std::string_view detail) override {
+    value_.misfit = reason;
+    value_.detail = detail;
+    return take_(key, std::exchange(value_, {}));
+  }
+  void warn(std::string_view text) override { value_.warnings.emplace_back(text); }
+
+ private:
+  Take take_;
+  WholeValue value_;
+};
+
+}  // namespace ringhold::transfer
