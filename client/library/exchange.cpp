@@ -27,7 +27,8 @@ Deadline deadline_of(const std::vector<CommandTraits>& traits, std::chrono::mill
 
 // What is said of a write before its shard's log is asked whether it knows the stamp.
 bool refuses_unseen(std::string_view code) {
-  return code == "CLUSTERDOWN" || code == "OOM" || code == "MOVED";
+  return code == "CLUSTERDOWN" || code == "OOM" || code == "MOVED" || code == "BUSY" || code == "MISCONF" ||
+         code == "NOPERM" || code == "TRYAGAIN";
 }
 
 std::string name_of(const std::vector<std::string>& command) {

@@ -16,7 +16,7 @@ namespace {
 
 // SPOP's error for an invalid count, which it returns before it accesses the key. Commands that can be
 // split never reply like this.
-constexpr std::string_view kNoEffectReply = "-ERR ";
+constexpr std::string_view kNoEffectReply = "-ERR value is out of range";
 
 // In one of the slots that the shard has: another server would send the question back.
 std::optional<std::string> key_of(const Topology& topology, const std::string& shard) {

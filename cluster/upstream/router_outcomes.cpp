@@ -46,6 +46,8 @@ void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& me
         fail(request, not_executed(request, "the shard's memory is full"));
       } else if (request.may_have_run && message.reply.starts_with("-BUSY ")) {
         fail(request, not_executed(request, "the shard is busy with a script"));
+      } else if (request.may_have_run && message.reply.starts_with("-MISCONF ")) {
+        fail(request, not_executed(request, "the shard has lost its data directory"));
       } else if (request.row->has(kAcrossShards) && is_unknown_to_server(*request.row, message.reply)) {
         fail(request, kCrossSlotUntilUpgrade);
       } else {

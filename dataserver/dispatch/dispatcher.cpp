@@ -1,5 +1,7 @@
 #include "dataserver/dispatch/dispatcher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -65,6 +67,11 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   facts.has_directory = !shard_.has_lost_directory() || is_repeated();
   facts.has_voters = !shard_.lacks_voters() || is_repeated();
   Verdict verdict = ringhold::admit(call, facts);
+  // The reply has come with its slot to a shard of an older level, whose log cannot take the command.
+  if (verdict.action == Action::kRefuse && is_repeated())
+    verdict.error = fmt::format(
+        "UNCERTAIN the command was sent again and refused ({}); whether it took effect is unknown",
+        verdict.error);
   // Such a log does not say whose stamp it is, so the replies of commands in flight are not counted.
   if (facts.level < kLevelOfSessionKinds && verdict.action == Action::kLog && has_client_stamp(call)) {
     const std::string_view why = why_stamp_is_refused(state.records(), *call.stamp, shard_.log_time());

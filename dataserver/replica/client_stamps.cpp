@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/limits.h"
+#include "dataserver/replica/client_order.h"
 #include "dataserver/replica/shared_stamps.h"
 
 namespace ringhold {
@@ -21,10 +22,13 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
   const std::size_t bytes_max = limits::kReplyRecordsBytesMax;
   const std::size_t room = records.room_bytes(SessionKind::kClient);
   if (room < bytes_max / kOneSessionShare || !records.is_new(stamp, now)) return {};
-  const ReplyRecords::Held replies = records.held_by(stamp);
-  const ReplyRecords::Held slots = records.held_by(first_record_of(stamp));
-  const std::size_t own = replies.left + slots.left;
-  const std::size_t all = room - std::min(room, replies.acknowledged + slots.acknowledged);
+  std::size_t own = 0;
+  std::size_t all = room;
+  for (const Stamp& one : {stamp, first_record_of(stamp), first_mark_of(stamp)}) {
+    const ReplyRecords::Held held = records.held_by(one);
+    own += held.left;
+    all -= std::min(all, held.acknowledged);
+  }
   if (own >= bytes_max / (all >= bytes_max / kCrowdedShare ? kModestSessionShare : kOneSessionShare))
     return "ERR this session has too many replies that it has not acknowledged; the command was not executed";
   if (all >= bytes_max)

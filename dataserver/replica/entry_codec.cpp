@@ -7,6 +7,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/command/command_table.h"
 
 namespace ringhold {
 
@@ -26,6 +27,13 @@ std::uint8_t byte_of(PayloadKind kind) {
 }
 
 }  // namespace
+
+ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::string_view writes) {
+  const std::string_view args[] = {command_row(CommandId::kScriptWrites).name, key, reply, writes};
+  ByteBuffer encoded;
+  encode_arguments(encoded, args);
+  return encoded;
+}
 
 void BatchWriter::begin(const BatchHead& head, ReleaseLevel level) {
   INVARIANT(empty());

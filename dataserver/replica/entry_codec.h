@@ -107,6 +107,9 @@ struct BatchCommand {
   }
 };
 
+// The arguments of a command that repeats these writes, and has this reply.
+ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::string_view writes);
+
 // Makes the payload of one entry.
 class BatchWriter {
  public:

@@ -15,6 +15,7 @@
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/replica/batch_ahead.h"
+#include "dataserver/replica/client_order.h"
 #include "dataserver/replica/entry_digest.h"
 #include "dataserver/replica/shared_stamps.h"
 #include "dataserver/store/keys_ahead.h"
@@ -261,7 +262,12 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     return false;
   }
   if (state_.locks().any() && state_.meets_lock(*found.row, args_, command.database)) [[unlikely]] {
-    if (taker != nullptr) taker->take(ReplyStatus::kDone, fmt::format("-{}\r\n", kSlotIsLocked));
+    refuse_for_lock(command, taker);
+    return false;
+  }
+  if (command.session_kind == SessionKind::kClient && state_.level() >= kLevelOfOrderedStamps &&
+      is_overtaken(state_.records(), command, *found.row, args_)) [[unlikely]] {
+    if (taker != nullptr) taker->take(ReplyStatus::kDone, kOvertaken);
     return false;
   }
   const bool is_logged_as_writes = lead.writes != nullptr && !broken(Bug::kReadScriptNotCounted);
@@ -331,6 +337,17 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     reply_.release_if_empty();
   }
   return true;
+}
+
+// A proxy repeats the command only if this reply is lost, and later ones of its client may have taken effect
+// by then. Waiting clients, and clients with their own stamps, may try again with the same stamp.
+void ReplicatedStore::refuse_for_lock(const BatchCommand& command, OutcomeTaker* taker) {
+  const std::string reply = fmt::format("-{}\r\n", kSlotIsLocked);
+  const bool is_final = command.stamp.session != 0 && command.session_kind == SessionKind::kProxy &&
+                        command.stamp.sharing == StampSharing::kNone;
+  if (is_final && state_.level() >= kLevelOfOrderedStamps && !broken(Bug::kLockRefusalNotKept))
+    state_.records().record(command.stamp, reply);
+  if (taker != nullptr) taker->take(ReplyStatus::kDone, reply);
 }
 
 void ReplicatedStore::set_unit_of_reply(const BatchCommand& command) {

@@ -203,11 +203,13 @@ class ReplicatedStore final : public raft_io::StateMachine {
     if (records.large_replies() != large_replies) set_unit_of_reply(command);
     return is_executed;
   }
+  void refuse_for_lock(const BatchCommand& command, OutcomeTaker* taker);
   void set_unit_of_reply(const BatchCommand& command);
   // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.
   void deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker);
   // These add what they execute to `log`.
   void run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
+  void mark_order_ahead(const BatchHead& head, const BatchCommand& write, BatchWriter& log);
   void run_step_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log);
   void keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key, BatchWriter& log);
   bool breaks_chain(const Stamp& stamp) const;

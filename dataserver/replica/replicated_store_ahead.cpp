@@ -10,6 +10,7 @@
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/replica/batch_ahead.h"
+#include "dataserver/replica/client_order.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
@@ -46,6 +47,7 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
   // A few words of a script may write, publish or return megabytes: the rest then goes into the next batch.
   for (BatchCommand command; batch.next(command);) {
     run_one_ahead(head, command, log);
+    if (command.session_kind == SessionKind::kClient) mark_order_ahead(head, command, log);
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
     if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
@@ -86,14 +88,6 @@ namespace {
 // As apply_batch counts.
 std::uint64_t seed_of_next(const BatchHead& head, const BatchWriter& log) {
   return head.seed + log.commands() + 1;
-}
-
-// The arguments of a command that repeats these writes, and has this reply.
-ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::string_view writes) {
-  const std::string_view args[] = {command_row(CommandId::kScriptWrites).name, key, reply, writes};
-  ByteBuffer encoded;
-  encode_arguments(encoded, args);
-  return encoded;
 }
 
 }  // namespace
@@ -181,6 +175,21 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
       encode_outcome(args[keys.front()], is_kept ? reply : std::string_view(), writes.bytes());
   command.arguments = outcome.view();
   log.add(command);
+}
+
+void ReplicatedStore::mark_order_ahead(const BatchHead& head, const BatchCommand& write, BatchWriter& log) {
+  if (state_.level() < kLevelOfOrderedStamps || ahead_->is_last_cancelled() ||
+      !state_.records().has(write.stamp))
+    return;
+  std::vector<std::string_view> args;
+  INVARIANT(decode_arguments(write.arguments, args));
+  for (const OrderMark& mark : marks_of(write, *find_command(args).row, args)) {
+    if (state_.records().has(mark.stamp)) continue;
+    const ByteBuffer outcome = encode_outcome(mark.key, mark.bytes, {});
+    const BatchCommand logged{write.resp, mark.stamp, outcome.view(), write.database, SessionKind::kClient};
+    run_stamped(head, logged, seed_of_next(head, log), nullptr, {});
+    log.add(logged);
+  }
 }
 
 // If a command in the step has no room, the log gets a step that fails there: see run_step.

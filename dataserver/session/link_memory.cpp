@@ -88,13 +88,13 @@ std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
     if (gate_.is_receiving()) watch_progress();
     return 0;
   }
-  constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + kVarintBytesMax;
+  constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + 16 * kVarintBytesMax;
   const std::string_view input = stream_.input().view();
   if (input.size() < kCommandHeadBytes) return 0;
-  if (static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]) == PeerMessage::kCommand) {
-    hooks_.reply(WireReader(input.substr(kFrameHeaderBytes)).varint(),
-                 gate_.was_short_of_memory() ? kNoBufferMemory : kRequestBeyondBufferMemory);
-  }
+  CommandMessage command;
+  if (static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]) == PeerMessage::kCommand &&
+      read_message(input.substr(kFrameHeaderBytes), command))
+    hooks_.refuse(command, gate_.was_short_of_memory() ? kNoBufferMemory : kRequestBeyondBufferMemory);
   gate_.skip(stream_, missing);
   return drop_skipped();
 }
@@ -125,7 +125,7 @@ bool LinkMemory::Link::hold(const CommandMessage& message, const CommandRow& row
     if (row.has(kBlocking) && row.is_read_only()) held_reads_.insert(message.request);
     return true;
   }
-  hooks_.reply(message.request, kNoBufferMemory);
+  hooks_.refuse(message, kNoBufferMemory);
   return false;
 }
 

@@ -52,7 +52,7 @@ class LinkMemory::Link {
   struct Hooks {
     std::function<void()> resume;
     std::function<void(std::uint64_t request)> cancel;  // see HeldRequests::cancel
-    std::function<void(std::uint64_t request, std::string_view reply)> reply;
+    std::function<void(const CommandMessage& command, std::string_view reply)> refuse;
   };
 
   // `id` is unique within the server. `all` and `stream` outlive the link.

@@ -260,6 +260,10 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
     return verdict.action == Action::kWait ? write_reply(message.request, ReplyStatus::kTooLate)
                                            : write_error(message, kSlotIsLocked);
   }
+  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_.empty()) [[unlikely]] {
+    refused_.log_before(call);
+    if (!shard_.leads()) return write_reply(message.request, ReplyStatus::kNotLeader);
+  }
   switch (verdict.action) {
     case Action::kRun:
       call.row->id == CommandId::kSendMessage ? publish_when_settled(message, call)
@@ -450,10 +454,15 @@ void PeerSession::write_reply(std::uint64_t request, ReplyStatus status, std::st
   process_.stats.record_output(replies_.write({request, status, reply}));
 }
 
+void PeerSession::write_refusal(const CommandMessage& message, std::string_view reply) {
+  refused_.add(stamp_of(message), reply);
+  write_reply(message.request, ReplyStatus::kDone, reply);
+}
+
 void PeerSession::write_error(const CommandMessage& message, std::string_view error) {
   ByteBuffer reply;
   ReplyWriter(reply, message.resp).error(error);
-  write_reply(message.request, ReplyStatus::kDone, reply.view());
+  write_refusal(message, reply.view());
 }
 
 // --- transactions across shards ---

@@ -23,6 +23,7 @@
 #include "dataserver/pubsub/held_messages.h"
 #include "dataserver/session/peer_control.h"
 #include "dataserver/session/process_state.h"
+#include "dataserver/session/refused_writes.h"
 #include "dataserver/shard/read_gate.h"
 
 namespace ringhold {
@@ -108,6 +109,8 @@ class PeerSession final : private StreamHandler,
   void answer(std::uint64_t request, const Call& call);
   void execute(const Call& call, ReplyWriter& reply);
   void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});
+  // Every command that is refused before the log ends here. `reply` is in RESP, and `error` is its text.
+  void write_refusal(const CommandMessage& message, std::string_view reply);
   void write_error(const CommandMessage& message, std::string_view error);
 
   // --- transactions across shards ---
@@ -163,13 +166,13 @@ class PeerSession final : private StreamHandler,
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
   TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
   MonoTime keeps_required_until_{};
-  LinkMemory::Link memory_{process_.links,
-                           peer_.client.id,
-                           stream_,
-                           {[this] { resume(); }, [this](std::uint64_t request) { cancel(request); },
-                            [this](std::uint64_t request, std::string_view reply) {
-                              write_reply(request, ReplyStatus::kDone, reply);
-                            }}};
+  LinkMemory::Link memory_{
+      process_.links,
+      peer_.client.id,
+      stream_,
+      {[this] { resume(); }, [this](std::uint64_t request) { cancel(request); },
+       [this](const CommandMessage& message, std::string_view reply) { write_refusal(message, reply); }}};
+  RefusedWrites refused_{shard_};
   ReadGate reads_;
   CommandTimer timer_;
   std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script

@@ -34,7 +34,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 19> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 20> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -49,6 +49,7 @@ constexpr std::array<Scenario, 19> kScenarios = {{{"store", run_store_seed},
                                                   {"cuts", run_cuts_seed},
                                                   {"traffic", run_traffic_seed},
                                                   {"transfer", run_transfer_seed},
+                                                  {"outages", run_outages_seed},
                                                   {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
                                                   {"users", run_users_seed},
@@ -162,7 +163,8 @@ void declare(CommandLine& line, Options& options) {
       "at a time), applications (the same, with clients of several databases, which edits move), everything "
       "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
       "whose progress is judged), transfer (backups, restores and "
-      "imports), tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
+      "imports), outages (refused writes whose replies are lost), "
+      "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "
       "all, or large (what edits cost a cluster of many shards)");

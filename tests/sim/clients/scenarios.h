@@ -1,4 +1,4 @@
-// The scenarios `tenants`, `tracking` and `users`, under the faults of `resize` and `clocks`.
+// The scenarios `outages`, `tenants`, `tracking` and `users`, under the faults of `resize` and `clocks`.
 #pragma once
 
 #include <optional>
@@ -6,6 +6,7 @@
 
 namespace ringhold::sim {
 
+RunResult run_outages_seed(const RunOptions& options);
 RunResult run_tenants_seed(const RunOptions& options);
 RunResult run_tracking_seed(const RunOptions& options);
 RunResult run_users_seed(const RunOptions& options);

@@ -1,0 +1,83 @@
+#include "dataserver/replica/client_order.h"
+
+#include <cstdint>
+#include <map>
+
+#include "common/base/bug.h"
+#include "common/base/limits.h"
+#include "common/base/slot.h"
+#include "common/command/envelopes.h"
+#include "dataserver/replica/shared_stamps.h"
+
+namespace ringhold {
+
+namespace {
+
+// These are part of the replicated state, and never change.
+constexpr std::uint8_t kOrderMark = 3;
+constexpr std::uint64_t kMarkSessionOffset = 0x51ed270b9f3c8d47;
+
+using KeysBySlot = std::map<std::uint64_t, std::string_view>;
+
+// An outcome that the leader logs for a write names one of the write's slots. So if the write was not
+// overtaken at the leader, its outcome is not at the other replicas.
+KeysBySlot slots_to_mark(const CommandRow& row, Envelope::Args args, Database database) {
+  KeysBySlot slots;
+  std::vector<std::uint32_t> positions;
+  const auto add_keys = [&](const CommandRow& one, Envelope::Args words) {
+    if (!key_positions(one, words, positions)) return;
+    for (const std::uint32_t at : positions) slots.emplace(slot_of(words[at], database).value, words[at]);
+  };
+  add_keys(row, args);
+  if (row.id == CommandId::kCallScript) for_each_command(row, args, add_keys);
+  return slots;
+}
+
+}  // namespace
+
+Stamp first_mark_of(const Stamp& stamp) {
+  Stamp first = first_record_of(stamp);
+  first.session += kMarkSessionOffset;
+  return first;
+}
+
+std::vector<OrderMark> marks_of(const BatchCommand& write, const CommandRow& row,
+                                std::span<const std::string_view> args) {
+  std::vector<OrderMark> marks;
+  if (write.stamp.sequence <= write.stamp.acknowledged_below || broken(Bug::kClientStampOvertaken))
+    return marks;
+  const KeysBySlot slots = slots_to_mark(row, args, write.database);
+  for (auto next = slots.begin(); next != slots.end();) {
+    Stamp stamp = first_mark_of(write.stamp);
+    const auto [slot, key] = *next;
+    stamp.sequence += slot % kSlotCount;
+    ByteBuffer bytes;
+    WireWriter out(bytes);
+    out.u8(kOrderMark);
+    while (next != slots.end() && bytes.size() + kVarintBytesMax <= limits::kSmallReplyBytes)
+      out.varint(next++->first);
+    marks.push_back({stamp, key, std::string(bytes.view())});
+  }
+  return marks;
+}
+
+bool is_overtaken(const ReplyRecords& records, const BatchCommand& write, const CommandRow& row,
+                  std::span<const std::string_view> args) {
+  if (records.has(write.stamp)) return false;
+  Stamp after = first_mark_of(write.stamp);
+  after.sequence += kSlotCount;
+  const std::vector<std::string_view> marks = records.kept_from(after, UINT64_MAX);
+  if (marks.empty()) return false;
+  const KeysBySlot slots = slots_to_mark(row, args, write.database);
+  for (const std::string_view mark : marks) {
+    // A database that is closed for a load has left its error in place of the mark.
+    WireReader in(mark);
+    if (in.u8() != kOrderMark) continue;
+    while (in.ok() && in.left() > 0) {
+      if (slots.contains(in.varint())) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace ringhold
