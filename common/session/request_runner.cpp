@@ -451,6 +451,8 @@ void RequestRunner::refuse(const CommandRow* row, std::string_view error) {
     error = aborted;
   } else if (is_in_transaction()) {
     transactions_->abort();
+  } else if (row != nullptr && row->id == CommandId::kWatch) {
+    transactions().fail_watch();
   }
   environment_.stats.record_rejected(row, error);
   replies_.error(error);

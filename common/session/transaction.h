@@ -41,7 +41,10 @@ class Transaction {
   }
   // A command was refused, so EXEC must not execute any.
   void abort() { is_aborted_ = true; }
-  bool is_aborted() const { return is_aborted_; }
+  bool is_aborted() const { return is_aborted_ || has_failed_watch_; }
+  // Whether EXEC fails as if a key had changed: one WATCH has failed and another has succeeded. Such a client
+  // expects nil, and tries again.
+  bool is_partly_watched() const { return !is_aborted_ && has_failed_watch_ && watches(); }
   // Queues a command, which is in its full form. Returns an error if it is not allowed in a transaction, else
   // an empty text. `is_sharded`: keys of different slots may be on different shards.
   // `bytes_max` bounds the queued commands, with their keys twice.
@@ -68,7 +71,10 @@ class Transaction {
   bool has_room_to_watch(Args keys) const;
   void watch(std::string_view key, std::string_view state, Database database);
   bool watches() const { return !watched_.empty(); }
+  // A WATCH got an error, so its keys are unguarded, and EXEC must execute nothing.
+  void fail_watch() { has_failed_watch_ = true; }
   void unwatch() {
+    has_failed_watch_ = false;
     watched_.clear();
     watched_bytes_ = 0;
   }
@@ -116,6 +122,7 @@ class Transaction {
   bool is_open_ = false;
   bool is_for_one_slot_ = false;
   bool is_aborted_ = false;
+  bool has_failed_watch_ = false;
   bool changes_ = false;             // some command may write, or must see all earlier writes
   bool has_scripts_ = false;         // or other commands that may use any key of the database
   bool needs_room_ = false;          // some command has kDenyOom

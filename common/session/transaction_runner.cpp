@@ -84,7 +84,9 @@ void TransactionRunner::answer(const CommandRow& row) {
     case CommandId::kExec:
       if (!is_open()) return writer.error("ERR EXEC without MULTI");
       client_.stamp = {};
-      if (transaction_.is_aborted()) {
+      if (transaction_.is_partly_watched()) {
+        writer.null_array();
+      } else if (transaction_.is_aborted()) {
         writer.error(backend_.awaits_script()
                          ? kTransactionBusy
                          : "EXECABORT Transaction discarded because of previous errors.");
@@ -103,10 +105,14 @@ void TransactionRunner::answer(const CommandRow& row) {
 // Later commands wait until the shard has reported the state of the keys: the next one may be EXEC.
 void TransactionRunner::watch(const CommandRow& row, Args args) {
   if (is_open()) return replies_.error("ERR WATCH inside MULTI is not allowed");
+  const auto refuse = [this](std::string_view error) {
+    fail_watch();
+    replies_.error(error);
+  };
   if (!transaction_.may_watch(client_.database))
-    return replies_.error("ERR keys of another database are being watched: UNWATCH them first");
+    return refuse("ERR keys of another database are being watched: UNWATCH them first");
   if (!transaction_.has_room_to_watch(args.subspan(1)))
-    return replies_.error("ERR too many keys are watched: watch fewer for one transaction");
+    return refuse("ERR too many keys are watched: watch fewer for one transaction");
   to_watch_.assign(args.begin() + 1, args.end());
   replies_.hold();
   // A stamp is for the transaction: on WATCH, it would make EXEC look like a repetition.
@@ -125,7 +131,10 @@ std::string_view TransactionRunner::end_watch(std::string_view reply) {
   replies_.release(/*resume=*/false);
   const std::vector<std::string> keys = std::exchange(to_watch_, {});
   const Result<ReplyValue> decoded = decode_reply(reply);
-  if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) return reply;
+  if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) {
+    fail_watch();
+    return reply;
+  }
   std::string_view states = decoded->text;
   for (const std::string& key : keys) {
     const std::size_t length = std::min(states.find(' '), states.size());

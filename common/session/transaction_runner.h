@@ -48,6 +48,8 @@ class TransactionRunner final : private ReplyFilter {
   bool has_queued(bool (*test)(const CommandRow&, Args));
   // A command was refused: EXEC will execute nothing.
   void abort() { transaction_.abort(); }
+  // A WATCH was refused: the next EXEC will execute nothing.
+  void fail_watch() { transaction_.fail_watch(); }
   // Discards the transaction, and stops watching keys.
   void end();
   // Whether no command is queued or being executed, and no key is watched.

@@ -520,6 +520,32 @@ TEST_CASE_FIXTURE(MixedTransactionFixture, "a transaction uses the keys of one d
   CHECK(session->client().database.number == 3);
 }
 
+TEST_CASE_FIXTURE(MixedTransactionFixture, "EXEC executes nothing after a WATCH that got an error") {
+  const std::string transaction = "MULTI\r\nSET k v\r\nEXEC\r\n";
+  SUBCASE("from its shard") {
+    answer("WATCH k\r\n");
+    CHECK(answer_with(0, "-CLUSTERDOWN no\r\n") == "-CLUSTERDOWN no\r\n");
+    CHECK(answer(transaction).starts_with("+OK\r\n+QUEUED\r\n-EXECABORT"));
+  }
+  SUBCASE("before it was executed") {
+    CHECK(answer("WATCH\r\n" + transaction).find("-EXECABORT") != std::string::npos);
+  }
+  SUBCASE("beside one that has succeeded") {
+    answer("WATCH k\r\n");
+    answer_with(0, "$1\r\ns\r\n");
+    CHECK(answer("SELECT 3\r\nWATCH k\r\nSELECT 0\r\n" + transaction).ends_with("+QUEUED\r\n*-1\r\n"));
+  }
+  SUBCASE("unless UNWATCH follows") {
+    answer("WATCH k\r\n");
+    answer_with(0, "-CLUSTERDOWN no\r\n");
+    answer("UNWATCH\r\n");
+  }
+  const std::size_t sent = session->under_way.size();
+  CHECK(sent <= 1);
+  CHECK(answer(transaction) == "+OK\r\n+QUEUED\r\n");
+  CHECK(session->under_way.size() == sent + 1);
+}
+
 TEST_CASE_FIXTURE(MixedTransactionFixture,
                   "WATCH merges repeats, and refuses more keys than EXEC can carry") {
   const testing::ShrunkLimit two_keys(limits::kArgumentsMax, 4);
