@@ -33,6 +33,10 @@ std::size_t frame_bytes_max(std::string_view frame, const BufferMemory& memory) 
 
 }  // namespace
 
+std::size_t FrameGate::write_reply_bytes_max() const {
+  return std::max(memory_->message_bytes_max(), memory_->limit() / 2);
+}
+
 bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
   settle(stream);
   if (admitted_ > 0 || is_refused_) return !is_refused_;

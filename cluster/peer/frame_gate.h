@@ -32,6 +32,9 @@ class FrameGate {
     return (missing <= limits::kSmallFrameBytesMax && !is_refused_ && !waits_since_) ||
            admits_large(stream, missing);
   }
+  // The bound on replies to writes under which none is skipped. With its reads, a transaction may have half
+  // as much again.
+  std::size_t write_reply_bytes_max() const;
   // Whether a refused frame could have fitted at another time.
   bool was_short_of_memory() const { return is_short_; }
   void skip(Stream& stream, std::size_t missing);

@@ -87,6 +87,7 @@ void write_message(ByteBuffer& out, const HelloMessage& message) {
   writer.id(message.cluster);
   write_version(writer, message.version);
   write_level(writer, message.level);
+  if (message.reply_bytes_max != 0) writer.varint(message.reply_bytes_max);
 }
 
 bool read_message(std::string_view body, HelloMessage& message) {
@@ -97,6 +98,7 @@ bool read_message(std::string_view body, HelloMessage& message) {
   message.cluster = in.id();
   message.version = read_version(in);
   message.level = read_level(in);
+  if (in.left() > 0) message.reply_bytes_max = in.varint();
   return in.ok();
 }
 

@@ -90,7 +90,8 @@ struct HelloMessage {
   std::string name;  // the caller, for the log: "proxy 127.0.0.1:9443"
   Id128 cluster;     // none: the caller has no topology
   TopologyVersion version;
-  ReleaseLevel level = kOwnLevel;  // what the caller supports
+  ReleaseLevel level = kOwnLevel;     // what the caller supports
+  std::uint64_t reply_bytes_max = 0;  // the largest reply to a write that it can pass on; 0: unknown
 };
 
 // HelloMessage::name of a data server that forwards commands.

@@ -71,8 +71,8 @@ void PeerLink::on_connected() {
   state_ = State::kGreeting;
   heard_at_ = looked_at_ = world_.clock.turn_time();
   if (options_.via) write_message(output(), ViaMessage{options_.address.text()});
-  write_message(output(),
-                HelloMessage{link_, generation_, options_.name, topology_.cluster(), topology_.version()});
+  write_message(output(), HelloMessage{link_, generation_, options_.name, topology_.cluster(),
+                                       topology_.version(), kOwnLevel, gate_.write_reply_bytes_max()});
   flush();
   timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
 }

@@ -19,13 +19,18 @@ namespace ringhold {
 inline constexpr std::string_view kReplyDropped =
     "ERR the command was executed, but its reply is too large; ask for less at a time";
 
+// The bound on replies that follows from --buffer-memory.
+inline std::size_t reply_bytes_bound(const CommandContext& context) {
+  const std::size_t logged = context.bounds.logged_reply_bytes_max;
+  return logged != 0 ? logged : limits::kReplyBytesMax;
+}
+
 // The bound on the reply to a write. In a log it depends only on what the entry says, so replicas agree on
 // it.
 inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   const std::size_t bytes =
       std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * context.store.options().value_bytes_max);
-  const std::size_t logged = context.bounds.logged_reply_bytes_max;
-  return std::min(bytes, logged != 0 ? logged : limits::kReplyBytesMax);
+  return std::min(bytes, reply_bytes_bound(context));
 }
 
 // Replaces the reply that begins at `start` by the error for one that is too large, unless it is an error.

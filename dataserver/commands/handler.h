@@ -32,7 +32,7 @@ struct CostBounds {
   // leader that runs ahead of its log.
   std::uint64_t memory_ceiling = 0;
   std::uint64_t quota_ceiling = 0;
-  // BatchHead::reply_bytes_max, by which all replicas go; 0: the command is not from a log.
+  // BatchHead::reply_bytes_max, by which all replicas go; outside a log, the peers' bound. 0: the usual one.
   std::size_t logged_reply_bytes_max = 0;
   // The bound on the reply to a command that was executed before under another one; 0: the usual bound.
   std::size_t recorded_reply_bytes_max = 0;

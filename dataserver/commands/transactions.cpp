@@ -1,11 +1,14 @@
 // WATCH, and what EXEC becomes: TRANSACT numkeys key ... watched [key state ...] [arguments argument ...] ...
 #include <algorithm>
+#include <cstring>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/bug.h"
 #include "common/command/command_table.h"
 #include "common/command/envelopes.h"
+#include "common/resp/memory_errors.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler_tables.h"
@@ -55,7 +58,8 @@ std::uint64_t paid_bytes_of(const CommandContext& context) {
 class ReplyAllowance {
  public:
   explicit ReplyAllowance(const CommandContext& context)
-      : paid_bytes_(paid_bytes_of(context)),
+      : start_(context.reply.out().size()),
+        paid_bytes_(paid_bytes_of(context)),
         for_reads_(write_reply_bytes_max(context)),
         for_writes_(for_reads_) {}
 
@@ -78,6 +82,31 @@ class ReplyAllowance {
     // Further reads would be built only to be thrown away.
     const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);
     left -= is_spent ? left : std::min(left, written.size());
+    if (row.is_read_only() && written.size() > limits::kSmallReplyBytes)
+      large_reads_.emplace_back(start, written.size());
+  }
+
+  // Refuses reads after all, the first ones first, if a proxy could not take the whole reply
+  // (FrameGate::write_reply_bytes_max). What the writes have removed would be lost with it.
+  void fit_whole_reply(const CommandContext& context) const {
+    ByteBuffer& out = context.reply.out();
+    const std::size_t end_max = start_ + reply_bytes_bound(context) / 2 * 3;
+    if (out.size() <= end_max || large_reads_.empty()) return;
+    constexpr std::string_view kError = reply_too_large(/*has_changed_nothing=*/true);
+    std::size_t from = start_;
+    std::size_t to = start_;
+    const auto keep = [&](std::string_view bytes) {
+      std::memmove(out.data_at(to), bytes.data(), bytes.size());
+      to += bytes.size();
+    };
+    for (const auto& [start, size] : large_reads_) {
+      if (to + out.size() - from <= end_max) break;
+      keep(out.view().substr(from, start - from));
+      keep(kError);
+      from = start + size;
+    }
+    keep(out.view().substr(from));
+    out.truncate(to);
   }
 
  private:
@@ -86,9 +115,11 @@ class ReplyAllowance {
       context.reply.error("ERR Command not allowed inside a transaction");
   }
 
+  std::size_t start_;
   std::uint64_t paid_bytes_;
   std::size_t for_reads_;
   std::size_t for_writes_;
+  std::vector<std::pair<std::size_t, std::size_t>> large_reads_;  // the start and size of each reply
 };
 
 // An older leader logs a transaction with a command that it does not know, and then refuses it. So must every
@@ -130,6 +161,7 @@ void transact(CommandContext& context) {
     context.store.select(database);
     allowance.run(*queued.row, one);
   }
+  allowance.fit_whole_reply(context);
 }
 
 }  // namespace

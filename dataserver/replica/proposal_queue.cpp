@@ -105,7 +105,9 @@ void ProposalQueue::begin_writing(Proposal& batch) {
   head.origin = batch.origin = world_.rng.next();
   head.clustered = !state_.topology_version().is_none();
   head.value_bytes_max = state_.shard().store().options().value_bytes_max;
-  if (state_.log_level() >= kLevelOfReplyBounds) head.reply_bytes_max = limits::kReplyBytesMax;
+  const std::size_t of_peers = state_.shard().peer_reply_bytes_max();
+  if (state_.log_level() >= kLevelOfReplyBounds)
+    head.reply_bytes_max = of_peers != 0 ? of_peers : limits::kReplyBytesMax;
   batch.writer.begin(head, state_.log_level());
 }
 

@@ -75,6 +75,11 @@ class ShardState {
     records_.set_level(level);
   }
 
+  // The bound on replies to new writes if a peer needs a lower one than this server's, else 0. It is not
+  // replicated: a leader writes it into its batches.
+  std::size_t peer_reply_bytes_max() const { return peer_reply_bytes_max_; }
+  void set_peer_reply_bytes_max(std::size_t bytes) { peer_reply_bytes_max_ = bytes; }
+
   Store& store() const { return store_; }
   SlotMoves& moves() { return moves_; }
   const SlotMoves& moves() const { return moves_; }
@@ -116,6 +121,7 @@ class ShardState {
   ArchiveClaims claims_;
   SlotLocks locks_{store_};
   UnixMs archive_time_ = std::numeric_limits<UnixMs>::max();
+  std::size_t peer_reply_bytes_max_ = 0;
   std::vector<std::uint32_t> positions_;  // scratch
 };
 

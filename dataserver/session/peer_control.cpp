@@ -40,6 +40,18 @@ PeerControl::PeerControl(const DataServerOptions& options, LocalShard& shard, Du
 void PeerControl::remove(const PeerConnection& peer) {
   peers_.erase(peer.client.id);
   if (process_.events != nullptr) process_.events->remove(peer);
+  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
+}
+
+// What a pop removes exists only in its reply. Wake-ups and the parts of transactions across shards do not
+// know which peer will pass it on, so the peer with the least memory decides.
+void PeerControl::update_reply_bound() {
+  std::uint64_t least = 0;
+  for (const auto& [id, peer] : peers_) {
+    const std::uint64_t own = peer->reply_bytes_max;
+    if (own != 0 && own < (least != 0 ? least : limits::kReplyBytesMax)) least = own;
+  }
+  shard_.state().set_peer_reply_bytes_max(least);
 }
 
 // --- from peers ---
@@ -97,6 +109,8 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   peer.known_version = hello.version;
   peer.level = hello.level;
   peer.client.name = hello.name;
+  peer.reply_bytes_max = hello.reply_bytes_max;
+  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
   // Older connections of the link execute nothing more, even if they have received it.
   for (const auto& [id, other] : peers_) {
     if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())

@@ -38,6 +38,7 @@ struct PeerConnection {
   ReleaseLevel level = kFirstLevel;  // check it before sending anything that older releases do not know
   TopologyVersion known_version;     // the peer's, as far as it has said
   TopologyVersion shown_version;
+  std::uint64_t reply_bytes_max = 0;  // see HelloMessage
   bool has_greeted = false;
   bool is_too_old = false;  // to join the shard; already logged
   bool is_closing = false;
@@ -85,6 +86,7 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const ScriptMessage& script);
   void on_message(PeerConnection& peer, const TransferMessage& transfer);
   void on_message(PeerConnection& peer, const DrainMessage& drain);
+  void update_reply_bound();
   SiteFigures site(bool with_disk) const;
   // Calls `write` for each peer that has greeted and is open, and sends what it wrote.
   template <typename Write>

@@ -170,6 +170,7 @@ class LocalShard {
     context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling();
     if (call.database.is_for_tenants())
       context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();
+    context.bounds.logged_reply_bytes_max = state_.peer_reply_bytes_max();
     context.owner = caller.owner;
     // A reply in pieces keeps what its write has removed, and its client is closed if that is too much.
     if (caller.takes_slow_replies)

@@ -257,8 +257,8 @@ def a_shard_with_more_memory_than_its_proxy():
         client.send(encode("GET", part) * 2 + encode("GETRANGE", huge, 0, BUFFERS) + encode("GET", part))
         replies = [client.reply() for _ in range(4)]
         assert is_error(replies.pop(2), TOO_LARGE) and replies == [b"small"] * 3, replies
-        assert is_error(client.command("BLPOP", pushed, 0), "ERR the command was executed, but its reply is too large")
-        assert client.command("LLEN", pushed) == 0
+        assert is_error(client.command("BLPOP", pushed, 0), TOO_LARGE)
+        assert client.command("LLEN", pushed) == 1
         # Parts that fit, of a whole that does not.
         for key in (part, other):
             assert client.command("SET", key, b"x" * (BUFFERS // 5)) == "OK"
@@ -268,6 +268,33 @@ def a_shard_with_more_memory_than_its_proxy():
         assert subscriber.command("SUBSCRIBE", part)[2] == 1
         assert direct.command("PUBLISH", part, b"x" * BUFFERS) == 1
         assert subscriber.closed_within(10)
+
+
+@case(variants={"cache": lambda *flags: Cluster(2, *flags), "durable": lambda *flags: ReplicatedCluster(1, 2, *flags)}, slow=True)
+def a_pop_that_does_not_fit_the_proxy_takes_nothing(start):
+    with start("--buffer-memory", "16mb") as cluster, cluster.proxy.connect() as client:
+        jobs, other = (keys_of(cluster.owners(), shard, 1)[0] for shard in "ab")
+
+        def transaction(*commands):
+            return [client.command(*words) for words in (("MULTI",), *commands, ("EXEC",))][-1]
+
+        for _ in range(20):
+            client.command("RPUSH", jobs, b"x" * MB)
+        for pop in (("LPOP", jobs, 20), ("BLMPOP", 0, 1, jobs, "LEFT", "COUNT", 20), ("LMPOP", 2, other, jobs, "LEFT", "COUNT", 20)):
+            assert is_error(client.command(*pop), TOO_LARGE), pop
+            assert client.command("LLEN", jobs) == 20, pop
+        for first in (jobs, other):
+            assert is_error(transaction(("EXISTS", first), ("LPOP", jobs, 20))[1], TOO_LARGE)
+            assert client.command("LLEN", jobs) == 20
+        # Each reply fits, but not both: the read gives way.
+        read, popped = transaction(("LRANGE", jobs, 0, 6), ("LPOP", jobs, 7))
+        assert is_error(read, TOO_LARGE) and len(popped) == 7
+        # The same for pops at two shards.
+        for _ in range(7):
+            client.command("RPUSH", other, b"x" * MB)
+        replies = transaction(("LPOP", jobs, 7), ("LPOP", other, 7))
+        popped = sum(len(reply) for reply in replies if isinstance(reply, list)) if isinstance(replies, list) else 0
+        assert client.command("LLEN", jobs) + client.command("LLEN", other) + popped == 20, str(replies)[:200]
 
 
 @case(slow=True)
