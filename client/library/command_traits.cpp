@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "common/command/command_table.h"
+#include "common/command/envelopes.h"
 
 namespace ringhold::client {
 
@@ -24,6 +25,13 @@ CommandTraits traits_of(std::span<const std::string> args) {
           .leaves_state = row.routing == Routing::kConnection && !row.is_read_only(),
           .waits = row.has(kBlocking) || row.has(kMayBlock),
           .stampable = row.is_write() && !row.has(kBlocking) && !row.has(kMayBlock)};
+}
+
+bool spans_shards(std::span<const std::string> args) {
+  const std::vector<std::string_view> views(args.begin(), args.end());
+  const CommandRow* row = args.empty() ? nullptr : find_command(views).row;
+  if (row == nullptr || row->routing == Routing::kSplit) return false;
+  return row->routing == Routing::kScatter || named_slots(*row, views).size() > 1;
 }
 
 }  // namespace ringhold::client

@@ -16,4 +16,8 @@ struct CommandTraits {
 };
 CommandTraits traits_of(std::span<const std::string> args);
 
+// Whether the command is a flush, or may be a transaction across shards. No shard can tell whether such a
+// write, when it is repeated, overtakes another.
+bool spans_shards(std::span<const std::string> args);
+
 }  // namespace ringhold::client

@@ -97,14 +97,16 @@ bool Exchange::may_ask_again() {
 }
 
 // With stamps, a write that follows a read waits for another window: if both were lost and sent again, the
-// read would see it.
+// read would see it. A write that spans shards shares its window with no other write.
 Commands Exchange::next_window() const {
   const Commands rest = commands_.subspan(replies_.size());
   std::size_t bytes = 0;
   std::size_t count = 0;
   while (count < rest.size() && count < limits::kInFlightCommandsMax) {
     const std::size_t at = replies_.size() + count;
-    if (count > 0 && has_stamp(at) && !has_stamp(at - 1)) break;
+    if (count > 0 && has_stamp(at) &&
+        (!has_stamp(at - 1) || spans_shards(commands_[at]) || spans_shards(commands_[at - 1])))
+      break;
     for (const std::string& arg : rest[count]) bytes += arg.size();
     if (count > 0 && bytes > limits::kInFlightBytesMax) break;
     ++count;

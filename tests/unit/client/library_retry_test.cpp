@@ -37,6 +37,13 @@ TEST_CASE("CommandTraits: what stays on a connection") {
   }
 }
 
+TEST_CASE("CommandTraits: which writes are repeated only by themselves") {
+  for (const Words& words : {Words{"FLUSHALL"}, Words{"RENAME", "a", "b"}, Words{"EVAL", "", "2", "a", "b"}})
+    CHECK_MESSAGE(spans_shards(words), words[0]);
+  for (const Words& words : {Words{"SET", "a", "b"}, Words{"DEL", "a", "b"}, Words{"RENAME", "{a}1", "{a}2"}})
+    CHECK_MESSAGE(!spans_shards(words), words[0]);
+}
+
 TEST_CASE("Attempts: pauses double up to the greatest, and end") {
   const ReconnectPolicy policy{.attempts = 6, .delay_min = milliseconds(50), .delay_max = milliseconds(300)};
   const auto pauses = [&policy](double draw) {
