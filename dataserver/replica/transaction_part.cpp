@@ -1,5 +1,7 @@
 #include "dataserver/replica/transaction_part.h"
 
+#include <algorithm>
+
 #include "common/command/envelopes.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/commands/command_cost.h"
@@ -8,6 +10,8 @@
 
 namespace ringhold {
 namespace {
+
+constexpr unsigned kHasReplyShares = 128;
 
 enum class PartWrite : std::uint8_t { kCommand = 0, kValue = 1, kStoreEvent = 2, kNamedEvent = 3 };
 
@@ -131,12 +135,14 @@ void ShareWriter::add_event(std::string_view name, KeyEventClass which, std::str
   out.bytes(name);
 }
 
-std::string ShareWriter::encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed) const {
+std::string ShareWriter::encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
+                                std::size_t reply_shares) const {
   if (commands.empty() && writes_.empty()) return {};
   ByteBuffer head;
   WireWriter out(head);
   out.u64(seed);
-  out.u8(static_cast<std::uint8_t>(resp));
+  out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(resp) | (reply_shares > 1 ? kHasReplyShares : 0)));
+  if (reply_shares > 1) out.varint(reply_shares);
   write_arguments(out, commands.empty() ? CommandArguments() : commands.arguments());
   return std::string(head.view()).append(writes_.view());
 }
@@ -146,7 +152,9 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
   WireReader in(part);
   const std::uint64_t seed = in.u64();
   ByteBuffer replies;
-  ReplyWriter reply(replies, in.u8() == 3 ? RespVersion::k3 : RespVersion::k2);
+  const unsigned resp = in.u8();
+  const std::uint64_t reply_shares = (resp & kHasReplyShares) != 0 ? in.varint() : 1;
+  ReplyWriter reply(replies, (resp & ~kHasReplyShares) == 3 ? RespVersion::k3 : RespVersion::k2);
   const std::string_view encoded = in.bytes();
   std::vector<std::string_view> args;
   if (encoded.empty() || !decode_arguments(encoded, args)) args.clear();
@@ -157,6 +165,9 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
                          .seed = seed,
                          .clustered = true,
                          .bounds = {.logged_reply_bytes_max = logged_reply_bytes_max}};
+  if (reply_shares > 1)
+    context.bounds.logged_reply_bytes_max =
+        std::max(reply_bytes_bound(context) / reply_shares, limits::kSmallReplyBytes);
   const std::uint64_t own_value_bytes_max = store.options().value_bytes_max;
   store.set_value_bytes_max(lock.value_bytes_max);
   PartWrites(context, locks).run(in);

@@ -1,6 +1,7 @@
 // The part of a transaction across shards that one shard executes when it unlocks.
 //
-//   part   u64 seed | u8 RESP version | bytes: the arguments of a TRANSACT, or nothing | write ... to the end
+//   part   u64 seed | u8 RESP version | if 128 is added to that: varint reply shares
+//          | bytes: the arguments of a TRANSACT, or nothing | write ... to the end
 //   write  u8 0 | bytes arguments                    a command that the home has run on its copy of the key
 //          u8 1 | bytes key | bytes KeyBundle        the key's new value; without one, the key is gone
 //          u8 2 | bytes key | u8 KeyEvent            the key events of such a value
@@ -52,8 +53,10 @@ class ShareWriter {
   void add_event(std::string_view name, KeyEventClass which, std::string_view key);
   std::size_t bytes() const { return writes_.size(); }
 
-  // Empty if there is nothing to do.
-  std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed) const;
+  // Empty if there is nothing to do. The replies of `commands` get one in `reply_shares` of the usual bound;
+  // more than one share needs kLevelOfExactCopies.
+  std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
+                     std::size_t reply_shares = 1) const;
 
  private:
   ByteBuffer writes_;

@@ -71,6 +71,14 @@ Result<void> check_needs(const TransactionPlan& plan, const ShareNeeds& needs, c
   return {};
 }
 
+// The replies of all shards become one, which must reach the client if it holds what pops have removed.
+std::size_t reply_shares_of(const TransactionPlan& plan) {
+  if (plan.row->is_read_only()) return 1;
+  std::size_t shares = plan.runs_at_home() ? 1 : 0;
+  for (const TransactionPlan::Share& share : plan.shares) shares += share.commands.empty() ? 0U : 1U;
+  return shares;
+}
+
 }  // namespace
 
 std::size_t TransactionDecision::bytes() const {
@@ -107,11 +115,14 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, std:
   Result<std::string> shape = shape_of(plan, *at_home);
   if (!shape) return shape.error();
   decision.reply_shape = std::move(*shape);
+  const std::size_t reply_shares = reply_shares_of(plan);
   std::size_t bytes = 0;
   for (std::size_t share = 0; share < writes.size(); ++share) {
     if (const Result<void> fits = check_needs(plan, writes[share].needs, grants[share]); !fits)
       return fits.error();
-    decision.work.push_back(writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next()));
+    decision.work.push_back(
+        writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next(),
+                                    grants[share].level >= kLevelOfExactCopies ? reply_shares : 1));
     decision.growth.push_back(writes[share].needs.bytes);
     bytes += decision.work.back().size();
     // An UNLOCK that cannot be received would leave the slots locked for ever.
