@@ -273,7 +273,8 @@ def a_shard_with_more_memory_than_its_proxy():
 @case(variants={"cache": lambda *flags: Cluster(2, *flags), "durable": lambda *flags: ReplicatedCluster(1, 2, *flags)}, slow=True)
 def a_pop_that_does_not_fit_the_proxy_takes_nothing(start):
     with start("--buffer-memory", "16mb") as cluster, cluster.proxy.connect() as client:
-        jobs, other = (keys_of(cluster.owners(), shard, 1)[0] for shard in "ab")
+        owners = cluster.owners()
+        jobs, other = (keys_of(owners, server, 1)[0] for server in sorted(set(owners)))
 
         def transaction(*commands):
             return [client.command(*words) for words in (("MULTI",), *commands, ("EXEC",))][-1]

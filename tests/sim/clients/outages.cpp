@@ -99,8 +99,11 @@ class Appender {
       Append& one = appends_[answered_];
       one.reply = client_->replies[one.replies_end - 1];
       one.claim = claim_of(one.reply);
-      // docs/replication.md: "An error says nothing about earlier attempts".
+      // Exempt by docs/replication.md: "An error says nothing about earlier attempts".
       if (one.was_repeated && one.claim == Claim::kNotExecuted) one.claim = Claim::kUnknown;
+      // Exempt by docs/guarantees.md: "it may still take effect after later commands of its connection".
+      if (one.claim == Claim::kUnknown && one.keys.size() > 1 && site_.plan().replicas == 0)
+        unordered_.insert(answered_);
     }
   }
 
@@ -110,8 +113,8 @@ class Appender {
     client_->stream = loop_.world().network.connect(address, Protocol::kRedis, *client_);
     commands_sent_ = 0;
     if (style_ != Style::kStamped) {
-      // Without stamps, the order holds only within one connection.
-      for (; !is_answered(); ++answered_) abandoned_.insert(answered_);
+      // Exempt by docs/guarantees.md: "Commands of one connection on one slot are executed in the order".
+      for (; !is_answered(); ++answered_) unordered_.insert(answered_);
     }
     for (std::size_t number = answered_; number < appends_.size(); ++number) {
       appends_[number].was_repeated = true;
@@ -128,7 +131,7 @@ class Appender {
     for (const ReplyValue& element : list.elements) {
       const std::size_t number = parse_uint64(element.text).value_or(0);
       if (!found.insert(number).second) complain(number, "stands twice");
-      if (number < *found.rbegin() && !abandoned_.contains(number))
+      if (number < *found.rbegin() && !unordered_.contains(number))
         complain(number, fmt::format("stands after {}", *found.rbegin()));
     }
     for (std::size_t number = 0; number < appends_.size(); ++number) {
@@ -147,7 +150,7 @@ class Appender {
   std::size_t commands_sent_ = 0;  // on the present connection
   std::vector<Append> appends_;
   std::size_t answered_ = 0;
-  std::set<std::size_t> abandoned_;  // unanswered when their connection broke
+  std::set<std::size_t> unordered_;  // appends whose place in the lists is not promised
 };
 
 class OutageDrill {
@@ -241,8 +244,12 @@ class OutageDrill {
     site_.note(
         fmt::format("shard {} is cut off from the {}", shard, from_proxies ? "proxies" : "other shards"));
     stall(others, own);
+    if (!from_proxies) stall(own, others);
     append_for_ms(site_.rng().between(1500, 5000), /*pause_ms=*/150);
-    lose_replies_around([&] { unstall(others, own, site_.rng().one_in(2)); });
+    lose_replies_around([&] {
+      unstall(others, own, site_.rng().one_in(2));
+      if (!from_proxies) unstall(own, others, /*loses_bytes=*/false);
+    });
   }
 
   void fill_memory(const std::string& key) {
@@ -269,6 +276,7 @@ class OutageDrill {
 RunResult run_outages_seed(const RunOptions& options) {
   Plan plan = make_clients_plan(options.seed);
   plan.servers = std::max(plan.servers, 2U);
+  plan.snapshot_log_bytes *= 8;
   plan.max_memory = 2 * limits::kMiB;
   // A stamp's deadline is by its client's clock.
   plan.faults.clock = plan.faults.wrong_start = 0;

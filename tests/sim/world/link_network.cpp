@@ -153,7 +153,12 @@ void Link::reset_peer_of(int side) {
 
 bool Link::cut() {
   if (!is_live(ends_[0]) || !is_live(ends_[1])) return false;
-  for (const int side : {0, 1}) reset_peer_of(side);
+  for (const int side : {0, 1}) {
+    // What a stall has held up is lost: the reset arrives first.
+    auto& parked = end(side).parked;
+    if (!parked.empty()) parked.push_front(std::make_shared<const Packet>(Packet{PacketKind::kReset, {}}));
+    reset_peer_of(side);
+  }
   return true;
 }
 
