@@ -104,6 +104,9 @@ void Reconciler::pursue_founding() {
       }
     }
   }
+  // A server's second address is among the missing ones.
+  if (std::string why = duplicates_in(servers_, wanted_->file.servers, /*running=*/nullptr); !why.empty())
+    return wait_for(std::move(why));
   if (!missing.empty()) {
     // Until some have answered, there may well be a cluster. The log has a line for each server already.
     const std::string_view why = are_all_tried && has_answer
@@ -131,8 +134,7 @@ void Reconciler::pursue_founding() {
 
 std::string Reconciler::why_not_founded() const {
   const std::vector<ShardSpec>& specs = wanted_->file.servers;
-  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs),
-                          duplicates_in(servers_, specs, /*running=*/nullptr)}) {
+  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs)}) {
     if (!why.empty()) return why;
   }
   return {};

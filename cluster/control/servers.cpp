@@ -176,7 +176,9 @@ std::string duplicates_in(const Servers& servers, const std::vector<ShardSpec>& 
   std::map<std::string, Address> known;
   for (const ShardSpec& spec : specs) {
     for (const Address& address : spec.replicas) {
-      const std::string identity = identity_of(servers, address);
+      const ServerFacts* server = find(servers, address);
+      const std::string identity =
+          identity_of(servers, server != nullptr ? server->answered_by.value_or(address) : address);
       if (identity.empty()) continue;
       const auto [first, is_first] = known.try_emplace(identity, address);
       if (is_first || (is_running(first->second) && is_running(address))) continue;

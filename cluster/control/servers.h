@@ -20,6 +20,7 @@ struct ServerFacts {
   bool was_tried = false;  // whether a connection has succeeded or failed at least once
   std::string why_down = "connecting";
   MonoTime down_since{};
+  std::optional<Address> answered_by;  // while down: the server at this address advertises that one
   // The rest was reported by the server on its last connection.
   LeaderMessage leadership;          // term 0: a cache
   bool leads = false;                // its shard; true of a cache

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/peer/server_identity.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
@@ -40,6 +41,8 @@ void PeerLink::connect_now() {
 void PeerLink::connect() {
   retired_.reset();
   remembered_.reset();
+  answered_by_.reset();
+  fails_after_topology_.reset();
   leadership_ = {};
   state_ = State::kConnecting;
   ++generation_;
@@ -63,8 +66,7 @@ std::string PeerLink::sighted_ip() const {
 bool PeerLink::has_server_moved(MonoTime now) const {
   const std::string sighted = sighted_ip();
   if (sighted.empty() || sighted == ip_ || sighted == failed_ip_) return false;
-  const bool is_another = !welcome_.address.empty() && welcome_.address != options_.address.text();
-  return !up() || is_another || now - heard_at_ > limits::kPingInterval * 3 / 2;
+  return !up() || now - heard_at_ > limits::kPingInterval * 3 / 2;
 }
 
 void PeerLink::on_connected() {
@@ -213,6 +215,7 @@ Result<void> PeerLink::handle(const Frame& frame) {
     PongMessage pong;
     if ((understood = read_message(frame.body, pong))) {
       peer_version_ = pong.version;
+      if (Result<void> same = check_identity_again(); !same) return same;
       is_busy_ = pong.is_busy;
       refuses_keys_ = pong.refuses_keys;
       refuses_data_ = pong.refuses_data;
@@ -244,13 +247,22 @@ Result<void> PeerLink::handle(const Frame& frame) {
 }
 
 Result<void> PeerLink::handle_welcome(std::string_view body) {
-  if (!read_message(body, welcome_)) return Error{"bad welcome"};
-  if (!topology_.compatible(welcome_.cluster)) {
-    return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome_.cluster.hex(),
+  WelcomeMessage welcome;
+  if (!read_message(body, welcome)) return Error{"bad welcome"};
+  if (!topology_.compatible(welcome.cluster)) {
+    return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome.cluster.hex(),
                              topology_.cluster().hex())};
   }
-  if (!ip_.empty() && welcome_.address != options_.address.text())
+  if (!ip_.empty() && welcome.address != options_.address.text())
     return Error{fmt::format("another server answers at {}", ip_)};
+  if (Result<void> same = check_identity(welcome); !same) {
+    // A proxy whose file spells the addresses differently learns the right ones from the topology.
+    if (topology_.current() != nullptr || welcome.version.is_none() || !may_be_alias(address(), welcome))
+      return same;
+    fails_after_topology_ = same.error();
+    return {};
+  }
+  welcome_ = std::move(welcome);
   if (!ip_.empty()) failed_ip_.clear();
   state_ = State::kUp;
   reconnect_delay_ = limits::kReconnectDelayMin;
@@ -264,11 +276,31 @@ Result<void> PeerLink::handle_welcome(std::string_view body) {
   return {};
 }
 
+Result<void> PeerLink::check_identity(const WelcomeMessage& server) {
+  Result<void> same = check_server(address(), server, topology_.current().get());
+  if (same.ok() || (options_.accepts_other && options_.accepts_other(server))) return {};
+  answered_by_ = advertised_address(server);
+  if (same.error().message != down_reason_)
+    log::warn("closing the link to {}: {}", address().text(), same.error().message);
+  return same;
+}
+
+// An older release is known only by its shard, which it may not have read from its disk at the Welcome.
+Result<void> PeerLink::check_identity_again() {
+  if (!welcome_.address.empty()) return {};
+  WelcomeMessage server = welcome_;
+  server.version = peer_version_;
+  server.leadership = leadership_;
+  return check_identity(server);
+}
+
 Result<void> PeerLink::handle_topology(std::string_view body) {
   TopologyMessage message;
   if (!read_message(body, message)) return Error{"bad topology message"};
   peer_version_ = std::max(peer_version_, message.version);
-  return topology_.offer(message);
+  Result<void> offered = topology_.offer(message);
+  if (offered.ok() && fails_after_topology_) return *fails_after_topology_;
+  return offered;
 }
 
 // A restored topology was once decided by the authority, so it is adopted if it is newer than the present

@@ -3,12 +3,14 @@
 // Life: connecting → greeting (Hello sent) → up (Welcome received) → down (lost, waiting to try again) →
 // connecting … While up it pings, estimates the server's log time, and keeps both sides' topologies equal: a
 // side that sees an older topology sends its own. It fails if connecting is refused or times out, after a
-// Refusal, after limits::kPeerSilenceMax of silence, and on invalid frames. It then keeps the reason as a
-// text, and tries again after a growing pause. If other servers have seen this one at a new IP address, it
-// tries that address and the name by turns.
+// Refusal, after limits::kPeerSilenceMax of silence, on invalid frames, and if another server answers than
+// the one that advertises the address. It then keeps the reason as a text, and tries again after a growing
+// pause. If other servers have seen this one at a new IP address, it tries that address and the name by
+// turns.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -59,6 +61,8 @@ struct PeerLinkOptions {
   // The first attempt to connect is made at a random moment within this time: a TLS handshake takes as much
   // CPU time as a hundred commands, and many at once would hold up clients.
   std::chrono::milliseconds spread{0};
+  // For an address that a person has typed: whether a server that advertises another one will do.
+  std::function<bool(const WelcomeMessage&)> accepts_other = nullptr;
 };
 
 class PeerLink final : private StreamHandler {
@@ -69,6 +73,8 @@ class PeerLink final : private StreamHandler {
   bool up() const { return state_ == State::kUp; }
   // Why the link is not up; "connecting" until the first attempt has ended.
   const std::string& down_reason() const { return down_reason_; }
+  // If the last attempt has reached the wrong server: the address which that one advertises.
+  const std::optional<Address>& answered_by() const { return answered_by_; }
   // Whether the first attempt to connect has not begun: see PeerLinkOptions::spread.
   bool is_delayed() const { return state_ == State::kDelayed; }
   // Precondition: is_delayed()
@@ -148,6 +154,8 @@ class PeerLink final : private StreamHandler {
   bool skip_replies(std::string_view body, std::size_t missing);
   bool skip_event(std::string_view body);
   Result<void> handle_welcome(std::string_view body);
+  Result<void> check_identity(const WelcomeMessage& server);
+  Result<void> check_identity_again();
   Result<void> handle_topology(std::string_view body);
   Result<void> handle_remembered(std::string_view body);
   void note_log_time(UnixMs log_time);
@@ -172,6 +180,8 @@ class PeerLink final : private StreamHandler {
   std::string ip_;         // the sighted address that the last attempt went to; empty: it looked the name up
   std::string failed_ip_;  // one at which the server was not found
   WelcomeMessage welcome_;
+  std::optional<Address> answered_by_;
+  std::optional<Error> fails_after_topology_;
   TopologyVersion peer_version_;
   TopologyPtr remembered_;
   LeaderMessage leadership_;

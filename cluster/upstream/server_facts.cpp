@@ -8,6 +8,7 @@ control::ServerFacts facts_of(const PeerLink& link, const std::optional<PongMess
   facts.was_tried = link.has_failed();
   facts.why_down = link.down_reason();
   facts.down_since = link.down_since();
+  facts.answered_by = link.answered_by();
   facts.leadership = link.leadership();
   facts.leads = link.leads();
   facts.version = link.peer_version();

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "cluster/peer/server_identity.h"
+
 namespace ringhold {
 
 Invitation::Invitation(const World& world, Placement& placement, const Address& invitee,
@@ -13,8 +15,12 @@ Invitation::Invitation(const World& world, Placement& placement, const Address& 
       self_(placement.self()),
       done_(std::move(done)),
       timer_(world.scheduler.make_timer([this] { on_timer(); })),
-      link_(world, PeerLinkOptions{invitee, "data server"}, placement.topology(),
-            static_cast<PeerLinkHandler&>(*this)) {
+      link_(world,
+            {.address = invitee,
+             .name = "data server",
+             .accepts_other =
+                 [invitee](const WelcomeMessage& server) { return may_be_alias(invitee, server); }},
+            placement.topology(), static_cast<PeerLinkHandler&>(*this)) {
   timer_->start(timeout);
 }
 

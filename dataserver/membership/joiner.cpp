@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/peer/server_identity.h"
 #include "cluster/raft_io/file_names.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
@@ -335,8 +336,15 @@ void Joiner::connect_to_members() {
     const bool is_there = std::any_of(join_links_.begin(), join_links_.end(),
                                       [&address](const auto& link) { return link->address() == address; });
     if (is_there) continue;
-    join_links_.push_back(std::make_unique<PeerLink>(world_, PeerLinkOptions{address, "data server"},
-                                                     placement_.topology(), handler));
+    // Any replica of the shard will do, so --join may name a load balancer.
+    const auto is_of_shard = [this, address](const WelcomeMessage& server) {
+      if (!identity_.shard.is_none()) return server.leadership.shard == identity_.shard;
+      const bool has_name = !options_.name.empty() && server.shard_name == options_.name;
+      return !server.leadership.shard.is_none() && (has_name || may_be_alias(address, server));
+    };
+    PeerLinkOptions link{.address = address, .name = "data server", .accepts_other = is_of_shard};
+    join_links_.push_back(
+        std::make_unique<PeerLink>(world_, std::move(link), placement_.topology(), handler));
   }
 }
 

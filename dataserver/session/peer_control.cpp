@@ -119,9 +119,9 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
     other->stream->abort();
   }
   const Address& self = shard_.placement().self();
-  write_message(peer.stream->output(), WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(),
-                                                      topology_.version(), shard_.log_time(), leadership(),
-                                                      options_.level, self.is_named() ? self.text() : ""});
+  write_message(peer.stream->output(),
+                WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
+                               shard_.log_time(), leadership(), options_.level, self.text()});
   if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
   show_topology(peer);
   if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());

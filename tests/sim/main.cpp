@@ -34,7 +34,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 20> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 21> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -43,6 +43,7 @@ constexpr std::array<Scenario, 20> kScenarios = {{{"store", run_store_seed},
                                                   {"resize", run_resize_seed},
                                                   {"founding", run_founding_seed},
                                                   {"upgrades", run_upgrades_seed},
+                                                  {"addresses", run_addresses_seed},
                                                   {"applications", run_applications_seed},
                                                   {"everything", run_everything_seed},
                                                   {"across", run_across_seed},
@@ -160,7 +161,8 @@ void declare(CommandLine& line, Options& options) {
       "replicas come and go at bad moments), resize (the same, while shards come and go, and their slots "
       "move; also called slots), clocks (the same, with wrong clocks and slow disks), founding (the same, "
       "with shards that people have founded by hand), upgrades (the same, while servers are upgraded one "
-      "at a time), applications (the same, with clients of several databases, which edits move), everything "
+      "at a time), addresses (the same, while servers swap their IP addresses), "
+      "applications (the same, with clients of several databases, which edits move), everything "
       "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
       "whose progress is judged), transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), "

@@ -188,6 +188,7 @@ void Chaos::strike() {
   if (falls_on(mix_.stall)) return stall();
   if (falls_on(mix_.pause)) return pause();
   if (falls_on(mix_.crash)) return rng_.one_in(4) ? crash_proxy() : crash_server();
+  if (falls_on(mix_.addresses)) return reassign_addresses();
   if (falls_on(mix_.refuse)) return refuse();
   if (falls_on(mix_.restart)) return restart_server();
   if (falls_on(mix_.slow_disk)) return slow_disk();

@@ -59,6 +59,9 @@ class Chaos {
   // Mends after a while, or when chaos ends.
   void mend_later(std::int64_t ms_min, std::int64_t ms_max, std::function<void()> mend);
   void restart(SimProxy& proxy);
+  // FaultMix::addresses: chaos_addresses.cpp
+  void reassign_addresses();
+  void start_before_name(SimServer& server);
   // Faults that go by who leads: chaos_leaders.cpp
   // Null if there is none.
   SimServer* pick_leader(const std::string& but_shard = {});

@@ -53,13 +53,15 @@ SimCluster::SimCluster(SimWorld& world, const Plan& plan, OwnershipLog& ownershi
   for (std::uint32_t i = 0; i < (plan.servers + plan.shard_spares) * of_each + plan.spares; ++i) {
     SimServer server;
     server.name = fmt::format("d{}", i);
-    server.address = {fmt::format("10.{}.1.{}", i / 250, i % 250 + 1), 9501};
+    const std::string ip = fmt::format("10.{}.1.{}", i / 250, i % 250 + 1);
+    server.address = {plan.has_names ? server.name + ".test" : ip, 9501};
+    if (plan.has_names) world.fabric().set_name(server.address.host, ip);
     server.shard = plan.short_form ? server.address.text() : server.name;
     if (plan.replicas > 0) server.shard = fmt::format("s{}", i / of_each);
     server.machine = fmt::format("m{}", i % of_each);
     // Transactions across shards are to meet shards of two levels.
     server.level = plan.is_untagged && i >= of_each ? kOwnLevel : plan.first_level;
-    server.process = &world.add_process(node(server.name, server.address.host, rng));
+    server.process = &world.add_process(node(server.name, ip, rng));
     server.process->files().faults().slow = plan.disk_time_max;
     servers_.push_back(std::move(server));
   }
@@ -99,7 +101,8 @@ void SimCluster::start(SimServer& server) {
   world_.start_or_end([&] {
     world_.run_on(loop, [&] {
       DataServerOptions options;
-      options.addr = server.address;
+      options.addr = {server.process->host(), server.address.port};
+      options.advertise = server.address;
       if (named) options.name = server.shard;
       if (plan_.has_distinct_ids) options.first_client_id = draw_first_client_id(loop.world().rng);
       options.max_memory = plan_.max_memory;

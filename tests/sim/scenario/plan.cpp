@@ -265,6 +265,26 @@ Plan make_upgrades_plan(std::uint64_t seed) {
   return plan;
 }
 
+Plan make_addresses_plan(std::uint64_t seed) {
+  Plan plan = seed % 4 == 0   ? make_plan(seed)
+              : seed % 4 == 1 ? make_replica_plan(seed)
+                              : make_resize_plan(seed);
+  SimRng rng(seed, "addresses");
+  plan.has_names = true;
+  plan.servers = std::max(plan.servers, 2U);
+  plan.proxies = std::max(plan.proxies, 1U);
+  // Where slots move, no key may be lost in a crash.
+  if (plan.moves_slots && plan.replicas == 0) {
+    plan.replicas = 1;
+    plan.shard_spares = std::exchange(plan.spares, 0);
+  }
+  // A client cannot tell which data server it has reached.
+  plan.direct_percent = plan.client.cluster_aware_percent = 0;
+  plan.faults = {
+      .cut = rng.below(2), .crash = rng.below(2), .addresses = 3, .interval_ms = rng.between(200, 1500)};
+  return plan;
+}
+
 Plan make_applications_plan(std::uint64_t seed) {
   Plan plan = make_replica_plan(seed);
   SimRng rng(seed, "applications");

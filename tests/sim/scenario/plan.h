@@ -31,6 +31,7 @@ struct FaultMix {
   std::uint64_t restart = 0;       // a data server stops as at SIGTERM; only without one_at_a_time
   std::uint64_t failover = 0;      // a leader crashes or pauses for a moment
   std::uint64_t hung_disks = 0;    // of a shard's followers; only without one_at_a_time
+  std::uint64_t addresses = 0;     // servers get other IP addresses; likewise, and with Plan::has_names
   std::int64_t interval_ms = 300;  // mean pause between two faults
 
   // Only what happens to one server, never to two at the same time, and with time in between to catch up: a
@@ -43,7 +44,7 @@ struct FaultMix {
 
   std::uint64_t total() const {
     return cut + stall + pause + crash + refuse + weather + clock + full_disk + slow_disk + wrong_start +
-           restart + failover + hung_disks;
+           restart + failover + hung_disks + addresses;
   }
 };
 
@@ -66,6 +67,7 @@ struct Plan {
   std::uint32_t clients = 4;
   std::uint64_t direct_percent = 20;  // clients that use data servers directly
   bool short_form = false;
+  bool has_names = false;  // data servers are listed by host name
   bool backups =
       false;  // data servers restore what they held; the checks of histories do not know of that yet
   std::int64_t duration_ms = 3000;
@@ -131,6 +133,8 @@ Plan make_clocks_plan(std::uint64_t seed);
 Plan make_resize_plan(std::uint64_t seed);
 // Shards whose servers are upgraded one at a time, by what ends them.
 Plan make_upgrades_plan(std::uint64_t seed);
+// Servers that take each other's IP addresses, and whose names follow late.
+Plan make_addresses_plan(std::uint64_t seed);
 // Shards between which databases move, and clients that rely on what one Redis promises.
 Plan make_applications_plan(std::uint64_t seed);
 // All commands, faults and edits at once.

@@ -591,6 +591,10 @@ RunResult run_upgrades_seed(const RunOptions& options) {
   return Run(options, make_upgrades_plan(options.seed)).run();
 }
 
+RunResult run_addresses_seed(const RunOptions& options) {
+  return Run(options, make_addresses_plan(options.seed)).run();
+}
+
 RunResult run_applications_seed(const RunOptions& options) {
   return Run(options, make_applications_plan(options.seed)).run();
 }

@@ -141,7 +141,9 @@ std::unique_ptr<Stream> Fabric::connect(SimLoop& loop, const Address& address, P
   prune();
   // Its randomness depends on who connects and how often that loop has connected before, and on nothing else.
   SimRng rng(loop.chaos().next());
-  auto link = std::make_shared<Link>(world_, next_link_++, rng, loop, address, protocol);
+  const auto name = names_.find(address.host);
+  const Address to = name == names_.end() ? address : Address{name->second, address.port};
+  auto link = std::make_shared<Link>(world_, next_link_++, rng, loop, to, protocol);
   links_.push_back(link);
   return link->start(handler);
 }

@@ -59,6 +59,8 @@ class Fabric {
   void stall(const SimProcess& from, const SimProcess& to);
   void unstall(const SimProcess& from, const SimProcess& to);
   void unstall_all();
+  // From now on the host name leads to that IP address, whoever has it.
+  void set_name(const std::string& name, const std::string& ip) { names_[name] = ip; }
   // New connections to it are refused.
   void refuse(const SimProcess& process, bool on);
   // Resets each connection between the two with the given probability; returns how many.
@@ -92,6 +94,7 @@ class Fabric {
   std::map<std::uint32_t, Weather> weather_of_;  // by the process's number
   std::set<std::pair<std::uint32_t, std::uint32_t>> stalls_;
   std::set<std::uint32_t> refusing_;
+  std::map<std::string, std::string> names_;
   std::vector<std::shared_ptr<ListenerState>> listeners_;
   std::vector<std::shared_ptr<Link>> links_;  // in order of creation
   std::uint64_t next_link_ = 1;

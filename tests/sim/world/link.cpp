@@ -16,7 +16,12 @@ namespace ringhold::sim {
 
 Link::Link(SimWorld& world, std::uint64_t number, SimRng rng, SimLoop& from, const Address& to,
            Protocol protocol)
-    : world_(world), number_(number), rng_(std::move(rng)), to_(to), protocol_(protocol) {
+    : world_(world),
+      number_(number),
+      rng_(std::move(rng)),
+      from_host_(from.process().host()),
+      to_(to),
+      protocol_(protocol) {
   ends_[0].loop = &from;
   ends_[0].process = &from.process();
   ends_[1].process = world.process_at(to.host);
@@ -263,7 +268,7 @@ void Link::leave_listener() {
   if (!counted_) return;
   counted_ = false;
   --listener_->connections;
-  --listener_->per_host[ends_[0].process->host()];
+  --listener_->per_host[from_host_];
 }
 
 bool Link::between(const SimProcess& a, const SimProcess& b) const {

@@ -123,6 +123,7 @@ class Link : public std::enable_shared_from_this<Link> {
   SimWorld& world_;
   std::uint64_t number_;
   SimRng rng_;
+  std::string from_host_;  // as it was at the start
   Address to_;
   Protocol protocol_;
   std::array<End, 2> ends_;

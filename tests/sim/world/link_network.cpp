@@ -198,7 +198,8 @@ void Link::reach_listener() {
     });
     return;
   }
-  listener_ = world_.fabric().refuses(host) ? nullptr : world_.fabric().find_listener(to_, rng_);
+  const bool has_moved = host.host() != to_.host;
+  listener_ = has_moved || world_.fabric().refuses(host) ? nullptr : world_.fabric().find_listener(to_, rng_);
   if (listener_ == nullptr) {
     send(0, PacketKind::kRefused, "connection refused");
     return;
@@ -208,7 +209,7 @@ void Link::reach_listener() {
     const SimProcess& connector = *self->ends_[0].process;
     if (self->protocol_ == Protocol::kPeer && connector.options().role != Role::kNode) {
       self->send(0, PacketKind::kRefused, "the peer refused the handshake: not a node certificate");
-    } else if (self->listener_->full_for(connector.host())) {
+    } else if (self->listener_->full_for(self->from_host_)) {
       self->send(0, PacketKind::kRefused, "connection reset by the peer");
     } else {
       self->send(0, PacketKind::kConnected, {});
@@ -238,7 +239,7 @@ void Link::accept() {
   e.stream = stream.get();
   counted_ = true;
   ++listener_->connections;
-  ++listener_->per_host[ends_[0].process->host()];
+  ++listener_->per_host[from_host_];
   listener_->handler->on_accept(std::move(stream));
   if (e.state == State::kOpen && e.handler == nullptr) {
     world_.violation(describe() + ": on_accept returned without setting a handler");
@@ -253,7 +254,7 @@ PeerInfo Link::peer_info_of_listener() const {
 
 PeerInfo Link::peer_info_of_connector() const {
   const ProcessOptions& from = ends_[0].process->options();
-  const Address address{from.host, static_cast<std::uint16_t>(30000 + number_ % 30000)};
+  const Address address{from_host_, static_cast<std::uint16_t>(30000 + number_ % 30000)};
   return PeerInfo{address,   protocol_, true,      true,
                   from.role, from.name, from.name, "sha256:" + sha256_hex(from.name)};
 }

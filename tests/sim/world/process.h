@@ -42,6 +42,8 @@ class SimProcess {
   std::uint32_t number() const { return number_; }
   const std::string& name() const { return options_.name; }
   const std::string& host() const { return options_.host; }
+  // Between two lives only.
+  void set_host(const std::string& host) { options_.host = host; }
   const ProcessOptions& options() const { return options_; }
   SimFiles& files() { return files_; }
   const SimFiles& files() const { return files_; }

@@ -15,6 +15,10 @@ class SimNetwork final : public Network {
   Result<std::unique_ptr<Listener>> listen(const Address& address, const ListenOptions& options,
                                            AcceptHandler& handler) override;
   std::unique_ptr<Stream> connect(const Address& address, Protocol protocol, StreamHandler& handler) override;
+  std::unique_ptr<Stream> connect_at(const Address& address, const std::string& ip, Protocol protocol,
+                                     StreamHandler& handler) override {
+    return connect({ip, address.port}, protocol, handler);
+  }
 
  private:
   SimLoop& loop_;
