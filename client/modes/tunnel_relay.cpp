@@ -16,6 +16,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
 #include "common/resp/reply_writer.h"
+#include "common/tls/limits.h"
 
 namespace ringhold::client {
 
@@ -116,7 +117,7 @@ class TunnelRelay {
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
     constexpr auto kCloseTimeoutMs =
-        static_cast<int>(std::chrono::milliseconds(limits::kCloseTimeout).count());
+        static_cast<int>(std::chrono::milliseconds(limits::kHalfClosedTimeout).count());
     const bool awaits_goodbye = program.fd < 0 && server.events == POLLIN;
     const int ready = ::poll(polled_.data(), polled_.size(), awaits_goodbye ? kCloseTimeoutMs : -1);
     return ready < 0 ? errno == EINTR : ready > 0 && polled_[2].revents == 0;

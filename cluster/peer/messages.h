@@ -119,7 +119,7 @@ struct WelcomeMessage {
   UnixMs log_time = 0;  // of the accepting side, now
   LeaderMessage leadership;
   ReleaseLevel level = kOwnLevel;  // what the accepting side supports
-  std::string address = {};        // the one that it advertises, if that has a host name
+  std::string address = {};        // the one that it advertises; older releases omit an IP address
 };
 
 // Asks to add the sender to `shard`, for which it has a data directory. Only the leader acts on it; the

@@ -11,7 +11,7 @@ namespace ringhold {
 class AbandonedWaits::Abandoned final : public ReplySink {
  public:
   Abandoned(AbandonedWaits& all, std::unique_ptr<ClientPipeline> pipeline, Database database,
-            std::function<void()> done)
+            std::function<void()> done = nullptr)
       : all_(all), pipeline_(std::move(pipeline)), database_(database), done_(std::move(done)) {}
 
   // False if nothing waits, or other commands are in flight, too.
@@ -23,24 +23,25 @@ class AbandonedWaits::Abandoned final : public ReplySink {
   void end_waits() {
     for (const std::uint64_t tag : waits_) pipeline_->end_wait(tag);
   }
-
- private:
-  // To a command that waited, or to the one that has put its element back.
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override {
-    if (tag != kPutsBack) put_back(reply, arguments);
-    if (--open_ > 0) return;
-    if (done_) done_();
-    all_.destroy(*this);
-  }
-  void put_back(std::string_view reply, std::string_view arguments) {
+  bool put_back(std::span<const std::string_view> popped_by, std::string_view reply) {
     const Result<ReplyValue> value = decode_reply(reply);
-    if (arguments.empty() || !value) return;
-    const std::vector<std::string> command = command_to_put_back(sink_arguments(arguments), *value);
-    if (command.empty()) return;
+    if (!value) return false;
+    const std::vector<std::string> command = command_to_put_back(popped_by, *value);
+    if (command.empty()) return false;
     const std::vector<std::string_view> args(command.begin(), command.end());
     ++open_;
     pipeline_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
                       kPutsBack);
+    return true;
+  }
+
+ private:
+  // To a command that waited, or to the one that has put its element back.
+  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override {
+    if (tag != kPutsBack && !arguments.empty()) put_back(sink_arguments(arguments), reply);
+    if (--open_ > 0) return;
+    if (done_) done_();
+    all_.destroy(*this);
   }
 
   static constexpr std::uint64_t kPutsBack = UINT64_MAX;
@@ -55,15 +56,21 @@ class AbandonedWaits::Abandoned final : public ReplySink {
 
 AbandonedWaits::~AbandonedWaits() = default;
 
-void AbandonedWaits::take(std::unique_ptr<ClientPipeline> pipeline, Database database,
-                          const std::function<void()>& done) {
+void AbandonedWaits::take(std::unique_ptr<ClientPipeline> pipeline, Database database) {
+  const auto taken = std::make_shared<Abandoned>(*this, std::move(pipeline), database);
+  if (!taken->take_waits()) return;
+  abandoned_.emplace(taken.get(), taken);
+  taken->end_waits();
+}
+
+bool AbandonedWaits::put_back(std::unique_ptr<ClientPipeline> pipeline, Database database,
+                              std::span<const std::string_view> command, std::string_view reply,
+                              const std::function<void()>& done) {
   const auto taken = std::make_shared<Abandoned>(*this, std::move(pipeline), database, done);
-  if (taken->take_waits()) {
-    abandoned_.emplace(taken.get(), taken);
-    taken->end_waits();
-  } else if (done) {
-    done();
-  }
+  abandoned_.emplace(taken.get(), taken);
+  if (taken->put_back(command, reply)) return true;
+  destroy(*taken);
+  return false;
 }
 
 // It may be on the stack.

@@ -26,10 +26,12 @@ class AbandonedWaits {
   ~AbandonedWaits();
 
   // Ends what waits in the pipeline of a client that is gone, and destroys the pipeline, now or later.
-  // `database`: the one that the client had selected. `done` is called at the end, perhaps before this
-  // returns.
-  void take(std::unique_ptr<ClientPipeline> pipeline, Database database,
-            const std::function<void()>& done = nullptr);
+  // `database`: the one that the client had selected.
+  void take(std::unique_ptr<ClientPipeline> pipeline, Database database);
+  // Upstream::put_back, through a new `pipeline`.
+  bool put_back(std::unique_ptr<ClientPipeline> pipeline, Database database,
+                std::span<const std::string_view> command, std::string_view reply,
+                const std::function<void()>& done);
 
  private:
   class Abandoned;

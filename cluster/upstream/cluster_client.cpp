@@ -209,16 +209,19 @@ void ClusterClient::end_wait(Ticket ticket) {
   if (pipeline_ != nullptr) pipeline_->end_wait(ticket);
 }
 
-void ClusterClient::leave_wait(const std::function<void()>& done) {
-  wait_ != nullptr ? done() : abandon(done);
+// In a pipeline that outlives the client.
+bool ClusterClient::put_back(Args command, std::string_view reply, const std::function<void()>& done) {
+  auto own = std::make_unique<ClientPipeline>(router_, client_.id);
+  own->set_tenant(client_.tenant_id);
+  return abandoned_.put_back(std::move(own), client_.database, command, reply, done);
 }
 
-void ClusterClient::abandon(const std::function<void()>& done) {
-  if (spread_ == nullptr) return abandoned_.take(std::move(pipeline_), client_.database, done);
+void ClusterClient::abandon() {
+  if (spread_ == nullptr) return abandoned_.take(std::move(pipeline_), client_.database);
   spread_->withdraw();
   scheduler_.destroy_later(std::move(spread_));
   pipeline_.reset();
-  abandoned_.take(std::move(offers_), client_.database, done);
+  abandoned_.take(std::move(offers_), client_.database);
 }
 
 void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
@@ -287,7 +290,7 @@ void ClusterClient::close() {
   wait_.reset();
   subscriptions_.reset();
   feeds_.clear();
-  abandon(nullptr);
+  abandon();
 }
 
 }  // namespace ringhold

@@ -59,7 +59,7 @@ class ClusterClient : public Upstream, private ReplySink {
   virtual void close();
 
   void end_wait(Ticket ticket) override;
-  void leave_wait(const std::function<void()>& done) override;
+  bool put_back(Args command, std::string_view reply, const std::function<void()>& done) override;
   void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                  SubscriptionHandler& handler) override;
   void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override;
@@ -85,7 +85,7 @@ class ClusterClient : public Upstream, private ReplySink {
   bool spread(const ClientCommand& command, Ticket ticket);
   void begin_spread(const ClientCommand& command, Ticket ticket);
   // Hands the blocked command to AbandonedWaits.
-  void abandon(const std::function<void()>& done);
+  void abandon();
   // Called before WAIT or a feed uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);

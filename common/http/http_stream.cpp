@@ -40,6 +40,12 @@ void HttpStream::on_drained() {
   run();
 }
 
+bool HttpStream::on_goodbye(Goodbye how) {
+  goodbye_ = how;
+  run();
+  return true;
+}
+
 // A client that writes many requests before it reads.
 void HttpStream::on_stalled() {
   if (outer_paused_) outer_->pause_reading();
@@ -104,6 +110,11 @@ void HttpStream::start() {
   world_.scheduler.defer(guard_.wrap([this] { run(); }));
 }
 
+void HttpStream::end_input(Goodbye how) {
+  goodbye_ = how;
+  start();
+}
+
 void HttpStream::close() {
   if (std::exchange(closing_, true)) return;
   const bool has_reply = state_ == State::kPreparing && !output().empty();
@@ -151,7 +162,7 @@ bool HttpStream::read_request() {
   // A session that is busy with something else takes no body either.
   if (state_ == State::kBody && session_paused_ && input().size() > limits::kHttpAheadBytesMax) return false;
   const std::string_view received = outer_->input().view();
-  if (received.empty() && parser_.needs_input()) return false;
+  if (received.empty() && parser_.needs_input()) return wait_for_input();
   if (state_ != State::kHead || parser_.at_start()) progress_at_ = world_.clock.turn_time();
   const auto step = parser_.next(received, [this](std::string_view piece) { take_body(piece); });
   if (step.status == HttpRequestParser::Status::kError) {
@@ -161,7 +172,13 @@ bool HttpStream::read_request() {
   outer_->input().consume(step.consumed);
   if (step.status == HttpRequestParser::Status::kHead) take_head();
   if (step.status == HttpRequestParser::Status::kFinished) finish_request();
-  return step.status != HttpRequestParser::Status::kNeedMore;
+  return step.status != HttpRequestParser::Status::kNeedMore || wait_for_input();
+}
+
+// Returns false, as a step does that has to wait.
+bool HttpStream::wait_for_input() {
+  if (goodbye_) state_ = State::kEnd;
+  return false;
 }
 
 void HttpStream::give_to_session() {

@@ -33,11 +33,13 @@ bool HttpStream::write_frame() {
 }
 
 bool HttpStream::read_frame() {
-  if (session_paused_ || closing_ || tunnel_->has_client_left) return false;
+  // Even a paused session must hear that its client has left.
+  if ((session_paused_ && !goodbye_) || closing_ || tunnel_->has_client_left) return false;
   const std::size_t before = input().size();
   switch (tunnel_->reader.step(outer_->input(), input(), outer_->output())) {
     case WebSocketReader::Status::kNeedMore:
-      return false;
+      if (!goodbye_) return false;
+      break;
     case WebSocketReader::Status::kGoOn:
       if (input().size() > before) give_to_session();
       return true;
@@ -47,15 +49,11 @@ bool HttpStream::read_frame() {
     case WebSocketReader::Status::kClose:
       break;
   }
-  // A blocking command ends first; the session then closes the stream.
-  if (!on_goodbye()) state_ = State::kEnd;
-  return false;
-}
-
-bool HttpStream::on_goodbye() {
-  if (tunnel_ == nullptr) return false;
+  // The session answers what it has, and then closes the stream. A browser reads nothing after its Close
+  // frame.
   tunnel_->has_client_left = true;
-  return handler_->on_goodbye();
+  if (!handler_->on_goodbye(Goodbye::kAbrupt)) state_ = State::kEnd;
+  return true;
 }
 
 }  // namespace ringhold

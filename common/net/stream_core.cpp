@@ -57,7 +57,7 @@ void StreamCore::end(Error why) {
   why_ = std::move(why);
   state_ = State::kClosing;
   goodbye_due_ = true;
-  start_timer(hub_.timeouts().close);
+  start_timer(is_half_closed_ ? hub_.timeouts().half_closed : hub_.timeouts().close);
   update_reading();  // continues while closing, so that a peer that is still sending can then read our last
                      // data
   schedule_flush();

@@ -191,6 +191,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool asks_for_certificate_ = true;
   bool was_high_ = false;
   std::optional<int> end_pending_;  // the peer left while paused; see peer_left()
+  bool is_half_closed_ = false;     // the peer sends no more, and the user still answers
   bool peer_ended_ = false;         // its FIN or reset has arrived
   bool intact_ = false;             // the TLS session is established and can carry output
   bool is_between_flushes_ = true;  // all output of the last flush is encrypted

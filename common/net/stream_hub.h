@@ -18,6 +18,7 @@
 #include "common/net/link_gathering.h"
 #include "common/net/resolver.h"
 #include "common/reactor/network.h"
+#include "common/tls/limits.h"
 
 namespace ringhold {
 
@@ -30,6 +31,7 @@ struct NetTimeouts {
   std::chrono::milliseconds connect = limits::kConnectTimeout;
   std::chrono::milliseconds close = limits::kCloseTimeout;
   std::chrono::milliseconds linger = limits::kLingerTimeout;
+  std::chrono::milliseconds half_closed = limits::kHalfClosedTimeout;
 };
 
 class StreamHub {

@@ -92,7 +92,8 @@ void StreamCore::resume_reading() {
 // has paused reading has not seen all yet that came before, and has a while left for it.
 void StreamCore::peer_left(int code) {
   const bool can_wait = paused_ && !write_broken_;
-  if (can_wait && end_pending_) return;
+  const bool may_read = !write_broken_ && (code == kGoodbye || code == UV_EOF);
+  if ((can_wait && end_pending_) || (may_read && is_half_closed_)) return;
   if (code == kGoodbye) {
     why_ = Error{"the peer closed the connection"};
   } else if (code == UV_EOF) {
@@ -100,16 +101,18 @@ void StreamCore::peer_left(int code) {
   } else {
     why_ = Error{fmt::format("the connection broke: {}", uv_strerror(code))};
   }
+  if (may_read && handler_ != nullptr &&
+      handler_->on_goodbye(code == kGoodbye ? Goodbye::kAnnounced : Goodbye::kAbrupt)) {
+    is_half_closed_ = true;
+    end_pending_.reset();
+    if (state_ == State::kOpen && !write_broken_) start_timer(hub_.timeouts().half_closed);
+    return;
+  }
   if (can_wait) {
     end_pending_ = code;
     return start_timer(hub_.timeouts().close);
   }
-  if (write_broken_ || (code != kGoodbye && code != UV_EOF)) return finish(why_);
-  if (handler_ != nullptr && handler_->on_goodbye()) {
-    if (state_ == State::kOpen) start_timer(hub_.timeouts().close);
-    return;
-  }
-  end(why_);
+  may_read ? end(why_) : finish(why_);
 }
 
 void StreamCore::resume_turn() {
@@ -329,7 +332,11 @@ bool StreamCore::send_slice(std::size_t bytes, std::string_view behind) {
   is_between_flushes_ = output.empty() && chain_.empty();
   // One side has finished sending, but the peer is still reading. (Not for links: lost requests are repeated,
   // and a stopping server does not wait for them.)
-  if (end_pending_ || (state_ == State::kClosing && !is_link())) start_timer(hub_.timeouts().close);
+  if (end_pending_ || (state_ == State::kClosing && !is_link() && !is_half_closed_)) {
+    start_timer(hub_.timeouts().close);
+  } else if (is_half_closed_) {
+    start_timer(hub_.timeouts().half_closed);
+  }
   send_scratch();
   return true;
 }

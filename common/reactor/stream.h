@@ -40,6 +40,9 @@ struct PeerInfo {
   std::string key_hash = {};    // of the public key, by which it is revoked
 };
 
+// How a peer has ended its sending side. One that does so without TLS's close_notify has probably gone.
+enum class Goodbye { kAnnounced, kAbrupt };
+
 class StreamHandler {
  public:
   virtual ~StreamHandler() = default;
@@ -47,9 +50,10 @@ class StreamHandler {
   virtual void on_input() = 0;
   // unsent() has fallen to limits::kOutputLowBytes or below, after it had been above kOutputHighBytes.
   virtual void on_drained() {}
-  // The peer has ended the connection, and all its data was received. Return true if a command must end
-  // first; close() must then follow soon.
-  virtual bool on_goodbye() { return false; }
+  // The peer has ended its sending side, and the last of its data is in input(). It may still read. Return
+  // true to keep the stream open until close(), or until nothing was sent for limits::kHalfClosedTimeout.
+  // Also called while reading is paused; after false, it is then called again when reading resumes.
+  virtual bool on_goodbye(Goodbye /*how*/) { return false; }
   // `why` says which side closed the connection and why, for a log line or an error reply.
   virtual void on_closed(const Error& why) = 0;
 };

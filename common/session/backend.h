@@ -36,8 +36,9 @@ class Upstream {
   virtual ~Upstream() = default;
   // Has the blocked command answered now, with what it has got or with nil.
   virtual void end_wait(Ticket ticket) = 0;
-  // The client leaves: ends its blocked command, puts back what that gets meanwhile, and calls `done`.
-  virtual void leave_wait(const std::function<void()>& done) = 0;
+  // Puts back what a blocking command has popped, by its reply, and calls `done`. False, without a call, if
+  // it has popped nothing.
+  virtual bool put_back(Args command, std::string_view reply, const std::function<void()>& done) = 0;
   // `handler` is the same in all calls.
   virtual void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;

@@ -8,9 +8,18 @@
 
 namespace ringhold {
 
+namespace {
+
+// After the end of its client's input, a blocking command counts as answered at once for this long: time for
+// a few commits, and less than clients wait before they give up.
+constexpr std::chrono::milliseconds kLastAnswerTime{1000};
+
+}  // namespace
+
 void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
   is_finishing_ = is_finishing;
-  with_error_ = false;
+  with_error_ = has_waited_ = false;
+  goodbye_.reset();
   row_ = client_.last_command;
   replies_.set_filter(this);
   backend_.execute(row, args);
@@ -18,10 +27,14 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
   if (!is_active_) return;
   args_.assign(args.begin(), args.end());
   const auto timeout = wait_time(row, args);
-  client_.has_timeout = timeout.ok() && *timeout != std::chrono::milliseconds(0);
-  if (!client_.has_timeout) return;  // the shard reports an invalid one
-  timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
-  timer_->start(*timeout);
+  timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // the shard reports an invalid one
+  client_.has_timeout = timeout_.count() != 0;
+  if (client_.has_timeout) end_after(timeout_);
+}
+
+void BlockedCommand::end_after(std::chrono::milliseconds delay) {
+  if (timer_ == nullptr) timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
+  timer_->start(delay);
 }
 
 bool BlockedCommand::is_allowed_by(const acl::User& user) const {
@@ -82,19 +95,48 @@ void BlockedCommand::finish() {
   backend_.upstream().end_wait(ticket_);
 }
 
-void BlockedCommand::leave(const std::function<void()>& done) {
-  timer_.reset();
-  is_active_ = client_.is_waiting = false;
-  backend_.upstream().leave_wait(done);
+void BlockedCommand::leave(Goodbye how) {
+  if (goodbye_) return;
+  goodbye_ = how;
+  is_finishing_ = true;
+  if (!waits_for_copies(*row_)) return end_after(std::chrono::milliseconds(0));
+  // WAIT takes nothing, and would count too few replicas if it ended now.
+  if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
+}
+
+void BlockedCommand::on_waiting() {
+  has_waited_ = client_.is_waiting = true;
+}
+
+// TCP does not tell whether the client still reads.
+bool BlockedCommand::is_client_gone() const {
+  return goodbye_ && (goodbye_ == Goodbye::kAbrupt || has_waited_ ||
+                      clock_.turn_time() - replies_.queue().waiting(ticket_).since > kLastAnswerTime);
+}
+
+// The connection closes when the element is back, so a client that waits for the end then finds it.
+bool BlockedCommand::put_back(std::string_view reply) {
+  const auto close = guard_.wrap([this] {
+    client_.close_after_reply = true;
+    replies_.release();
+  });
+  const std::vector<std::string_view> args(args_.begin(), args_.end());
+  return backend_.upstream().put_back(args, reply,
+                                      [&scheduler = scheduler_, close] { scheduler.defer(close); });
 }
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
+  const bool is_put_back = is_client_gone() && put_back(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
+  if (is_put_back) return {};
   replies_.release(/*resume=*/false);
   if (!is_nothing(reply)) return reply;
-  if (is_finishing_) return {};
+  if (is_finishing_) {
+    client_.close_after_reply = true;  // earlier commands are still answered
+    return {};
+  }
   return with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
 }
 

@@ -2,15 +2,22 @@
 // end. The client's later commands wait for it. Created for the client's first such command.
 #pragma once
 
-#include "common/reactor/scheduler.h"
+#include <optional>
+
+#include "common/base/guard.h"
+#include "common/reactor/world.h"
 #include "common/session/reply_stream.h"
 
 namespace ringhold {
 
 class BlockedCommand final : private ReplyFilter {
  public:
-  BlockedCommand(Scheduler& scheduler, ClientState& client, ReplyStream& replies, SessionBackend& backend)
-      : scheduler_(scheduler), client_(client), replies_(replies), backend_(backend) {}
+  BlockedCommand(const World& world, ClientState& client, ReplyStream& replies, SessionBackend& backend)
+      : scheduler_(world.scheduler),
+        clock_(world.clock),
+        client_(client),
+        replies_(replies),
+        backend_(backend) {}
 
   bool is_active() const { return is_active_; }
   // Executes a command with kBlocking. `is_finishing`: the session is ending, see finish().
@@ -26,27 +33,36 @@ class BlockedCommand final : private ReplyFilter {
   void unblock(bool with_error);
   // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
   void finish();
-  // The client has gone: see Upstream::leave_wait.
-  void leave(const std::function<void()>& done);
+  // The client sends no more, and may have gone. Like finish(), but an element is put back unless it was
+  // there at once and the client has announced its end. Calls nobody before it returns.
+  void leave(Goodbye how);
 
  private:
   // The positions in args_ of the keys that it waits for.
   std::vector<std::uint32_t> awaited_keys() const;
   void on_deferred(Ticket ticket) override;
-  void on_waiting() override { client_.is_waiting = true; }
+  void on_waiting() override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
+  void end_after(std::chrono::milliseconds delay);
+  bool is_client_gone() const;
+  bool put_back(std::string_view reply);
 
   Scheduler& scheduler_;
+  const Clock& clock_;
   ClientState& client_;
   ReplyStream& replies_;
   SessionBackend& backend_;
   const CommandRow* row_ = nullptr;  // as the client has sent it
   std::vector<std::string> args_;
   Ticket ticket_{};
-  std::unique_ptr<Timer> timer_;  // null: no timeout
+  std::unique_ptr<Timer> timer_;          // null: no timeout
+  std::chrono::milliseconds timeout_{0};  // 0: none
+  std::optional<Goodbye> goodbye_;
+  bool has_waited_ = false;  // the shard had nothing for it at first
   bool is_active_ = false;
   bool is_finishing_ = false;
   bool with_error_ = false;
+  Guard guard_;
 };
 
 }  // namespace ringhold

@@ -44,7 +44,6 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
   if (ReplyFilter* filter = waiting(ticket).filter; filter != nullptr) {
     reply = filter->on_reply(ticket, reply);
     if (ticket == kPartTicket) return;
-    if (reply.empty()) return kill();
   }
   deliver(ticket, reply, clock_.turn_time());
   owner_.on_completed();

@@ -24,7 +24,7 @@ class ReplyFilter {
   virtual void on_deferred(Ticket ticket) = 0;
   // The shard has nothing for the command yet, and lets it wait.
   virtual void on_waiting() {}
-  // Returns the reply for the client, or an empty text to close the connection instead.
+  // Returns the reply for the client, or an empty text if the connection closes without one.
   virtual std::string_view on_reply(Ticket ticket, std::string_view reply) = 0;
 };
 

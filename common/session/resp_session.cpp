@@ -118,12 +118,18 @@ void RespSession::unblock(bool with_error) {
   if (BlockedCommand* blocked = runner_.blocked()) blocked->unblock(with_error);
 }
 
-bool RespSession::on_goodbye() {
-  BlockedCommand* blocked = runner_.blocked();
-  if (blocked == nullptr || closing_) return false;
-  begin_closing();
-  blocked->leave(guard_.wrap([this] { stream_->close(); }));
+bool RespSession::on_goodbye(Goodbye how) {
+  if (closing_) return false;
+  goodbye_ = how;
+  resume();
   return true;
+}
+
+// Right after execute_received(), which leaves no complete request behind unless it must pause. As in Redis,
+// what CLIENT PAUSE holds is dropped.
+void RespSession::follow_goodbye() {
+  if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(*goodbye_);
+  if (!must_pause() || runner_.is_paused()) client_.close_after_reply = true;
 }
 
 void RespSession::on_closed(const Error& why) {
@@ -158,6 +164,7 @@ void RespSession::resume() {
   stream_->output().prepare(output_expected_);
   const std::size_t before = stream_->output().size();
   execute_received();
+  if (goodbye_) follow_goodbye();
   prepare({});
   timer_.settle();
   processing_ = false;
@@ -195,7 +202,7 @@ void RespSession::on_completed() {
   if (!stream_->output().empty() || std::max(held_before, stream_->held()) >= limits::kCountedStepBytes)
     stream_->flush();
   // A paused stream may have an empty input() although much data is waiting.
-  if (finishing_ || client_.close_after_reply || paused_ || !stream_->input().empty()) resume();
+  if (finishing_ || goodbye_ || client_.close_after_reply || paused_ || !stream_->input().empty()) resume();
 }
 
 // Writes enough for the stream to call on_drained() when it has sent most of it.
@@ -265,6 +272,7 @@ void RespSession::speak_http() {
   replies_.set_stream(*stream_);
   stream_->set_handler(this);
   http_->start();
+  if (const auto how = std::exchange(goodbye_, std::nullopt)) http_->end_input(*how);
 }
 
 // A client that has not said by ALPN what it speaks shows it by its first line.

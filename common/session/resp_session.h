@@ -9,6 +9,8 @@
 // Scheduler::defer, never inside one of its callbacks. The session lives on the stream's loop.
 #pragma once
 
+#include <optional>
+
 #include "common/base/guard.h"
 #include "common/reactor/read_ahead.h"
 #include "common/session/request_runner.h"
@@ -57,8 +59,8 @@ class RespSession : public SessionBackend,
   // See Stream.
   void on_input() override { resume(); }
   void on_drained() override;
-  // Ends a blocking command first, so that no element is taken for a client that has gone.
-  bool on_goodbye() override;
+  // Answers what has been received, and then closes: see BlockedCommand::leave for commands that wait.
+  bool on_goodbye(Goodbye how) override;
   void on_closed(const Error& why) override;
 
  protected:
@@ -104,6 +106,7 @@ class RespSession : public SessionBackend,
   // False if more bytes are needed.
   bool knows_protocol();
   void execute_received();
+  void follow_goodbye();
   void write_slow_reply();
   void fail_protocol();
   bool must_pause() const;
@@ -138,6 +141,7 @@ class RespSession : public SessionBackend,
   std::unique_ptr<ReadAhead> read_ahead_;  // null until the client has stalled, and for HTTP
   std::unique_ptr<Timer> sleep_timer_;     // DEBUG SLEEP
   std::unique_ptr<Timer> finish_timer_;    // when finishing: the time that the client has left
+  std::optional<Goodbye> goodbye_;         // the client sends no more
   bool taken_ = false;                     // the current request's memory was handed on
   bool is_queued_ = false;                 // for a share of a later turn (TurnShare)
   bool processing_ = false;                // resume() is on the stack

@@ -285,6 +285,24 @@ TEST_CASE("stream: replies that are due when the peer says goodbye are still sen
   CHECK(c.far().stream->unsent() == 0);
 }
 
+TEST_CASE("stream: a user that answers after the peer's end hears of it once, and has a time limit") {
+  struct Answerer final : StreamHandler {
+    void on_input() override {}
+    bool on_goodbye(Goodbye /*how*/) override { return ++goodbyes > 0; }
+    void on_closed(const Error& /*why*/) override { closed = true; }
+    int goodbyes = 0;
+    bool closed = false;
+  } answerer;
+  Connection c({.close = milliseconds(20), .half_closed = milliseconds(500)});
+  c.far().stream->set_handler(&answerer);
+  c.far().stream->pause_reading();
+  c.client.stream->close();
+  c.world.run_for(milliseconds(60));
+  CHECK_FALSE(answerer.closed);
+  CHECK(c.run_until([&] { return answerer.closed; }));
+  CHECK(answerer.goodbyes == 1);
+}
+
 TEST_CASE("stream: abort drops everything and tells later") {
   Connection c;
   c.client.send(std::string(1000, 'x'));

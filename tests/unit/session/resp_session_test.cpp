@@ -45,7 +45,10 @@ class FakeStream final : public Stream {
 // The test plays the shards.
 struct FakeUpstream final : Upstream {
   void end_wait(Ticket ticket) override { ended.push_back(ticket); }
-  void leave_wait(const std::function<void()>& done) override { done(); }
+  bool put_back(Args /*command*/, std::string_view /*reply*/,
+                const std::function<void()>& /*done*/) override {
+    return false;
+  }
   void subscribe(std::uint64_t id, ChannelKind /*kind*/, std::string_view /*name*/,
                  SubscriptionHandler& handler) override {
     subscription = id;
