@@ -42,6 +42,7 @@ void HttpStream::on_drained() {
 
 bool HttpStream::on_goodbye(Goodbye how) {
   goodbye_ = how;
+  if (state_ == State::kReplying) give_to_session();  // which drops a command that CLIENT PAUSE holds
   run();
   return true;
 }

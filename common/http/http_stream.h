@@ -59,6 +59,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   void start();
   // The client sends no more. Its complete requests are answered, and then the connection is closed.
   void end_input(Goodbye how);
+  bool has_input_ended() const { return goodbye_.has_value(); }
 
  private:
   enum class State : std::uint8_t {

@@ -18,8 +18,7 @@ constexpr std::chrono::milliseconds kLastAnswerTime{1000};
 
 void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
   is_finishing_ = is_finishing;
-  with_error_ = has_waited_ = false;
-  goodbye_.reset();
+  with_error_ = has_left_ = false;
   row_ = client_.last_command;
   replies_.set_filter(this);
   backend_.execute(row, args);
@@ -96,22 +95,18 @@ void BlockedCommand::finish() {
 }
 
 void BlockedCommand::leave(Goodbye how) {
-  if (goodbye_) return;
-  goodbye_ = how;
-  is_finishing_ = true;
+  if (has_left_) return;
+  has_left_ = is_finishing_ = true;
+  // TCP does not tell. A script ends its input right after its commands; a worker gives up while it waits.
+  may_read_ = how == Goodbye::kAnnounced && !client_.is_waiting;
   if (!waits_for_copies(*row_)) return end_after(std::chrono::milliseconds(0));
   // WAIT takes nothing, and would count too few replicas if it ended now.
   if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
 }
 
-void BlockedCommand::on_waiting() {
-  has_waited_ = client_.is_waiting = true;
-}
-
-// TCP does not tell whether the client still reads.
 bool BlockedCommand::is_client_gone() const {
-  return goodbye_ && (goodbye_ == Goodbye::kAbrupt || has_waited_ ||
-                      clock_.turn_time() - replies_.queue().waiting(ticket_).since > kLastAnswerTime);
+  if (!has_left_) return false;
+  return !may_read_ || clock_.turn_time() - replies_.queue().waiting(ticket_).since > kLastAnswerTime;
 }
 
 // The connection closes when the element is back, so a client that waits for the end then finds it.

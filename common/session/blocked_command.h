@@ -2,8 +2,6 @@
 // end. The client's later commands wait for it. Created for the client's first such command.
 #pragma once
 
-#include <optional>
-
 #include "common/base/guard.h"
 #include "common/reactor/world.h"
 #include "common/session/reply_stream.h"
@@ -33,15 +31,15 @@ class BlockedCommand final : private ReplyFilter {
   void unblock(bool with_error);
   // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
   void finish();
-  // The client sends no more, and may have gone. Like finish(), but an element is put back unless it was
-  // there at once and the client has announced its end. Calls nobody before it returns.
+  // The client sends no more, and may have gone. Like finish(), but an element is put back unless it
+  // comes at once and the client probably still reads. Calls nobody before it returns.
   void leave(Goodbye how);
 
  private:
   // The positions in args_ of the keys that it waits for.
   std::vector<std::uint32_t> awaited_keys() const;
   void on_deferred(Ticket ticket) override;
-  void on_waiting() override;
+  void on_waiting() override { client_.is_waiting = true; }
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
   void end_after(std::chrono::milliseconds delay);
   bool is_client_gone() const;
@@ -57,8 +55,8 @@ class BlockedCommand final : private ReplyFilter {
   Ticket ticket_{};
   std::unique_ptr<Timer> timer_;          // null: no timeout
   std::chrono::milliseconds timeout_{0};  // 0: none
-  std::optional<Goodbye> goodbye_;
-  bool has_waited_ = false;  // the shard had nothing for it at first
+  bool has_left_ = false;                 // leave() was called
+  bool may_read_ = false;                 // the client that has left probably still reads
   bool is_active_ = false;
   bool is_finishing_ = false;
   bool with_error_ = false;

@@ -125,11 +125,10 @@ bool RespSession::on_goodbye(Goodbye how) {
   return true;
 }
 
-// Right after execute_received(), which leaves no complete request behind unless it must pause. As in Redis,
-// what CLIENT PAUSE holds is dropped.
+// Right after execute_received(), which leaves no complete request behind unless it must pause.
 void RespSession::follow_goodbye() {
   if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(*goodbye_);
-  if (!must_pause() || runner_.is_paused()) client_.close_after_reply = true;
+  if (!must_pause()) client_.close_after_reply = true;
 }
 
 void RespSession::on_closed(const Error& why) {
@@ -172,8 +171,9 @@ void RespSession::resume() {
   output_expected_ =
       std::clamp(stream_->output().size(), before, before + limits::kOutputExpectedMax) - before;
   if (finishing_ && replies_.is_writing_slowly() && finish_timer_ == nullptr) start_close_timeout();
-  // A process that stops neither waits for the end of a pause, nor executes what that holds.
-  if (finishing_ && runner_.is_paused()) client_.close_after_reply = true;
+  // A connection that is ending neither waits for the end of a pause, nor executes what that holds.
+  if (runner_.is_paused() && (finishing_ || goodbye_ || (http_ != nullptr && http_->has_input_ended())))
+    client_.close_after_reply = true;
   // Keep reading while a command is blocked or paused, to notice that the client closes the connection.
   constexpr std::size_t kInputWhilePausedMax = 8 * limits::kMiB;
   const std::size_t input = stream_->input().size();

@@ -73,6 +73,8 @@ def complete_http_requests_are_answered(place):
             assert answers(node, get, ending).endswith(b"whole")
             frames = answers(node, request_bytes("GET", "/resp", fields=upgrade) + b"\x82\x87\0\0\0\0DEL k\r\n", ending)
             assert frames.endswith(b"\x82\x04:1\r\n\x88\x02\x03\xe8"), frames
+        assert answers(node, b"CLIENT PAUSE 50000 WRITE\r\n") == b"+OK\r\n"
+        assert answers(node, put) == b"", "a pause drops the write of a client that may have given up"
 
 
 @case(variants=PLACES)
