@@ -30,9 +30,10 @@
 //      transactions across shards: ATOMIC; their steps in the log; locks and outcomes in snapshots
 //  14  JSON documents; the writes of Redis 8.8 and Valkey 9.1, with which streams have producers and released
 //      entries; snapshots of backup format 7
-//  15  a stamped command never takes effect after a later one of its client; bounds and deadlines of the
-//      copies in transactions across shards; geo results that do not depend on the processor; what a load or
-//      a dropped tenant deletes is kept; JSON filters on objects; corrected results of Redis 7.4's commands
+//  15  refusals for a lock are kept, and clients' stamped writes mark their slots; a LOCK's room and clock,
+//      and a part's share of the reply; geo results without libm; what a load or a dropped tenant deletes is
+//      kept; JSON filters on scalars, indexes before the first element, exact packed floats; XSETID, a
+//      group's lag and HEXPIRE's errors as in Redis 7.4; every Welcome has the advertised address
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
