@@ -36,3 +36,12 @@ def only_old_entries_use_approximations_of_libm():
     calls = re.findall(r"^(.+): +U (\w+)$", output_of("nm", "-uA", *dict(compilations())), re.MULTILINE)
     found = [(path, name) for path, name in calls if name in inexact]
     assert {Path(path).name for path, _ in found} == {OF_OLD_ENTRIES}, found
+
+
+@case()
+def only_old_entries_may_fuse_multiplications():
+    def may_fuse(words):
+        return [word for word in words if word.startswith("-ffp-contract=")][-1:] != ["-ffp-contract=off"] or {"-ffast-math", "-Ofast"} & set(words)
+
+    found = [path for path, words in compilations() if may_fuse(words)]
+    assert [path.name for path in found] == [OF_OLD_ENTRIES], found
