@@ -4,6 +4,8 @@ add_library(ringhold_flags INTERFACE)
 target_include_directories(ringhold_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(ringhold_flags INTERFACE -Wall -Wextra -Wconversion -Wshadow -Wno-missing-field-initializers)
 target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_VERSION="${PROJECT_VERSION}")
+# Replicas must compute the same bits, also if only some of their processors can fuse a multiplication and an addition.
+target_compile_options(ringhold_flags INTERFACE -ffp-contract=off)
 # A call into a shared library takes one jump less.
 target_compile_options(ringhold_flags INTERFACE -fno-plt)
 # Replicas must round alike, whether or not they were built for a processor that can fuse a multiplication and an addition.
