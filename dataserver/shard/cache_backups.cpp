@@ -114,8 +114,8 @@ Result<void> CacheBackups::read_file() {
   if (!summary) return summary.error();
   // The file's time was ahead of its own server's clock, too.
   if (step.from > step.to && age_of_backup(summary->header, step.to)) {
-    step_time_back(store, step);
-    shard_.clock().set(step.to);
+    step_time(store, step);
+    shard_.clock().on_step(step);
   }
   was_read_ = true;
   keys_loaded_ = store.size();

@@ -1,9 +1,11 @@
 #include "dataserver/shard/cache_shard.h"
 
+#include <cstdlib>
 #include <utility>
 
 #include "common/base/check.h"
 #include "common/base/log.h"
+#include "dataserver/shard/limits.h"
 
 namespace ringhold {
 
@@ -32,6 +34,8 @@ Id128 CacheShard::served_shard() const {
 std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
   // A time to live begins when the command arrives, not when a long turn began.
   const UnixMs now = caller.now == MonoTime{} ? log_time() : clock_.at(caller.now);
+  if (steps_.needs_reading(now)) [[unlikely]]
+    read_clock();
   const Stamp* shared = call.stamp->sharing == StampSharing::kNumbered ? call.stamp : nullptr;
   if (shared != nullptr) state_.records().advance(now);
   std::unique_ptr<ReplySource> rest = run(call, reply, caller, now, !call.row->is_read_only(), shared);
@@ -57,18 +61,34 @@ bool CacheShard::evict() {
                             memory_.evictable()) > 0;
 }
 
+std::optional<TimeStep> CacheShard::read_clock() {
+  const ClockSteps::Reading now{world_.clock.turn_time(), log_time(), world_.clock.wall_ms()};
+  const std::optional<MonoTime> known_jump = steps_.jumped_at();
+  const std::optional<TimeStep> step = steps_.on_reading(now);
+  if (steps_.jumped_at() != known_jump) {
+    before_jump_.emplace(store_, limits::kEarlierDeadlinesMax);
+  } else if (!known_jump || now.at - *known_jump > limits::kEarlierDeadlinesTime) {
+    before_jump_.reset();
+  }
+  return clock_.withheld_ms() > 0 ? TimeStep{now.time, now.time + clock_.withheld_ms()} : step;
+}
+
 void CacheShard::follow_clock(bool sends_keys) {
-  const auto step = steps_.on_reading({world_.clock.turn_time(), log_time(), world_.clock.wall_ms()});
+  const std::optional<TimeStep> step = read_clock();
   if (!step || sends_keys || state_.moves().unsettled().any() || state_.locks().any() || work_.is_busy() ||
       store_.backup_running())
     return;
-  log::warn("the clock was set back by {} ms; keys keep their times to live", step->from - step->to);
-  step_time_back(store_, *step);
-  clock_.set(step->to);
+  log::warn("the clock was set {} by {} ms; keys keep their times to live",
+            step->to < step->from ? "back" : "forward again", std::abs(step->from - step->to));
+  step_time(store_, *step, before_jump_ && step->wrong_since != 0 ? &*before_jump_ : nullptr);
+  clock_.on_step(*step);
+  steps_ = {};
+  read_clock();
   state_.records().on_time_set_back();
 }
 
 void CacheShard::adopt_topology(const TopologyPtr& before) {
+  before_jump_.reset();  // it does not see the keys that come with a slot
   const std::uint64_t keys = store_.size();
   state_.apply_topology(placement_.topology().current(), served_shard());
   if (before == nullptr) state_.moves().begin_again();

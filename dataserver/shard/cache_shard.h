@@ -4,6 +4,7 @@
 #include "dataserver/shard/cache_backups.h"
 #include "dataserver/shard/clock_steps.h"
 #include "dataserver/shard/local_shard.h"
+#include "dataserver/store/earlier_deadlines.h"
 
 namespace ringhold {
 
@@ -41,17 +42,20 @@ class CacheShard final : public LocalShard {
   bool evict() override;
 
   void adopt_topology(const TopologyPtr& before) override;
-  // Sets the time back if ClockSteps says so, once nothing is under way that depends on it. Call it at the
+  // Moves the time and the keys to the clock, once nothing is under way that depends on it. Call it at the
   // start, and every limits::kHousekeepingInterval. `sends_keys`: slots are being copied to another shard.
   void follow_clock(bool sends_keys);
 
  private:
+  // Returns the step that is due.
+  std::optional<TimeStep> read_clock();
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
   // The shard for which the topology lists this server; null if there is none.
   const Shard* listed_shard() const;
 
   const UnixMs started_at_;
   ClockSteps steps_;
+  std::optional<EarlierDeadlines> before_jump_;
   std::unique_ptr<CacheBackups> backups_;  // null without --backup
 };
 

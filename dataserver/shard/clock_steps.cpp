@@ -13,7 +13,6 @@ std::optional<TimeStep> ClockSteps::on_reading(const Reading& now) {
   };
   const UnixMs jumped = last_ ? now.time - continued(*last_) : 0;
   if (jumped > kSkewMs) jump_ = Jump{*last_, last_->time + jumped - 1};
-  if (last_ && now.time < last_->time) jump_.reset();
   last_ = now;
   if (now.time - now.wall <= kSkewMs) {
     behind_since_.reset();

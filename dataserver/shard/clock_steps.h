@@ -6,6 +6,7 @@
 
 #include <optional>
 
+#include "common/base/limits.h"
 #include "common/reactor/clock.h"
 #include "dataserver/store/time_step.h"
 
@@ -18,8 +19,14 @@ class ClockSteps {
     UnixMs time;  // the cache's
     UnixMs wall;
   };
-  // Call it at intervals. Returns the step that is due, until a reading shows that it was taken.
+  // Call it at intervals. Returns the step that is due, if any. After a step, begin with a new object.
   std::optional<TimeStep> on_reading(const Reading& now);
+  // Whether the clock may have jumped ahead since the last reading, if the cache's time is `time` now.
+  bool needs_reading(UnixMs time) const {
+    return last_ && time - last_->time > limits::kClockSkewMax.count();
+  }
+  // When the clock last jumped ahead.
+  std::optional<MonoTime> jumped_at() const { return jump_ ? std::optional(jump_->before.at) : std::nullopt; }
 
  private:
   struct Jump {

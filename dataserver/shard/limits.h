@@ -13,9 +13,14 @@ inline constinit Knob kLogMemoryBytes = 32 * kMiB;
 // After that, a majority is enough.
 inline constexpr auto kVotersPatience = std::chrono::seconds(3);
 
-// How long a cache waits before it follows a clock that has gone back, unless that undoes a jump. If it
-// followed a clock that is behind for a moment, keys would expire when that is corrected.
+// How long a cache waits before it follows a clock that has gone back, unless that undoes a jump. Following
+// visits all keys, which a clock that is behind for a moment is not worth.
 inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
+
+// After its clock has jumped ahead, a cache keeps EarlierDeadlines for so long, and in at most 8 MB. Most
+// jumps are never undone.
+inline constexpr auto kEarlierDeadlinesTime = std::chrono::hours(24);
+inline constexpr std::size_t kEarlierDeadlinesMax = 200'000;
 
 // Of each Store::age_slice: a round over a billion keys takes two of the four days that it has.
 inline constexpr std::size_t kAgeSliceKeys = 512;

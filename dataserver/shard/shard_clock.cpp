@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "dataserver/replica/replica.h"
 #include "dataserver/scripts/long_work.h"
+#include "dataserver/shard/limits.h"
 
 namespace ringhold {
 
@@ -18,6 +19,25 @@ UnixMs ShardClock::of_log(MonoTime now) {
   const UnixMs time =
       log_clock_.read(replica_->log_time(), {wall.earliest + in_turn, wall.latest + in_turn}, now);
   return broken(Bug::kWrongTimeKept) ? latest_ = std::max(latest_, time) : time;
+}
+
+UnixMs ShardClock::wall_without_return() {
+  using std::chrono::milliseconds;
+  // A step is shorter than the clock's own, because time runs slower while the cache waits.
+  constexpr auto kMargin =
+      milliseconds(limits::kClockBehindPatience) / kLogClockLosesPart + limits::kClockSkewMax;
+  const MonoTime now = clock_.turn_time();
+  const UnixMs jumped = clock_.wall_ms() - latest_ - (now - std::exchange(read_at_, now)) / milliseconds(1);
+  if (withheld_ms_ == 0 && jumped > std::max<UnixMs>(set_back_ms_ / 2, limits::kClockSkewMax.count()))
+    withheld_ms_ = std::min<UnixMs>(jumped, set_back_ms_ + kMargin.count());
+  return clock_.wall_ms() - withheld_ms_;
+}
+
+void ShardClock::on_step(const TimeStep& step) {
+  set(step.to);
+  if (step.wrong_since == 0) set_back_ms_ = std::max<UnixMs>(set_back_ms_ + step.from - step.to, 0);
+  withheld_ms_ = 0;
+  read_at_ = clock_.turn_time();
 }
 
 UnixMs ShardClock::reclaim_time() {

@@ -1,10 +1,13 @@
 #include "dataserver/store/time_step.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/limits.h"
+#include "dataserver/store/earlier_deadlines.h"
 #include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/hash_editor.h"
 #include "dataserver/store/store.h"
@@ -15,14 +18,17 @@ namespace ringhold {
 namespace {
 
 UnixMs stepped(UnixMs time, const TimeStep& step) {
-  return time < step.wrong_since ? time : std::max<UnixMs>(time - (step.from - step.to), 1);
+  if (time < step.wrong_since) return time;
+  return __builtin_add_overflow(time, step.to - step.from, &time) ? INT64_MAX : std::max<UnixMs>(time, 1);
 }
 
-void step_fields(Store& store, const HashedKey& key, Place place, const TimeStep& step) {
+template <typename IsWrong>
+void step_fields(Store& store, const HashedKey& key, Place place, const TimeStep& step, IsWrong is_wrong) {
   std::vector<std::pair<std::string, UnixMs>> fields;
   FieldDeadlines(*place.entry)
       .for_each([&](std::string_view field, std::string_view /*value*/, UnixMs deadline) {
-        if (deadline != kNoDeadline) fields.emplace_back(field, stepped(deadline, step));
+        if (is_wrong(deadline))
+          fields.emplace_back(field, std::min(stepped(deadline, step), limits::kFieldDeadlineMax));
       });
   hashes::HashEditor hash(store, key, place);
   for (const auto& [field, deadline] : fields) hash.set_deadline(field, deadline);
@@ -42,14 +48,18 @@ void step_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, cons
   }
 }
 
-void step_value(Store& store, Slot slot, Place place, const TimeStep& step) {
+void step_value(Store& store, Slot slot, Place place, const TimeStep& step, const EarlierDeadlines* earlier) {
   const bool is_stream = place.entry->type() == ValueType::kStream;
   if (!is_stream && first_deadline(*place.entry) == kNoDeadline) return;
   const std::string name(place.entry->key());  // the entry may move
   store.select(database_of(slot));
   const HashedKey key = store.hash(name);
-  if (place.entry->has_deadline()) store.set_deadline(key, place, stepped(place.entry->deadline(), step));
-  if (place.entry->has_field_deadlines()) return step_fields(store, key, place, step);
+  const auto is_wrong = [&](UnixMs deadline) {
+    return deadline != kNoDeadline && (earlier == nullptr || earlier->is_new(key, deadline));
+  };
+  if (is_wrong(place.entry->deadline()))
+    store.set_deadline(key, place, stepped(place.entry->deadline(), step));
+  if (place.entry->has_field_deadlines()) return step_fields(store, key, place, step, is_wrong);
   if (!is_stream) return;
   // At time 0, so that it does not expire in the middle of the walk.
   streams::Stream(store, name, 0, Use::kWrite).edit([&step](CountedHeap& heap, StreamValue& stream) {
@@ -59,7 +69,7 @@ void step_value(Store& store, Slot slot, Place place, const TimeStep& step) {
 
 }  // namespace
 
-void step_time_back(Store& store, const TimeStep& step) {
+void step_time(Store& store, const TimeStep& step, const EarlierDeadlines* earlier) {
   // Under LFU, the time of a use is only good to this.
   constexpr UnixMs kUseErrorMs = 512;
   store.age_keys(step.from);
@@ -67,7 +77,7 @@ void step_time_back(Store& store, const TimeStep& step) {
     UnixMs used = step.from - place.entry->idle_ms(step.from);
     const std::uint8_t frequency = place.entry->frequency(used);
     if (used + kUseErrorMs >= step.wrong_since) {
-      step_value(store, slot, place, step);
+      step_value(store, slot, place, step, earlier);
       used -= step.from - step.to;
     }
     Entry& entry = *EntryTable::entry_of(*place.bucket);

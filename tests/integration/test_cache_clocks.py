@@ -53,6 +53,43 @@ def clock_is_ahead_for_a_moment():
     server.stop()
 
 
+@case()
+def keys_that_are_used_during_a_jump_keep_their_dates():
+    server, shift = cache()
+    date = int(time.time()) + 2 * DAY
+    send(server, *(("SET", key, 1, "EXAT", date) for key in ("read", "counted", "renewed")))
+    send(server, ("HSET", "fields", "old", 1), ("HEXPIREAT", "fields", date, "FIELDS", 1, "old"))
+    shift(DAY)
+    send(server, ("GET", "read"), ("INCR", "counted"))
+    take_locks(server, "renewed")
+    shift(0)
+    wait_for_the_right_time(server)
+    dates = send(server, ("EXPIRETIME", "read"), ("EXPIRETIME", "counted"), ("HEXPIRETIME", "fields", "FIELDS", 1, "old"))
+    assert dates == [date, date, [date]], (date, dates)
+    expect_locks(server, "renewed")
+    server.stop()
+
+
+@case(slow=True, variants={"running": False, "at_the_start": True})
+def clock_that_was_followed_back_is_corrected(restarts):
+    server, shift = cache()
+    shift(DAY)
+    take_locks(server, "before")
+    server.stop()
+    shift(0 if restarts else DAY)
+    server.start()
+    shift(0)
+    wait_for_the_right_time(server, 20)
+    take_locks(server, "during")
+    send(server, ("SET", "latest", 1, "PXAT", 2**63 - 1))
+    shift(DAY)
+    expect_locks(server, "before", "during")
+    eventually(lambda: abs(int(ask(server, "TIME")[0]) - time.time() - DAY) < 60, "the cache follows its clock")
+    expect_locks(server, "before", "during")
+    assert ask(server, "PEXPIRETIME", "latest") == 2**63 - 1 and ask(server, "OBJECT", "IDLETIME", "before") < 50
+    server.stop()
+
+
 @case(variants={"running": False, "at_the_start": True})
 def clock_is_behind_for_a_moment(restarts):
     server, shift = cache()
