@@ -43,15 +43,12 @@ void ProxySession::execute_about_proxy(const CommandRow& row, Args args) {
   if (is_refused_as_standalone(client(), row)) return replies().error(kClusterDisabled);
   if (row.id == CommandId::kDebugSleep) return sleep(args);
   if (row.id == CommandId::kShutdown) {
-    return shut_down(
-        args, [&host = worker_.host()](const ShutdownOptions& options, const ShutdownDone& done) {
-          if (options.abort) return done(Error{kNoShutdownToAbort});
-          if (options.save && !options.force)
-            return done(
-                shutdown_refused("a proxy has no keys to save; leave out SAVE, or use `ringhold backup`"));
-          done({});
-          host.post_shutdown_request();
-        });
+    return shut_down(args,
+                     [&host = worker_.host()](const ShutdownOptions& options, const ShutdownDone& done) {
+                       if (options.abort) return done(Error{kNoShutdownToAbort});
+                       done({});
+                       host.post_shutdown_request();
+                     });
   }
   if (changes_users(row))
     return worker_.host().post_users_change(worker_, UsersCommand::of(row, args, client(), worker_.users()),

@@ -24,6 +24,8 @@ inline constexpr std::string_view kNoDirectory =
     "MISCONF the data directory of this shard's only replica was deleted, so it takes no writes; see its log";
 inline constexpr std::string_view kNoVoters =
     "CLUSTERDOWN this shard is new, and takes writes once a majority of its replicas has joined it";
+inline constexpr std::string_view kShuttingDown =
+    "CLUSTERDOWN this cache is shutting down; the command was not executed";
 inline constexpr std::string_view kOtherTenant =
     "NOPERM this server does not know the tenant of this connection";
 

@@ -49,6 +49,8 @@ class Dispatcher {
   // `call.encoded`, which is valid until the next call.
   [[gnu::always_inline]] Verdict admit(Call& call, const Origin& origin) {
     if (!shard_.is_open_to(origin.tenant, call.database)) return {Action::kRefuse, std::string(kOtherTenant)};
+    if (shard_.is_shutting_down() && call.row->is_write()) [[unlikely]]
+      return {Action::kRefuse, std::string(kShuttingDown)};
     // The hooks get a copy, so that other commands need no Origin in memory.
     if (origin.tracking != 0) on_tracked(call, origin);
     if (on_monitored) on_monitored(call, origin);

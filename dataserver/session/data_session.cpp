@@ -78,7 +78,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   // These have to show what this client has written before.
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
     return true;
-  if (row.id == CommandId::kShutdown && submitted_ > 0) return true;
+  if (row.id == CommandId::kShutdown && (submitted_ > 0 || is_forwarding)) return true;
   if (is_forwarding &&
       (cluster_.must_wait(row) || (row.routing == Routing::kScatter && !nothing_to_overtake())))
     return true;

@@ -17,9 +17,10 @@ void ShutdownCommand::execute(const ShutdownOptions& options, const ShutdownDone
   waiting_.push_back(done);
   is_forced_ = is_forced_ || options.force;
   if (options.nosave) return stop(/*discards=*/true);
+  shard_.set_shutting_down(file_ != nullptr);
   if (!options.save && (file_ == nullptr || !file_->is_outdated())) return stop(/*discards=*/false);
   ShardBackups* backups = shard_.backups();
-  if (backups == nullptr) return on_saved(Error{"it has no file to save to"});
+  if (backups == nullptr) return stop(/*discards=*/false);
   backups->save(saving_.watch(), [this](const Result<void>& outcome) { on_saved(outcome); });
 }
 
@@ -34,6 +35,7 @@ void ShutdownCommand::on_saved(const Result<void>& outcome) {
 void ShutdownCommand::answer_all(const Result<void>& outcome) {
   saving_ = Guard();
   is_forced_ = false;
+  if (!outcome) shard_.set_shutting_down(false);
   for (const ShutdownDone& done : std::exchange(waiting_, {})) done(outcome);
 }
 

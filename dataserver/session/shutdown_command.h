@@ -1,7 +1,7 @@
 // ShutdownCommand: SHUTDOWN at a data server. One per server.
 //
 // It saves while the server still serves, so that it can refuse if that fails; only then it asks for the
-// stop. What clients write meanwhile goes into the final backup, as after SIGTERM.
+// stop. Meanwhile a cache refuses writes, so that the file has all that were acknowledged.
 #pragma once
 
 #include <functional>

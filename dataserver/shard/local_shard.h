@@ -67,6 +67,9 @@ class LocalShard {
   // Its data directory was deleted while it ran, so a restart would lose all that it has.
   bool has_lost_directory() const { return has_lost_directory_; }
   void lose_directory() { has_lost_directory_ = true; }
+  // A cache refuses writes while SHUTDOWN saves it: they would not be in the file.
+  bool is_shutting_down() const { return is_shutting_down_; }
+  void set_shutting_down(bool is) { is_shutting_down_ = is; }
 
   // The last log entry that is applied to the keys.
   virtual std::uint64_t applied() const { return 0; }
@@ -195,6 +198,7 @@ class LocalShard {
   LockGate locks_{world_, *this, state_.locks(), options_.deadline};
   std::uint64_t noloop_client_ = 0;
   bool has_lost_directory_ = false;
+  bool is_shutting_down_ = false;
   bool holds_writes_ = false;
   Guard guard_;
 };

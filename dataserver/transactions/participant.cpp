@@ -66,6 +66,7 @@ std::string_view Participant::why_refused(const LockStep& step) {
   if (shard_.state().level() < kLevelOfLocks) return kCrossSlotUntilUpgrade;
   if (step.only_reads) return {};
   if (shard_.has_lost_directory()) return kNoDirectory;
+  if (shard_.is_shutting_down()) return kShuttingDown;
   return shard_.lacks_voters() ? kNoVoters : "";
 }
 

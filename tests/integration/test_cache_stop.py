@@ -1,5 +1,7 @@
 """SHUTDOWN and its options, and a backup that cannot be written."""
 
+import contextlib
+
 from harness import workspace
 from harness.case import case
 from harness.cluster import Cluster, dataserver
@@ -73,12 +75,30 @@ def save_writes_even_without_changes():
 
 
 @case()
-def save_is_refused_without_a_file():
+def save_has_no_effect_without_a_file():
     with Cluster(1) as cluster:
         for server in (cluster.proxy, cluster["a"]):
-            assert answer(server, "SHUTDOWN", "SAVE").startswith(REFUSED)
             assert answer(server, "SHUTDOWN", "ABORT") == "ERR No shutdown in progress."
-            shut_down(server, "SAVE", "FORCE")
+            shut_down(server, "SAVE")
+
+
+@case()
+def one_save_has_all_acknowledged_writes():
+    """A second one could fail when SHUTDOWN has been answered already."""
+    server, file = saved_cache()
+    ask(server, "EVAL", "for n = 1, 20000 do redis.call('SET', n, n) end", 0)
+    before = file.read_bytes()
+    with server.connect() as writer, server.connect("admin") as admin:
+        acknowledged = writer.command("INCR", "count")
+        admin.send_command("SHUTDOWN")
+        with contextlib.suppress(OSError, EOFError):
+            while isinstance(reply := writer.command("INCR", "count"), int) and reply < 1_000_000:
+                acknowledged = reply
+            assert str(reply).startswith("CLUSTERDOWN"), reply
+    assert server.wait_end() == 0 and file.with_name("dump.rh.previous").read_bytes() == before
+    server.start()
+    assert int(ask(server, "GET", "count")) == acknowledged
+    server.stop()
 
 
 @case()
@@ -97,6 +117,7 @@ def failed_backup_refuses_and_warns(is_repaired):
     ask(server, "SET", "key", "last")
     refusal = answer(server, "SHUTDOWN")
     assert refusal.startswith(REFUSED) and str(obstacle) in refusal, refusal
+    send(server, ("SET", "other", "writes go on"))
     eventually(lambda: f"{server.port} cannot write its backup: {obstacle}" in server.ringhold("status", "--check").stdout, "a warning")
     if is_repaired:
         obstacle.rmdir()
