@@ -310,3 +310,13 @@ def an_unfinished_import_keeps_nobody_else_from_being_restored(variant):
             assert report["left_out"] == [name] and name in " ".join(report["warnings"]), report
             expect_same(contents(node), expected)
             assert [ask(AsUser(node, one), "DBSIZE") for one in ("new", "shop")] == [0, 1]
+
+
+@case(slow=True)
+def an_export_at_one_redis_does_not_take_the_other_database_0():
+    file = workspace.new_folder("export") / "dump.rdb"
+    with cluster_with_second_door(lambda *flags: ReplicatedCluster(1, 1, *flags)) as (cluster, door):
+        ask(cluster.proxy, "SET", "theirs", 1)
+        ask(door, "MSET", "a", 1, "b", 2)
+        expect_words(refused(door, "export", file, "--database", "0")["error"], "write one-redis")
+        assert done(door, "export", file, "--database", "one-redis")["keys"] == 2

@@ -173,7 +173,8 @@ void warn_of_larger_flush(const std::vector<Candidate>& candidates, const Candid
 }  // namespace
 
 std::string Candidate::content_text() const {
-  std::string text = keys() > 0 ? counted(keys(), "key") + " of " + databases_text(*this) : "";
+  std::string text = keys() > 0 ? counted(keys(), "key") : "";
+  if (keys() > 0 && obstacle.empty()) text += " of " + databases_text(*this);
   if (!tenant_of(*this).empty()) text += " of tenant " + tenant_of(*this);
   if (libraries() > 0) text += (text.empty() ? "" : ", and ") + counted(libraries(), "library");
   if (cause() != FlushCause::kCommand) text += fmt::format(", by `ringhold {}`", command_of(*this));

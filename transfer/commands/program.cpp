@@ -16,8 +16,9 @@ Result<void> adapt_to_address(Cluster& cluster, Request& request) {
   const bool is_of_redis = (request.verb == Verb::kImport || request.verb == Verb::kVerify) &&
                            (!ends_job || !selection.named_databases().empty());
   // A source of Ringhold's has both databases.
-  const bool is_ambiguous = (request.verb == Verb::kRestore || request.verb == Verb::kUndoFlush) &&
-                            !ends_job && selection.names({}) && !selection.names(kOneRedis);
+  const bool is_of_ringhold = request.verb == Verb::kRestore || request.verb == Verb::kUndoFlush ||
+                              (request.verb == Verb::kExport && request.from.empty());
+  const bool is_ambiguous = is_of_ringhold && !ends_job && selection.names({}) && !selection.names(kOneRedis);
   if ((!is_of_redis && !is_ambiguous) || !selection.target_tenant().empty()) return {};
   const Result<bool> is_one_redis = cluster.is_one_redis();
   if (!is_one_redis) return is_one_redis.error();

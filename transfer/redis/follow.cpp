@@ -282,10 +282,10 @@ class FollowAttempt {
     plan_.bind(options);
     if (const DatabaseSet left = without(source_.targets(request_.selection), options.spec.databases);
         left.any())
-      progress_.say(
-          fmt::format("leaving {} alone, where only the cluster has keys; a write of the source there would "
-                      "stop the import",
-                      describe(left, plan_.tenants)));
+      progress_.say(fmt::format(
+          "leaving {} alone, where only the cluster has keys; a write of the source there would "
+          "stop the import. Empty databases take no writes until --finish, unless --database leaves them out",
+          describe(left, plan_.tenants)));
     good = judge_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
     if (!good) return good.error();
     return std::move(fit.contents());
