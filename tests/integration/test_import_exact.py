@@ -8,6 +8,7 @@ from harness.cluster import Cluster, standalone
 from harness.documents import DocumentModel, text_of
 from harness.keyspace import ask, expect_untouched
 from harness.mock_json_source import MockJsonSource, module_value, with_footer
+from harness.resp import encode
 from harness.transfer import Transfer, done, expect_words, printed, refused
 
 VALKEY, REDIS = "valkey_version:9.1.0", "redis_version:8.8.0"
@@ -52,6 +53,40 @@ def a_document_that_cannot_be_fetched_is_named():
         source.write(("JSON.DEL", "cart", "$[?(@>1)]"), cart=b"[1]")
         done(target, "import", "--finish", "--force")
         expect_words(" ".join(importer.report()["warnings"]), "key 'cart' of database 0 is not exact")
+
+
+@case(slow=True, variants={way: way for way in ("copied", "written", "fetched")})
+def a_counter_that_leaves_64_bits_is_fetched(way):
+    highest, wrapped = b"%d" % (2**63 - 1), b"%d" % -(2**63)
+    with MockJsonSource(REDIS, n=highest if way == "copied" else b"0") as source, standalone() as target:
+        importer = follow(target, source)
+        if way != "copied":
+            source.write(("JSON.SET" if way == "written" else "JSON.NUMINCRBY", "n", "$", highest), n=highest)
+        importer.wait_until(lambda: ask(target, "JSON.GET", "n") == highest, "the counter has arrived")
+        importer.kill()
+        follow(target, source)
+        source.write(("JSON.NUMINCRBY", "n", "$", 1), n=wrapped)
+        done(target, "import", "--finish")
+        assert ask(target, "JSON.GET", "n") == wrapped
+
+
+@case()
+def a_file_of_an_unknown_server_names_the_keys_in_doubt():
+    writes = {
+        "plain": ["JSON.SET @ $ [1,2]", "JSON.ARRAPPEND @ $ 3", "JSON.DEL @ $[0]"],
+        "timed": [f"PEXPIREAT @ {2**42}", "JSON.SET @ $ 1"],
+        "emptied": ["JSON.DEL @ $[0]"],
+        "cleared": ["JSON.CLEAR @ $[0]"],
+        "trimmed": ["JSON.ARRTRIM @ $ 0 -1"],
+        "long": ["JSON.ARRAPPEND @ $ 123456789012345678901234"],
+    }
+    lines = [line.replace("@", key) for key, own in writes.items() for line in ["JSON.SET @ $ [true]", *own]]
+    file = workspace.new_folder("aof") / "appendonly.aof"
+    file.write_bytes(b"".join(encode(*line.split()) for line in lines))
+    with standalone() as target:
+        warnings = done(target, "import", file)["warnings"]
+        assert {key for key in writes if f"'{key}'" in str(warnings)} == set(writes) - {"plain"}, warnings
+        assert ask(target, "DBSIZE") == len(writes)
 
 
 @case(slow=True)

@@ -29,6 +29,18 @@ bool mentions(std::string_view text, std::string_view part) {
   return text.find(part) != std::string_view::npos;
 }
 
+constexpr std::string_view kServerIsUnknown =
+    "the file does not name its server, and Valkey or Redis 8 may have another result than Redis Stack, "
+    "which is assumed. For those, let the source load the file and SAVE, and import that RDB";
+
+// Redis 8 would have deleted its key.
+bool has_emptied_document(const Store& store, CommandWords words) {
+  if (!equals_ignore_case(words[0], "json.del") && !equals_ignore_case(words[0], "json.forget")) return false;
+  const Entry* entry = store.peek(store.hash(words[1]));
+  return entry != nullptr && entry->type() == ValueType::kJson &&
+         (entry->packed() == "{}" || entry->packed() == "[]");
+}
+
 }  // namespace
 
 void find_command_keys(CommandWords words, std::vector<std::uint32_t>& positions) {
@@ -157,12 +169,6 @@ Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) 
 }
 
 void AofReplay::execute_json(const Call& call) {
-  if (!flavour_)
-    warn(
-        "the append-only file does not name its server, so its JSON commands are taken as those of Redis "
-        "Stack. "
-        "If it is from Valkey or Redis 8, documents may not be exact: let that load the file and SAVE, and "
-        "import the RDB");
   const std::string_view key = call.words[1];
   const Entry* entry = call.store.peek(call.store.hash(key));
   const UnixMs deadline = entry == nullptr ? kNoDeadline : entry->deadline();
@@ -170,12 +176,16 @@ void AofReplay::execute_json(const Call& call) {
   if (entry == nullptr || entry->type() == ValueType::kJson)
     origin.document = entry == nullptr ? "" : entry->packed();
   const std::optional<JsonTranslation> known = translate_json_write(call.words, origin);
+  const bool depends_on_server =
+      !flavour_ && !is_same_at_all_servers(call.words, origin.document.value_or(""), deadline != kNoDeadline);
   const auto executes = [&](const std::vector<std::string>& command) {
     const std::vector<std::string_view> words(command.begin(), command.end());
     return execute_translated({call.database, words, call.store});
   };
   if (known && std::ranges::all_of(known->commands, executes)) {
     if (!known->rounding.empty()) warn(not_exact_warning(call.database, key, known->rounding));
+    if (depends_on_server || (!flavour_ && has_emptied_document(call.store, call.words)))
+      warn(not_exact_warning(call.database, key, kServerIsUnknown));
   } else if (keys_.misfit(call.store, key) == nullptr) {
     keys_.set_misfit(
         call.store, key,

@@ -124,6 +124,15 @@ std::string describe_change(std::string_view printed, std::string_view stored, b
   return {};
 }
 
+bool has_huge_integer(std::string_view text) {
+  constexpr std::size_t kDigitsMin = 19;
+  while (text.size() >= kDigitsMin) {
+    const std::string_view token = take_json_token(text);
+    if (token.size() >= kDigitsMin && std::fabs(double_of_token(token)) >= 0x1p62) return true;
+  }
+  return false;
+}
+
 std::string not_exact_warning(SourceDatabase database, std::string_view key, std::string_view change) {
   return fmt::format("key '{}' of database {}{}{}", printable(key, 200), database, kIsNotExact, change);
 }

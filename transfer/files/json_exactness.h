@@ -18,6 +18,9 @@ std::string describe_rounding(std::string_view text);
 // prints the floats of packed arrays with fewer digits than it has.
 std::string describe_change(std::string_view printed, std::string_view stored, bool packs_floats);
 
+// Whether it may have an integer beyond ±2^62. Precondition: it is valid JSON.
+bool has_huge_integer(std::string_view text);
+
 // The warning for a key that is loaded all the same.
 std::string not_exact_warning(SourceDatabase database, std::string_view key, std::string_view change);
 // The `change` of such a warning; empty for any other.

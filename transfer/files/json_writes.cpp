@@ -50,6 +50,7 @@ class JsonTranslator {
       const Result<json::Canonical> value = json::Canonical::of(text);
       if (value && is_valkey() && result_.rounding.empty() && value->text() != text)
         result_.rounding = describe_rounding(text);
+      if (value && has_huge_integer(text)) result_.writes_huge_integer = true;
       return value.ok();
     });
   }
@@ -175,7 +176,8 @@ class JsonTranslator {
   }
 
   // Integers leave 64 bits in three different ways, Valkey multiplies them as doubles, and Redis computes
-  // within the width of a packed array. Without the document, a small step is taken to stay within 64 bits.
+  // within the width of a packed array. Without the document: an integer below 2^62 would need 2^38 small
+  // steps to leave them.
   bool has_same_arithmetic(CommandId id, const json::Path& path, std::string_view text) const {
     const auto magnitude = [](std::string_view number) {
       if (json::number_end(number, 0) != number.size()) return HUGE_VAL;
@@ -185,7 +187,7 @@ class JsonTranslator {
     const bool adds = id == CommandId::kJsonNumincrby;
     const double operand = magnitude(text);
     if (may_be_packed(path) || operand == HUGE_VAL) return false;
-    if (!origin_.document) return adds && operand <= 0x1p32;
+    if (!origin_.document) return adds && operand <= 0x1p24 && !origin_.has_huge_integers;
     return all_matches(path, [&](std::string_view value) {
       if (json::kind_of(value) != json::Kind::kNumber) return true;
       return adds ? magnitude(value) + operand < 0x1.fp62 : magnitude(value) * operand < 0x1p53;
@@ -250,6 +252,25 @@ std::optional<JsonTranslation> translate_json_write(std::span<const std::string_
   JsonTranslator translator(origin);
   if (row == nullptr || !translator.translate(row->id, {words.begin(), words.end()})) return std::nullopt;
   return translator.take_result();
+}
+
+bool is_same_at_all_servers(std::span<const std::string_view> words, std::string_view document,
+                            bool has_deadline) {
+  const auto effect_at = [&](JsonFlavour flavour) -> std::optional<decltype(JsonTranslation::commands)> {
+    std::optional<JsonTranslation> known =
+        translate_json_write(words, {.flavour = flavour, .document = document});
+    if (!known || !known->rounding.empty()) return std::nullopt;
+    auto& commands = known->commands;
+    // Valkey's DEL before a new root only removes the deadline.
+    if (commands.size() > 1 && commands.front().front() == "DEL" && !has_deadline)
+      commands.erase(commands.begin());
+    for (std::vector<std::string>& command : commands) {
+      if (command.size() == 4 && command.back() == "PRUNE") command.pop_back();
+    }
+    return std::move(commands);
+  };
+  const auto effect = effect_at(JsonFlavour::kRedisStack);
+  return effect && effect == effect_at(JsonFlavour::kRedis84) && effect == effect_at(JsonFlavour::kValkey);
 }
 
 bool replaces_document(std::span<const std::string_view> words) {

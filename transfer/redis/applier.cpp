@@ -67,7 +67,8 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
   master.translator.emplace(
       WriteTranslator::Options{&following_.selection, &run_.target(), &following_.progress,
                                run_.spec().databases, following_.source.slots(index),
-                               run_.spec().has_functions && index == 0, &following_.source.flavour()},
+                               run_.spec().has_functions && index == 0, &following_.source.flavour(),
+                               at.has_huge_integers},
       at.database, std::move(skipped));
 }
 
@@ -175,8 +176,8 @@ Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replic
   following_.progress.begin("loading");
   KeySender sender(tasks_, following_.progress, run_, following_.selection, contents.left_out,
                    {.position = [this](std::size_t shard) { return position(shard); }});
-  const Result<RdbSummary> summary =
-      MastersSink(following_.source, sender, replication->copy->size()).read_copy(master, *replication->copy);
+  MastersSink sink(following_.source, sender, replication->copy->size());
+  const Result<RdbSummary> summary = sink.read_copy(master, *replication->copy);
   if (!summary) return summary.error();
   if (Result<void> sent = master == 0 ? send_libraries(contents.libraries) : Result<void>(); !sent)
     return sent;
@@ -185,8 +186,9 @@ Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replic
   std::erase_if(skipped, [slots](const SourceKey& key) {
     return slots != nullptr && !(*slots)[slot_of(key.second).value];
   });
-  begin_stream(master, {tasks_.world().rng.next() | 1U, replication->start, summary->stream_database},
-               std::move(skipped));
+  MasterPosition start{tasks_.world().rng.next() | 1U, replication->start, summary->stream_database};
+  start.has_huge_integers = sink.has_huge_integers();
+  begin_stream(master, start, std::move(skipped));
   return send(0);
 }
 
@@ -448,6 +450,7 @@ std::string Applier::position(std::size_t shard) const {
       if (lacks(shard, index) || position[index].copy == 0) position[index] = master.at;
       position[index].has_stale_keys = master.at.has_stale_keys;
       if (master.at.has_skipped_keys) position[index].has_skipped_keys = true;
+      if (master.translator->has_huge_integers()) position[index].has_huge_integers = true;
       position[index].mark.id = master.replication->start.id;
     }
     position[index].address = following_.source.address(index);

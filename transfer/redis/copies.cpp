@@ -7,6 +7,7 @@
 
 #include "common/base/checksum.h"
 #include "common/base/text.h"
+#include "transfer/files/json_exactness.h"
 
 namespace ringhold::transfer {
 
@@ -53,6 +54,7 @@ Result<RdbSummary> MastersSink::read_copy(std::size_t master, Spool& copy) {
 }
 
 Result<void> MastersSink::take(const Record& record) {
+  if (record.type == ValueType::kJson && has_huge_integer(record.items.front())) has_huge_integers_ = true;
   const SlotSet* slots = source_.slots(master_);
   if (slots == nullptr || (*slots)[slot_of(record.key).value]) return sink_.take(record);
   return Error{fmt::format("{} has the key '{}' of another master's slot: {}",

@@ -22,6 +22,8 @@ class MastersSink final : public RecordSink {
 
   // Masters come in their order.
   Result<RdbSummary> read_copy(std::size_t master, Spool& copy);
+  // In the documents that it has read.
+  bool has_huge_integers() const { return has_huge_integers_; }
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
@@ -38,6 +40,7 @@ class MastersSink final : public RecordSink {
   std::uint64_t done_ = 0;
   std::size_t master_ = 0;
   bool has_read_first_ = false;
+  bool has_huge_integers_ = false;
   std::set<std::uint64_t> libraries_;  // checksums
 };
 

@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint8_t kSourceNoteVersion = 1;
 constexpr unsigned kHasSkippedKeys = 1;
 constexpr unsigned kHasStaleKeys = 2;
+constexpr unsigned kHasHugeIntegers = 4;
 
 void write_node_address(WireWriter& out, const Address& address) {
   out.bytes(address.host);
@@ -56,7 +57,8 @@ std::string encode_position(const ShardPosition& position) {
     out.varint(master.mark.offset);
     out.varint(master.database);
     out.u8(static_cast<std::uint8_t>((master.has_skipped_keys ? kHasSkippedKeys : 0U) |
-                                     (master.has_stale_keys ? kHasStaleKeys : 0U)));
+                                     (master.has_stale_keys ? kHasStaleKeys : 0U) |
+                                     (master.has_huge_integers ? kHasHugeIntegers : 0U)));
     write_node_address(out, master.address);
   }
   return std::string(bytes.view());
@@ -73,6 +75,7 @@ ShardPosition decode_position(std::string_view bytes, std::size_t masters) {
     const unsigned flags = in.u8();
     master.has_skipped_keys = (flags & kHasSkippedKeys) != 0;
     master.has_stale_keys = (flags & kHasStaleKeys) != 0;
+    master.has_huge_integers = (flags & kHasHugeIntegers) != 0;
     master.address = read_node_address(in);
   }
   return in.done() ? position : ShardPosition(masters);

@@ -3,7 +3,7 @@
 //   note      u8 1 | u8 is a cluster | v masters | master ... | v nodes | address ...
 //   master    address | v ranges | (v first slot | v count) ...
 //   position  for each master: u64 copy | bytes id | v offset | v database | u8 flags | address
-//   flags     1: has skipped keys; 2: has stale keys
+//   flags     1: has skipped keys; 2: has stale keys; 4: has huge integers
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct MasterPosition {
   Address address;  // where the master was
   // Likewise, only that process knows which keys it has yet to fetch.
   bool has_stale_keys = false;
+  bool has_huge_integers = false;  // see JsonOrigin
 };
 using ShardPosition = std::vector<MasterPosition>;
 

@@ -164,10 +164,11 @@ Result<void> WriteTranslator::take_json(Words words, UnixMs now) {
   if (!is_taken_ || !options_.selection->takes(database_, key)) return {};
   if (!target_) return add(words, key);
   if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
-  const std::optional<JsonTranslation> known =
-      translate_json_write(words, {options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack,
-                                   options_.target->shards[owner(key)].info.level});
+  const std::optional<JsonTranslation> known = translate_json_write(
+      words, {options_.flavour != nullptr ? *options_.flavour : JsonFlavour::kRedisStack,
+              options_.target->shards[owner(key)].info.level, std::nullopt, has_huge_integers()});
   if (!known) return mark_stale(words, key);
+  if (known->writes_huge_integer) options_.has_huge_integers = true;
   for (const std::vector<std::string>& command : known->commands) {
     views_.assign(command.begin(), command.end());
     // A document that was left out fits now, but only the source knows its deadline.
@@ -271,6 +272,8 @@ Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
                      fmt::format("a document may have {} at its shard", format_bytes(bytes_max)));
   has_written_ = true;
   if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
+  if (value.form.type == ValueType::kJson && has_huge_integer(items.front()))
+    options_.has_huge_integers = true;
   batch_.add_key(owner(key), {value.form.type, value.deadline, 0, *target_, value.form.has_field_deadlines},
                  key);
   batch_.add_words(items);

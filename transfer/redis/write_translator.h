@@ -28,6 +28,7 @@ class WriteTranslator {
     const SlotSet* slots = nullptr;        // of this master; null: it has all keys
     bool has_functions = false;            // its libraries are the target's
     const JsonFlavour* flavour = nullptr;  // null: Ringhold's own
+    bool has_huge_integers = false;        // see JsonOrigin; a write can set it
   };
   WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped);
 
@@ -45,6 +46,7 @@ class WriteTranslator {
 
   SourceDatabase database() const { return database_; }
   bool has_skipped_keys() const { return !skipped_.empty(); }
+  bool has_huge_integers() const { return options_.has_huge_integers; }
   StaleKeys& stale_keys() { return stale_; }
   const StaleKeys& stale_keys() const { return stale_; }
 

@@ -52,7 +52,6 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: documents") {
         "0:c=[1,2]");
   // Redis has applied the assignments that have a place.
   CHECK(replay("JSON.MSET a $ {} b $ {}; JSON.MSET a $.x.y 1 b $.x 2") == "0:a={} 0:b={\"x\":2}");
-  CHECK_MENTIONS(seen.warnings, "does not name its server");
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: idempotent IDs and released entries") {
