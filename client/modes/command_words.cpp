@@ -136,7 +136,8 @@ CommandWords sort_words(int argc, const char* const* argv) {
   for (std::size_t i = 0; i < words.options.size(); ++i) {
     std::string& option = words.options[i];
     if (option == "-2" || option == "-3") option = "--resp=" + option.substr(1);
-    const std::string name = option.substr(0, option.find('='));
+    const bool is_endless = option == "-r" && i + 1 < words.options.size() && words.options[i + 1] == "-1";
+    const std::string name = is_endless ? "-r -1" : option.substr(0, option.find('='));
     if (words.absent.empty() && !replacement_of(name).empty()) words.absent = name;
     if (takes_value(option)) ++i;
   }

@@ -90,7 +90,14 @@ class Interactive {
       refuse(line, "not sent: the line is too long for a terminal; use a pipe, or -x");
       drop_input(/*expects_more=*/true);
     }
-    return outcome == LineEditor::Outcome::kLine ? take(line) : outcome != LineEditor::Outcome::kEnd;
+    if (outcome != LineEditor::Outcome::kLine) return outcome != LineEditor::Outcome::kEnd;
+    if (!take(line)) return false;
+    // Ctrl-C has discarded the lines that were typed ahead, and also stops the rest of a paste.
+    if (interrupted()) {
+      connection_.transaction().abort();
+      drop_input();
+    }
+    return true;
   }
 
   void refuse(std::string_view line, std::string_view why) {
@@ -128,8 +135,6 @@ class Interactive {
         break;
       }
     }
-    // Who presses Ctrl-C wants the rest of a paste stopped as well.
-    if (interrupted()) drop_input();
     return true;
   }
 

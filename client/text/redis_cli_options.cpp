@@ -11,6 +11,7 @@ struct AbsentOptions {
   std::string_view replacement;
 };
 constexpr AbsentOptions kAbsentOptions[] = {
+    {"-v", "use --version"},
     {"-t", "use --timeout, which also covers replies"},
     {"-s", "servers have no Unix socket, so use -h HOST -p PORT"},
     {"--askpass", "use --user NAME or --user default, which asks for the password"},
@@ -40,6 +41,7 @@ constexpr AbsentOptions kAbsentOptions[] = {
 }  // namespace
 
 std::string_view replacement_of(std::string_view option) {
+  if (option == "-r -1") return "use -r 1000000000, the most repetitions";
   if (option.starts_with("--cluster-")) option = "--cluster";
   for (const AbsentOptions& absent : kAbsentOptions) {
     for (const std::string_view name : split_at(absent.names, ' ')) {

@@ -35,6 +35,7 @@ def options_as_in_redis_cli():
                       ["-c", "-e", "--no-auth-warning", "--sni", "localhost", "PING"]):
             ours, theirs = server.ringhold(*words), server.redis_cli(*words)
             assert (ours.returncode, ours.stdout, ours.stderr) == (theirs.returncode, theirs.stdout, theirs.stderr), (ours, theirs)
+        assert "use --version" in server.ringhold("-v").stderr and "use -r 1000000000" in server.ringhold("-r", "-1", "PING").stderr
         result = server.ringhold("--sni", "other.invalid", "PING")
         assert result.returncode == 1 and "certificate" in result.stderr, result
 

@@ -37,6 +37,16 @@ def client_of(server):
 
 
 @case()
+def ctrl_c_drops_a_line_that_was_typed_ahead():
+    with served() as (server, _), Prompt(server) as prompt:
+        said(prompt, "MULTI", "INCR a")
+        prompt.type("\rINCR b\r\x03")
+        prompt.shows("is lost")
+        prompt.type("EXEC\r")
+        prompt.shows("EXECABORT")
+
+
+@case()
 def a_connection_is_lost_at_the_prompt():
     lines = ["WATCH w", "WATCH x", "MULTI", "INCR a", "INCR b", "EXEC"]
     with served() as (server, admin), Prompt(server) as prompt:
