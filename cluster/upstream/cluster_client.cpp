@@ -209,6 +209,10 @@ void ClusterClient::end_wait(Ticket ticket) {
   if (pipeline_ != nullptr) pipeline_->end_wait(ticket);
 }
 
+void ClusterClient::leave_wait(Ticket ticket) {
+  spread_ != nullptr ? spread_->leave() : end_wait(ticket);
+}
+
 // In a pipeline that outlives the client.
 bool ClusterClient::put_back(Args command, std::string_view reply, const std::function<void()>& done) {
   auto own = std::make_unique<ClientPipeline>(router_, client_.id);

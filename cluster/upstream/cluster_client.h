@@ -59,6 +59,7 @@ class ClusterClient : public Upstream, private ReplySink {
   virtual void close();
 
   void end_wait(Ticket ticket) override;
+  void leave_wait(Ticket ticket) override;
   bool put_back(Args command, std::string_view reply, const std::function<void()>& done) override;
   void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                  SubscriptionHandler& handler) override;

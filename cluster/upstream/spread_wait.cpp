@@ -55,6 +55,11 @@ void SpreadWait::end() {
   proceed();
 }
 
+void SpreadWait::leave() {
+  if (row_.is_write()) refusal_ = resp_ == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+  end();
+}
+
 void SpreadWait::refuse(std::string_view error) {
   refusal_ = fmt::format("-{}\r\n", error);
   proceed();

@@ -46,6 +46,8 @@ class SpreadWait final : private ReplySink {
   void proceed();
   // Has it answered as soon as each key has been looked at once.
   void end();
+  // Like end(), but it takes nothing more.
+  void leave();
   // Takes nothing more. Its reply is this error, unless something has been taken.
   void refuse(std::string_view error);
   // Ends its OFFERs. A take stays in the pipeline, which must get another sink or be destroyed.

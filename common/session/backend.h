@@ -36,6 +36,8 @@ class Upstream {
   virtual ~Upstream() = default;
   // Has the blocked command answered now, with what it has got or with nil.
   virtual void end_wait(Ticket ticket) = 0;
+  // The same for a client that may have gone: it takes nothing more, where that can still be prevented.
+  virtual void leave_wait(Ticket ticket) { end_wait(ticket); }
   // Puts back what a blocking command has popped, by its reply, and calls `done`. False, without a call, if
   // it has popped nothing.
   virtual bool put_back(Args command, std::string_view reply, const std::function<void()>& done) = 0;

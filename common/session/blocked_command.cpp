@@ -10,8 +10,7 @@ namespace ringhold {
 
 namespace {
 
-// After the end of its client's input, a blocking command counts as answered at once for this long: time for
-// a few commits, and less than clients wait before they give up.
+// How long WAIT may take after the end of its client's input: time for a few commits.
 constexpr std::chrono::milliseconds kLastAnswerTime{1000};
 
 }  // namespace
@@ -32,7 +31,7 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
 }
 
 void BlockedCommand::end_after(std::chrono::milliseconds delay) {
-  if (timer_ == nullptr) timer_ = scheduler_.make_timer([this] { backend_.upstream().end_wait(ticket_); });
+  if (timer_ == nullptr) timer_ = scheduler_.make_timer([this] { end(); });
   timer_->start(delay);
 }
 
@@ -94,19 +93,16 @@ void BlockedCommand::finish() {
   backend_.upstream().end_wait(ticket_);
 }
 
-void BlockedCommand::leave(Goodbye how) {
+void BlockedCommand::leave(bool may_call_upstream) {
   if (has_left_) return;
   has_left_ = is_finishing_ = true;
-  // TCP does not tell. A script ends its input right after its commands; a worker gives up while it waits.
-  may_read_ = how == Goodbye::kAnnounced && !client_.is_waiting;
-  if (!waits_for_copies(*row_)) return end_after(std::chrono::milliseconds(0));
+  if (!waits_for_copies(*row_)) return may_call_upstream ? end() : end_after(std::chrono::milliseconds(0));
   // WAIT takes nothing, and would count too few replicas if it ended now.
   if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
 }
 
-bool BlockedCommand::is_client_gone() const {
-  if (!has_left_) return false;
-  return !may_read_ || clock_.turn_time() - replies_.queue().waiting(ticket_).since > kLastAnswerTime;
+void BlockedCommand::end() {
+  has_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
 }
 
 // The connection closes when the element is back, so a client that waits for the end then finds it.
@@ -122,7 +118,7 @@ bool BlockedCommand::put_back(std::string_view reply) {
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
-  const bool is_put_back = is_client_gone() && put_back(reply);
+  const bool is_put_back = has_left_ && put_back(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
   if (is_put_back) return {};

@@ -3,19 +3,15 @@
 #pragma once
 
 #include "common/base/guard.h"
-#include "common/reactor/world.h"
+#include "common/reactor/scheduler.h"
 #include "common/session/reply_stream.h"
 
 namespace ringhold {
 
 class BlockedCommand final : private ReplyFilter {
  public:
-  BlockedCommand(const World& world, ClientState& client, ReplyStream& replies, SessionBackend& backend)
-      : scheduler_(world.scheduler),
-        clock_(world.clock),
-        client_(client),
-        replies_(replies),
-        backend_(backend) {}
+  BlockedCommand(Scheduler& scheduler, ClientState& client, ReplyStream& replies, SessionBackend& backend)
+      : scheduler_(scheduler), client_(client), replies_(replies), backend_(backend) {}
 
   bool is_active() const { return is_active_; }
   // Executes a command with kBlocking. `is_finishing`: the session is ending, see finish().
@@ -31,9 +27,9 @@ class BlockedCommand final : private ReplyFilter {
   void unblock(bool with_error);
   // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
   void finish();
-  // The client sends no more, and may have gone. Like finish(), but an element is put back unless it
-  // comes at once and the client probably still reads. Calls nobody before it returns.
-  void leave(Goodbye how);
+  // The client sends no more. Like finish(), but an element is put back: TCP does not tell whether the client
+  // still reads. `may_call_upstream` is false where a callback of the upstream may be on the stack.
+  void leave(bool may_call_upstream);
 
  private:
   // The positions in args_ of the keys that it waits for.
@@ -42,11 +38,10 @@ class BlockedCommand final : private ReplyFilter {
   void on_waiting() override { client_.is_waiting = true; }
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
   void end_after(std::chrono::milliseconds delay);
-  bool is_client_gone() const;
+  void end();
   bool put_back(std::string_view reply);
 
   Scheduler& scheduler_;
-  const Clock& clock_;
   ClientState& client_;
   ReplyStream& replies_;
   SessionBackend& backend_;
@@ -56,7 +51,6 @@ class BlockedCommand final : private ReplyFilter {
   std::unique_ptr<Timer> timer_;          // null: no timeout
   std::chrono::milliseconds timeout_{0};  // 0: none
   bool has_left_ = false;                 // leave() was called
-  bool may_read_ = false;                 // the client that has left probably still reads
   bool is_active_ = false;
   bool is_finishing_ = false;
   bool with_error_ = false;

@@ -336,7 +336,7 @@ void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow&
   } else {
     if (environment_.keys.is_due()) sample_keys(row, args);
     if (row.has(kBlocking) && blocked_ == nullptr)
-      blocked_ = std::make_unique<BlockedCommand>(environment_.world, client_, replies_, backend_);
+      blocked_ = std::make_unique<BlockedCommand>(environment_.world.scheduler, client_, replies_, backend_);
     row.has(kBlocking) ? blocked_->execute(row, args, is_finishing_) : execute(row, args);
     client_.stamp = {};
   }

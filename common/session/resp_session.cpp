@@ -121,13 +121,15 @@ void RespSession::unblock(bool with_error) {
 bool RespSession::on_goodbye(Goodbye how) {
   if (closing_) return false;
   goodbye_ = how;
+  // At once, so that a push later in this turn finds nobody waiting.
+  if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(/*may_call_upstream=*/!processing_);
   resume();
   return true;
 }
 
 // Right after execute_received(), which leaves no complete request behind unless it must pause.
 void RespSession::follow_goodbye() {
-  if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(*goodbye_);
+  if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(/*may_call_upstream=*/false);
   if (!must_pause()) client_.close_after_reply = true;
 }
 

@@ -85,10 +85,20 @@ def blocking_commands_do_not_wait_and_lose_nothing(place):
                 assert answers(node, b"SET k v\r\n" + pop + b"DEL k\r\n", ending) == b"+OK\r\n"
                 assert other.command("EXISTS", "k") == 1
                 replies = answers(node, b"RPUSH jobs one\r\n" + pop + b"PING\r\n", ending)
-                if "close_notify" not in ending and replies == b":1\r\n":
+                # A FIN alone is read in a later turn than the commands.
+                if "close_notify" in ending or replies == b":1\r\n":
+                    assert replies == b":1\r\n", "a worker that has gone sends the same bytes"
                     assert other.command("LPOP", "jobs") == b"one"
                 else:
                     assert replies == b":1\r\n" + encode("jobs", "one") + b"+PONG\r\n", replies
+
+
+@case()
+def nothing_is_moved_between_slots_for_a_client_that_has_left():
+    with proxy() as node, node.connect() as other:
+        assert other.command("RPUSH", "jobs", "one") == 1
+        assert answers(node, b"BLMOVE jobs taken LEFT LEFT 0\r\n") == b""
+        assert answers(node, b"LMOVE jobs taken LEFT LEFT\r\n") == b"$3\r\none\r\n"
 
 
 @case(slow=True)

@@ -87,12 +87,12 @@ def a_late_reply_reaches_a_program_that_has_closed_its_sending_side():
     with standalone() as server, Tunnel(server, "--port=0") as tunnel, tunnel.connect() as program:
         assert program.command("PING") == "PONG"
         server.pause()
-        program.send(b"RPUSH jobs one\r\nBLPOP jobs 0\r\n")
+        program.send(b"RPUSH jobs one\r\nLPOP jobs\r\n")
         program.socket.shutdown(socket.SHUT_WR)
         assert not program.closed_within(6)
         server.resume()
         program.settimeout(10)
-        assert [program.reply(), program.reply()] == [1, [b"jobs", b"one"]] and program.closed_within(5)
+        assert [program.reply(), program.reply()] == [1, b"one"] and program.closed_within(5)
 
 
 @case()
