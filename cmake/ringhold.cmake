@@ -8,8 +8,6 @@ target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_VERSION="${PROJECT_
 target_compile_options(ringhold_flags INTERFACE -ffp-contract=off)
 # A call into a shared library takes one jump less.
 target_compile_options(ringhold_flags INTERFACE -fno-plt)
-# Replicas must round alike, whether or not they were built for a processor that can fuse a multiplication and an addition.
-target_compile_options(ringhold_flags INTERFACE -ffp-contract=off)
 if(RINGHOLD_WERROR)
   target_compile_options(ringhold_flags INTERFACE -Werror)
 endif()
