@@ -41,18 +41,19 @@ void PeerLink::connect_now() {
 void PeerLink::connect() {
   retired_.reset();
   remembered_.reset();
-  answered_by_.reset();
+  is_probing_ = std::exchange(probes_next_, false);
+  if (!is_probing_) answered_by_.reset();
   fails_after_topology_.reset();
   leadership_ = {};
   state_ = State::kConnecting;
   ++generation_;
   said_goodbye_ = false;
   unsent_before_ = 0;
-  std::string sighted = sighted_ip();
+  const Address target = answered_by_.value_or(options_.via.value_or(options_.address));
+  std::string sighted = is_probing_ ? std::string() : sighted_ip();
   ip_ = sighted == failed_ip_ && !ip_.empty() ? std::string() : std::move(sighted);
-  stream_ = ip_.empty()
-                ? world_.network.connect(options_.via.value_or(options_.address), Protocol::kPeer, *this)
-                : world_.network.connect_at(options_.address, ip_, Protocol::kPeer, *this);
+  stream_ = ip_.empty() ? world_.network.connect(target, Protocol::kPeer, *this)
+                        : world_.network.connect_at(options_.address, ip_, Protocol::kPeer, *this);
   stream_->set_carries_commands();
   // Nothing answers at an address that is no longer in use.
   if (options_.address.is_named()) timer_->start(kSightingLookInterval);
@@ -253,12 +254,18 @@ Result<void> PeerLink::handle_welcome(std::string_view body) {
     return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome.cluster.hex(),
                              topology_.cluster().hex())};
   }
+  if (is_probing_) {
+    if (advertised_address(welcome) == answered_by_) found_by_probe_ = answered_by_;
+    return Error{down_reason_};
+  }
   if (!ip_.empty() && welcome.address != options_.address.text())
     return Error{fmt::format("another server answers at {}", ip_)};
   if (Result<void> same = check_identity(welcome); !same) {
     // A proxy whose file spells the addresses differently learns the right ones from the topology.
-    if (topology_.current() != nullptr || welcome.version.is_none() || !may_be_alias(address(), welcome))
-      return same;
+    const bool needs_topology = topology_.current() == nullptr && !welcome.version.is_none();
+    const bool takes_alias = options_.accepts_other && options_.accepts_other(welcome, /*is_alias=*/true);
+    probes_next_ = (needs_topology || takes_alias) && !is_alias_of(welcome) && !options_.via;
+    if (!needs_topology || !is_alias_of(welcome)) return same;
     fails_after_topology_ = same.error();
     return {};
   }
@@ -276,9 +283,14 @@ Result<void> PeerLink::handle_welcome(std::string_view body) {
   return {};
 }
 
+// If the server had taken over another one's IP address, its own name would as a rule be out of date, too.
+bool PeerLink::is_alias_of(const WelcomeMessage& server) const {
+  return may_be_alias(address(), server) || advertised_address(server) == found_by_probe_;
+}
+
 Result<void> PeerLink::check_identity(const WelcomeMessage& server) {
   Result<void> same = check_server(address(), server, topology_.current().get());
-  if (same.ok() || (options_.accepts_other && options_.accepts_other(server))) return {};
+  if (same.ok() || (options_.accepts_other && options_.accepts_other(server, is_alias_of(server)))) return {};
   answered_by_ = advertised_address(server);
   if (same.error().message != down_reason_)
     log::warn("closing the link to {}: {}", address().text(), same.error().message);
@@ -363,9 +375,9 @@ void PeerLink::go_down(const std::string& reason) {
   refuses_keys_ = refuses_data_ = false;
   retired_ = std::move(stream_);
   if (was_up) down_since_ = world_.clock.turn_time();
-  const bool news = was_up || reason != down_reason_;
+  const bool news = was_up || (reason != down_reason_ && !is_probing_);
   if (news) log::debug("link to {}: {}", options_.address.text(), reason);
-  down_reason_ = reason;
+  if (news) down_reason_ = reason;
   timer_->start(reconnect_delay_);
   reconnect_delay_ = std::min<std::chrono::milliseconds>(reconnect_delay_ * 2, limits::kReconnectDelayMax);
   if (was_up) {

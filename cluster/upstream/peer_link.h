@@ -62,7 +62,8 @@ struct PeerLinkOptions {
   // CPU time as a hundred commands, and many at once would hold up clients.
   std::chrono::milliseconds spread{0};
   // For an address that a person has typed: whether a server that advertises another one will do.
-  std::function<bool(const WelcomeMessage&)> accepts_other = nullptr;
+  // `is_alias`: the typed address seems to be another name of that server.
+  std::function<bool(const WelcomeMessage&, bool is_alias)> accepts_other = nullptr;
 };
 
 class PeerLink final : private StreamHandler {
@@ -154,6 +155,7 @@ class PeerLink final : private StreamHandler {
   bool skip_replies(std::string_view body, std::size_t missing);
   bool skip_event(std::string_view body);
   Result<void> handle_welcome(std::string_view body);
+  bool is_alias_of(const WelcomeMessage& server) const;
   Result<void> check_identity(const WelcomeMessage& server);
   Result<void> check_identity_again();
   Result<void> handle_topology(std::string_view body);
@@ -181,6 +183,10 @@ class PeerLink final : private StreamHandler {
   std::string failed_ip_;  // one at which the server was not found
   WelcomeMessage welcome_;
   std::optional<Address> answered_by_;
+  // A probe is an attempt that goes to answered_by_, to tell an alias from a name that is out of date.
+  bool probes_next_ = false;
+  bool is_probing_ = false;
+  std::optional<Address> found_by_probe_;
   std::optional<Error> fails_after_topology_;
   TopologyVersion peer_version_;
   TopologyPtr remembered_;

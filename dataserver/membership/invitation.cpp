@@ -5,9 +5,16 @@
 #include <string>
 #include <utility>
 
-#include "cluster/peer/server_identity.h"
-
 namespace ringhold {
+
+namespace {
+
+Error why_not_reached(const PeerLink& link) {
+  if (!link.has_failed()) return Error{fmt::format("{} does not answer", link.address().text())};
+  return Error{fmt::format("{} cannot be reached: {}", link.address().text(), link.down_reason())};
+}
+
+}  // namespace
 
 Invitation::Invitation(const World& world, Placement& placement, const Address& invitee,
                        std::chrono::milliseconds timeout, Done done)
@@ -18,8 +25,7 @@ Invitation::Invitation(const World& world, Placement& placement, const Address& 
       link_(world,
             {.address = invitee,
              .name = "data server",
-             .accepts_other =
-                 [invitee](const WelcomeMessage& server) { return may_be_alias(invitee, server); }},
+             .accepts_other = [](const WelcomeMessage& /*server*/, bool is_alias) { return is_alias; }},
             placement.topology(), static_cast<PeerLinkHandler&>(*this)) {
   timer_->start(timeout);
 }
@@ -37,11 +43,12 @@ void Invitation::on_link_up(PeerLink& link) {
 }
 
 void Invitation::on_link_failed(PeerLink& link) {
-  end(Error{fmt::format("{} cannot be reached: {}", link.address().text(), link.down_reason())});
+  // If a server of another name has answered, the link may still find that the address is an alias.
+  if (!link.answered_by()) end(why_not_reached(link));
 }
 
 void Invitation::on_timer() {
-  end(Error{fmt::format("{} does not answer", link_.address().text())});
+  end(why_not_reached(link_));
 }
 
 void Invitation::end(const Result<void>& outcome) {

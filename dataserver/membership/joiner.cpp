@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/peer/server_identity.h"
 #include "cluster/raft_io/file_names.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
@@ -337,10 +336,10 @@ void Joiner::connect_to_members() {
                                       [&address](const auto& link) { return link->address() == address; });
     if (is_there) continue;
     // Any replica of the shard will do, so --join may name a load balancer.
-    const auto is_of_shard = [this, address](const WelcomeMessage& server) {
+    const auto is_of_shard = [this](const WelcomeMessage& server, bool is_alias) {
       if (!identity_.shard.is_none()) return server.leadership.shard == identity_.shard;
       const bool has_name = !options_.name.empty() && server.shard_name == options_.name;
-      return !server.leadership.shard.is_none() && (has_name || may_be_alias(address, server));
+      return !server.leadership.shard.is_none() && (has_name || is_alias);
     };
     PeerLinkOptions link{.address = address, .name = "data server", .accepts_other = is_of_shard};
     join_links_.push_back(
