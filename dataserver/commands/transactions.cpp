@@ -53,6 +53,18 @@ std::uint64_t paid_bytes_of(const CommandContext& context) {
   return bytes;
 }
 
+// What a proxy can take: see FrameGate::write_reply_bytes_max.
+std::size_t whole_reply_bytes_max(const CommandContext& context) {
+  return reply_bytes_bound(context) + reply_bytes_bound(context) / 2;
+}
+
+// A later command may delete what a read returns. So a proxy's bound refuses no read that the proxy can take.
+std::size_t read_replies_bytes_max(const CommandContext& context) {
+  const std::size_t of_writes = write_reply_bytes_max(context);
+  if (of_writes < reply_bytes_bound(context)) return of_writes;
+  return std::clamp<std::size_t>(limits::kReplyBytesMax, of_writes, whole_reply_bytes_max(context));
+}
+
 // Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:
 // whether a write fits must be the same on all replicas, and the reply to a read may differ (MEMORY USAGE).
 class ReplyAllowance {
@@ -60,14 +72,15 @@ class ReplyAllowance {
   explicit ReplyAllowance(const CommandContext& context)
       : start_(context.reply.out().size()),
         paid_bytes_(paid_bytes_of(context)),
-        for_reads_(write_reply_bytes_max(context)),
-        for_writes_(for_reads_) {}
+        for_reads_(read_replies_bytes_max(context)),
+        for_writes_(write_reply_bytes_max(context)) {}
 
   void run(const CommandRow& row, CommandContext& context) {
     if (broken(Bug::kTransactionReplyUnbounded)) return run_queued(row, context);
     ReplyWriter& reply = context.reply;
     // SORT and the like reply at length only where they store nothing.
-    std::size_t& left = row.is_read_only() || row.keys.store_flags != 0 ? for_reads_ : for_writes_;
+    const bool is_read = row.is_read_only() || row.keys.store_flags != 0;
+    std::size_t& left = is_read ? for_reads_ : for_writes_;
     if (left == 0 && (row.is_read_only() || is_script(row))) return reply.error(kTooLargeToReply);
     const std::size_t start = reply.out().size();
     const std::size_t end_max = start + std::max(left, limits::kSmallReplyBytes);
@@ -82,15 +95,15 @@ class ReplyAllowance {
     // Further reads would be built only to be thrown away.
     const bool is_spent = row.is_read_only() && is_error(written, kTooLargeToReply);
     left -= is_spent ? left : std::min(left, written.size());
-    if (row.is_read_only() && written.size() > limits::kSmallReplyBytes)
+    if (is_read && written.size() > limits::kSmallReplyBytes)
       large_reads_.emplace_back(start, written.size());
   }
 
-  // Refuses reads after all, the first ones first, if a proxy could not take the whole reply
-  // (FrameGate::write_reply_bytes_max). What the writes have removed would be lost with it.
+  // Refuses reads after all, the first ones first, if a proxy could not take the whole reply.
+  // What the writes have removed would be lost with it.
   void fit_whole_reply(const CommandContext& context) const {
     ByteBuffer& out = context.reply.out();
-    const std::size_t end_max = start_ + reply_bytes_bound(context) / 2 * 3;
+    const std::size_t end_max = start_ + whole_reply_bytes_max(context);
     if (out.size() <= end_max || large_reads_.empty()) return;
     constexpr std::string_view kError = reply_too_large(/*has_changed_nothing=*/true);
     std::size_t from = start_;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/base/text.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
@@ -71,9 +73,19 @@ Result<void> check_needs(const TransactionPlan& plan, const ShareNeeds& needs, c
   return {};
 }
 
+bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
+  const CommandRow& row = *command.row;
+  if (row.is_read_only()) return false;
+  if (is_script(row)) return true;
+  const std::uint16_t flags = effects_of(row, command.args).first_key_flags;
+  const bool replaces = row.id == CommandId::kSet || row.id == CommandId::kGetset;
+  return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
+}
+
 // The replies of all shards become one, which must reach the client if it holds what pops have removed.
+// Without pops, one shard may use all of the bound: a later command may delete what a read returns.
 std::size_t reply_shares_of(const TransactionPlan& plan) {
-  if (plan.row->is_read_only()) return 1;
+  if (std::ranges::none_of(plan.commands, may_remove_what_it_returns)) return 1;
   std::size_t shares = plan.runs_at_home() ? 1 : 0;
   for (const TransactionPlan::Share& share : plan.shares) shares += share.commands.empty() ? 0U : 1U;
   return shares;

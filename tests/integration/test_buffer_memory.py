@@ -296,6 +296,13 @@ def a_pop_that_does_not_fit_the_proxy_takes_nothing(start):
         replies = transaction(("LPOP", jobs, 7), ("LPOP", other, 7))
         popped = sum(len(reply) for reply in replies if isinstance(reply, list)) if isinstance(replies, list) else 0
         assert client.command("LLEN", jobs) + client.command("LLEN", other) + popped == 20, str(replies)[:200]
+        # A read that fits the proxy is answered, since the transaction deletes its key.
+        for counter in (f"{{{jobs}}}count", f"{{{other}}}count"):
+            client.command("DEL", jobs)
+            for _ in range(9):
+                client.command("RPUSH", jobs, b"x" * MB)
+            read = transaction(("INCR", counter), ("LRANGE", jobs, 0, -1), ("DEL", jobs))[1]
+            assert isinstance(read, list) and len(read) == 9, (counter, str(read)[:200])
 
 
 @case(slow=True)
