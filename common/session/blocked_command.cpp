@@ -96,9 +96,15 @@ void BlockedCommand::finish() {
 void BlockedCommand::leave(bool may_call_upstream) {
   if (has_left_) return;
   has_left_ = is_finishing_ = true;
-  if (!waits_for_copies(*row_)) return may_call_upstream ? end() : end_after(std::chrono::milliseconds(0));
-  // WAIT takes nothing, and would count too few replicas if it ended now.
-  if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
+  if (waits_for_copies(*row_)) {
+    // WAIT takes nothing, and would count too few replicas if it ended now.
+    if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
+    return;
+  }
+  if (may_call_upstream) return end();
+  scheduler_.defer(guard_.wrap([this, ticket = ticket_] {
+    if (is_active_ && ticket_ == ticket) end();
+  }));
 }
 
 void BlockedCommand::end() {
