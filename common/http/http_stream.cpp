@@ -40,8 +40,8 @@ void HttpStream::on_drained() {
   run();
 }
 
-bool HttpStream::on_goodbye(Goodbye how) {
-  goodbye_ = how;
+bool HttpStream::on_goodbye() {
+  has_input_ended_ = true;
   if (state_ == State::kReplying) give_to_session();  // which drops a command that CLIENT PAUSE holds
   run();
   return true;
@@ -111,8 +111,8 @@ void HttpStream::start() {
   world_.scheduler.defer(guard_.wrap([this] { run(); }));
 }
 
-void HttpStream::end_input(Goodbye how) {
-  goodbye_ = how;
+void HttpStream::end_input() {
+  has_input_ended_ = true;
   start();
 }
 
@@ -178,7 +178,7 @@ bool HttpStream::read_request() {
 
 // Returns false, as a step does that has to wait.
 bool HttpStream::wait_for_input() {
-  if (goodbye_) state_ = State::kEnd;
+  if (has_input_ended_) state_ = State::kEnd;
   return false;
 }
 

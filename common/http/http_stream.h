@@ -58,8 +58,8 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   // Schedules the processing of bytes that have already arrived, for later in this turn.
   void start();
   // The client sends no more. Its complete requests are answered, and then the connection is closed.
-  void end_input(Goodbye how);
-  bool has_input_ended() const { return goodbye_.has_value(); }
+  void end_input();
+  bool has_input_ended() const { return has_input_ended_; }
 
  private:
   enum class State : std::uint8_t {
@@ -80,7 +80,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
 
   void on_input() override;
   void on_drained() override;
-  bool on_goodbye(Goodbye how) override;
+  bool on_goodbye() override;
   void on_closed(const Error& why) override;
   void on_stalled() override;
   void on_overrun() override;
@@ -143,7 +143,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   std::unique_ptr<ReadAhead> read_ahead_;  // null until the client has blocked it
   MonoTime wakes_at_{};                    // when it fires
   MonoTime progress_at_{};                 // when the client last made progress
-  std::optional<Goodbye> goodbye_;         // see end_input()
+  bool has_input_ended_ = false;           // see end_input()
   bool running_ = false;
   bool session_paused_ = false;
   bool was_high_ = false;      // the session has seen unsent() above its mark: on_drained is due

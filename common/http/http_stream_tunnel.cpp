@@ -34,11 +34,11 @@ bool HttpStream::write_frame() {
 
 bool HttpStream::read_frame() {
   // Even a paused session must hear that its client has left.
-  if ((session_paused_ && !goodbye_) || closing_ || tunnel_->has_client_left) return false;
+  if ((session_paused_ && !has_input_ended_) || closing_ || tunnel_->has_client_left) return false;
   const std::size_t before = input().size();
   switch (tunnel_->reader.step(outer_->input(), input(), outer_->output())) {
     case WebSocketReader::Status::kNeedMore:
-      if (!goodbye_) return false;
+      if (!has_input_ended_) return false;
       break;
     case WebSocketReader::Status::kGoOn:
       if (input().size() > before) give_to_session();
@@ -49,10 +49,9 @@ bool HttpStream::read_frame() {
     case WebSocketReader::Status::kClose:
       break;
   }
-  // The session answers what it has, and then closes the stream. A browser reads nothing after its Close
-  // frame.
+  // The session answers what it has, and then closes the stream.
   tunnel_->has_client_left = true;
-  if (!handler_->on_goodbye(Goodbye::kAbrupt)) state_ = State::kEnd;
+  if (!handler_->on_goodbye()) state_ = State::kEnd;
   return true;
 }
 

@@ -101,8 +101,7 @@ void StreamCore::peer_left(int code) {
   } else {
     why_ = Error{fmt::format("the connection broke: {}", uv_strerror(code))};
   }
-  if (may_read && handler_ != nullptr &&
-      handler_->on_goodbye(code == kGoodbye ? Goodbye::kAnnounced : Goodbye::kAbrupt)) {
+  if (may_read && handler_ != nullptr && handler_->on_goodbye()) {
     is_half_closed_ = true;
     end_pending_.reset();
     if (state_ == State::kOpen && !write_broken_) start_timer(hub_.timeouts().half_closed);

@@ -40,9 +40,6 @@ struct PeerInfo {
   std::string key_hash = {};    // of the public key, by which it is revoked
 };
 
-// How a peer has ended its sending side. One that does so without TLS's close_notify has probably gone.
-enum class Goodbye { kAnnounced, kAbrupt };
-
 class StreamHandler {
  public:
   virtual ~StreamHandler() = default;
@@ -53,7 +50,7 @@ class StreamHandler {
   // The peer has ended its sending side, and the last of its data is in input(). It may still read. Return
   // true to keep the stream open until close(), or until nothing was sent for limits::kHalfClosedTimeout.
   // Also called while reading is paused; after false, it is then called again when reading resumes.
-  virtual bool on_goodbye(Goodbye /*how*/) { return false; }
+  virtual bool on_goodbye() { return false; }
   // `why` says which side closed the connection and why, for a log line or an error reply.
   virtual void on_closed(const Error& why) = 0;
 };

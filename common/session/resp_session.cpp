@@ -118,9 +118,9 @@ void RespSession::unblock(bool with_error) {
   if (BlockedCommand* blocked = runner_.blocked()) blocked->unblock(with_error);
 }
 
-bool RespSession::on_goodbye(Goodbye how) {
+bool RespSession::on_goodbye() {
   if (closing_) return false;
-  goodbye_ = how;
+  has_input_ended_ = true;
   // At once, so that a push later in this turn finds nobody waiting.
   if (BlockedCommand* blocked = runner_.blocked()) blocked->leave(/*may_call_upstream=*/!processing_);
   resume();
@@ -165,7 +165,7 @@ void RespSession::resume() {
   stream_->output().prepare(output_expected_);
   const std::size_t before = stream_->output().size();
   execute_received();
-  if (goodbye_) follow_goodbye();
+  if (has_input_ended_) follow_goodbye();
   prepare({});
   timer_.settle();
   processing_ = false;
@@ -174,7 +174,8 @@ void RespSession::resume() {
       std::clamp(stream_->output().size(), before, before + limits::kOutputExpectedMax) - before;
   if (finishing_ && replies_.is_writing_slowly() && finish_timer_ == nullptr) start_close_timeout();
   // A connection that is ending neither waits for the end of a pause, nor executes what that holds.
-  if (runner_.is_paused() && (finishing_ || goodbye_ || (http_ != nullptr && http_->has_input_ended())))
+  if (runner_.is_paused() &&
+      (finishing_ || has_input_ended_ || (http_ != nullptr && http_->has_input_ended())))
     client_.close_after_reply = true;
   // Keep reading while a command is blocked or paused, to notice that the client closes the connection.
   constexpr std::size_t kInputWhilePausedMax = 8 * limits::kMiB;
@@ -204,7 +205,8 @@ void RespSession::on_completed() {
   if (!stream_->output().empty() || std::max(held_before, stream_->held()) >= limits::kCountedStepBytes)
     stream_->flush();
   // A paused stream may have an empty input() although much data is waiting.
-  if (finishing_ || goodbye_ || client_.close_after_reply || paused_ || !stream_->input().empty()) resume();
+  if (finishing_ || has_input_ended_ || client_.close_after_reply || paused_ || !stream_->input().empty())
+    resume();
 }
 
 // Writes enough for the stream to call on_drained() when it has sent most of it.
@@ -274,7 +276,7 @@ void RespSession::speak_http() {
   replies_.set_stream(*stream_);
   stream_->set_handler(this);
   http_->start();
-  if (const auto how = std::exchange(goodbye_, std::nullopt)) http_->end_input(*how);
+  if (std::exchange(has_input_ended_, false)) http_->end_input();
 }
 
 // A client that has not said by ALPN what it speaks shows it by its first line.

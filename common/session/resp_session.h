@@ -9,8 +9,6 @@
 // Scheduler::defer, never inside one of its callbacks. The session lives on the stream's loop.
 #pragma once
 
-#include <optional>
-
 #include "common/base/guard.h"
 #include "common/reactor/read_ahead.h"
 #include "common/session/request_runner.h"
@@ -60,7 +58,7 @@ class RespSession : public SessionBackend,
   void on_input() override { resume(); }
   void on_drained() override;
   // Answers what has been received, and then closes: see BlockedCommand::leave for commands that wait.
-  bool on_goodbye(Goodbye how) override;
+  bool on_goodbye() override;
   void on_closed(const Error& why) override;
 
  protected:
@@ -141,7 +139,7 @@ class RespSession : public SessionBackend,
   std::unique_ptr<ReadAhead> read_ahead_;  // null until the client has stalled, and for HTTP
   std::unique_ptr<Timer> sleep_timer_;     // DEBUG SLEEP
   std::unique_ptr<Timer> finish_timer_;    // when finishing: the time that the client has left
-  std::optional<Goodbye> goodbye_;         // the client sends no more
+  bool has_input_ended_ = false;           // the client sends no more
   bool taken_ = false;                     // the current request's memory was handed on
   bool is_queued_ = false;                 // for a share of a later turn (TurnShare)
   bool processing_ = false;                // resume() is on the stack

@@ -158,7 +158,7 @@ void RedisStream::end_after_input() {
   if (state_ != State::kOpen || !input_end_) return;
   timer_->start(limits::kCloseTimeout);
   if (is_paused_ || std::exchange(has_heard_goodbye_, true)) return;
-  if (handler_ == nullptr || !handler_->on_goodbye(Goodbye::kAbrupt)) finish(*input_end_);
+  if (handler_ == nullptr || !handler_->on_goodbye()) finish(*input_end_);
 }
 
 // --- Output ---

@@ -288,7 +288,7 @@ TEST_CASE("stream: replies that are due when the peer says goodbye are still sen
 TEST_CASE("stream: a user that answers after the peer's end hears of it once, and has a time limit") {
   struct Answerer final : StreamHandler {
     void on_input() override {}
-    bool on_goodbye(Goodbye /*how*/) override { return ++goodbyes > 0; }
+    bool on_goodbye() override { return ++goodbyes > 0; }
     void on_closed(const Error& /*why*/) override { closed = true; }
     int goodbyes = 0;
     bool closed = false;
