@@ -516,10 +516,13 @@ TEST_CASE_FIXTURE(MixedTransactionFixture, "a transaction uses the keys of one d
   answer("WATCH k\r\n");
   answer_with(0, "$1\r\ns\r\n");
   CHECK(answer("SELECT 3\r\nWATCH k\r\n").find("-ERR keys of another database") != std::string::npos);
+  answer("UNWATCH\r\nSELECT 0\r\nWATCH k\r\n");
+  answer_with(1, "$1\r\ns\r\n");
+  answer("SELECT 3\r\n");
   // Where nothing else needs a shard, the watched keys say which.
   CHECK(answer("MULTI\r\nPING\r\nEXEC\r\n").ends_with("+QUEUED\r\n"));
   CHECK(session->client().database.number == 0);
-  CHECK(answer_with(1, "*1\r\n+PONG\r\n") == "*1\r\n+PONG\r\n");
+  CHECK(answer_with(2, "*1\r\n+PONG\r\n") == "*1\r\n+PONG\r\n");
   CHECK(session->client().database.number == 3);
 }
 
