@@ -49,7 +49,7 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
   }
   if (arrival.step != Arrival::Step::kKeys) return {};
   const bool is_full = !shard_.memory().has_room_for(shard_.state().moves().hidden_keys());
-  return is_full ? fmt::format("the memory of {} is full (--max-memory)", self) : std::string();
+  return is_full ? fmt::format("the memory of {} {}", self, kTargetIsFull) : std::string();
 }
 
 // Uses the smallest of several differences, because it contains the least network delay.

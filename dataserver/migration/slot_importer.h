@@ -6,10 +6,14 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
+
+// Ends the reason of a target that has no room for more keys. Every release sends these words.
+inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
 
 class SlotImporter {
  public:

@@ -10,6 +10,7 @@
 #include "common/base/bug.h"
 #include "common/base/log.h"
 #include "dataserver/migration/limits.h"
+#include "dataserver/migration/slot_importer.h"
 
 namespace ringhold {
 
@@ -28,6 +29,12 @@ constexpr std::chrono::milliseconds kHandshakeSpread{800};
 constexpr std::string_view kWaitsForArchive =
     "leaves when `ringhold backup --follow` has the end of its log; `ringhold backup DEST --abort` ends that "
     "wait";
+
+std::uint64_t bytes_of_unit(const Store& store, std::uint32_t unit) {
+  std::uint64_t bytes = 0;
+  for_each_slot_of(unit, [&](Slot slot) { bytes += store.slot_bytes(slot); });
+  return bytes;
+}
 
 }  // namespace
 
@@ -62,11 +69,7 @@ MoveFacts SlotMigrator::facts() const {
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
   facts.archive_waits = archive_waits();
   facts.pinned = shard_.state().loader().pinned() | shard_.locks().stuck_slots();
-  facts.bytes_of = [this](std::uint32_t unit) {
-    std::uint64_t bytes = 0;
-    for_each_slot_of(unit, [&](Slot slot) { bytes += shard_.store().slot_bytes(slot); });
-    return bytes;
-  };
+  facts.bytes_of = [this](std::uint32_t unit) { return bytes_of_unit(shard_.store(), unit); };
   // Only the choice of the next step before the fence needs this, and it takes some time.
   const bool is_needed = attempt_.shipment != nullptr && !is_in_step_ && !is_paused_ && !facts.fence;
   facts.is_little_left = is_needed && attempt_.shipment->is_nearly_done();
@@ -174,7 +177,7 @@ void SlotMigrator::end_overdue_step() {
   std::string why;
   if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken(Bug::kFenceLeftWaiting)) {
     why = "its replicas have not stored the fence in time";
-  } else if (is_target_late && placement_.is_handing_over()) {
+  } else if (is_target_late && (placement_.is_handing_over() || is_target_full_of_deleted_keys())) {
     why = leaders_.at(asked_)->why_unanswered();
     leaders_.erase(asked_);
   } else {
@@ -183,6 +186,21 @@ void SlotMigrator::end_overdue_step() {
   log::warn("migration aborted; this shard serves the slots again: {}", why);
   mover_.on_refused();
   end_step();
+}
+
+std::uint64_t SlotMigrator::bytes_of_set() const {
+  std::uint64_t bytes = 0;
+  for_each_unit(mover_.set()->slots,
+                [&](std::uint32_t unit) { bytes += bytes_of_unit(shard_.store(), unit); });
+  return bytes;
+}
+
+// A full target also refuses the steps that would delete keys there. Only a new attempt drops those.
+bool SlotMigrator::is_target_full_of_deleted_keys() const {
+  const auto leader = leaders_.find(asked_);
+  return mover_.set() != nullptr && leader != leaders_.end() &&
+         leader->second->why_unanswered().ends_with(kTargetIsFull) &&
+         bytes_of_set() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
 }
 
 void SlotMigrator::reconcile() {
@@ -313,6 +331,7 @@ void SlotMigrator::send_more() {
         "the other shard does not know JSON and the streams of Redis 8.8 yet: upgrade its servers");
     return end_step();
   }
+  attempt_.peak_bytes = std::max(attempt_.peak_bytes, bytes_of_set());
   Shipment::Step step = attempt_.shipment->next(placement_.is_handing_over());
   if (attempt_.shipment->keys().is_walked() && !attempt_.walked_at)
     attempt_.walked_at = world_.clock.turn_time();

@@ -53,6 +53,8 @@ class SlotMigrator final : public ShardObserver {
   void on_taken(control::MoveStep step, ReleaseLevel target_level);
   // Clients wait no longer for a fence or a target that takes too long.
   void end_overdue_step();
+  std::uint64_t bytes_of_set() const;
+  bool is_target_full_of_deleted_keys() const;
   void give_up_attempt(std::string_view why);
   void pause_for_clients();
   // Whether changed keys are left, and can be sent in time at this pace. Precondition: all were
@@ -84,6 +86,7 @@ class SlotMigrator final : public ShardObserver {
     std::unique_ptr<Shipment> shipment;  // null until the target has answered
     ReleaseLevel target_level = kFirstLevel;
     std::optional<MonoTime> walked_at;  // when every key had been sent once
+    std::uint64_t peak_bytes = 0;       // the most that its slots held when a step was sent
   };
   Attempt attempt_;
   WriteBrake brake_;

@@ -55,6 +55,26 @@ struct FarShards : MovingWorld {
   std::string errors;  // the first
 };
 
+TEST_CASE("a move to a full shard goes on when the keys that have filled it are deleted at their owner") {
+  ClusterWorld w(
+      Plan{.servers = 2, .replicas = 1, .spares = 0, .moves_slots = true, .max_memory = 4 * limits::kMiB});
+  RespClient& client = w.connect();
+  const std::string moving = key_of(w, w.server(1).shard);
+  REQUIRE(w.ask(client, {"SETRANGE", key_of(w, w.server(0).shard), "3500000", "x"}).starts_with(':'));
+  Words deletion = {"DEL"};
+  for (int i = 0; i < 60; ++i) {
+    deletion.push_back(fmt::format("{{{}}}{}", moving, i));
+    REQUIRE(w.ask(client, {"SET", deletion.back(), std::string(50'000, 'x')}) == "+OK\r\n");
+  }
+  REQUIRE(w.ask(client, {"SET", moving, "stays"}) == "+OK\r\n");
+  w.unlist(1);
+  w.save();
+  REQUIRE_FALSE(w.agrees_within(seconds(5)));
+  REQUIRE(w.ask(client, deletion) == ":60\r\n");
+  CHECK(w.agrees_within(seconds(5)));
+  CHECK(w.ask(client, {"GET", moving}) == "$5\r\nstays\r\n");
+}
+
 TEST_CASE_FIXTURE(FarShards, "busy moves: kept replies of many megabytes move, and answer retries") {
   RespClient& client = connect();
   const std::string job(limits::kMiB, 'j');
