@@ -190,6 +190,7 @@ class OutageDrill {
     for (std::uint64_t tag = 0; tag < kOutageTags; ++tag) site_.insist({{"DEL", ballast_at(tag)}});
     site_.settle();
     for (Appender& appender : appenders_) appender.check_lists();
+    if (site_.plan().replicas > 0) break_links_during_wakeup();
   }
 
  private:
@@ -261,6 +262,23 @@ class OutageDrill {
     askers.add({server}, fill);
     append_for_ms(site_.rng().between(50, 200), /*pause_ms=*/20);
     lose_replies_around([&] { askers.add({server}, free); });
+  }
+
+  // The proxy asks again while slow disks are still storing the wake-up that has taken its client's job.
+  void break_links_during_wakeup() {
+    Question pop{{"BLPOP", "jobs", "5"}};
+    Question push{{"RPUSH", "jobs", "job"}};
+    Crowd<Asker> askers(site_, Role::kClient);
+    askers.add({site_.front()}, pop);
+    site_.run_for_ms(200, 200);
+    const std::chrono::milliseconds slow(site_.rng().between(50, 200));
+    for (SimServer& server : site_.cluster().servers()) server.process->files().faults().slow = slow;
+    askers.add({site_.cluster().proxies().back().address}, push);
+    site_.run_for_ms(10, 100);
+    for (const SimProcess* server : servers_) site_.world().fabric().cut(*proxies_.front(), *server, 100);
+    if (!site_.world().run_until([&] { return pop.reply && push.reply; }, std::chrono::seconds(20)))
+      return site_.fail("a pop or a push is not answered");
+    if (!push.reply->is_error() && pop.reply->is_null()) site_.fail("a waiting client has not got its job");
   }
 
   Site& site_;
