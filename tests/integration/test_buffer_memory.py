@@ -232,7 +232,8 @@ def replies_that_nobody_reads(pick):
 
 @case()
 def json_of_long_items_is_made_in_slices():
-    text, binary = "\x01\"é" * (BUFFERS // 20), b"\xff" * 300_001
+    # From 4 MB on, an item would come in base64.
+    text, binary = "\x01\"é" * min(BUFFERS // 20, MB - 1), b"\xff" * 300_001
     with capped(BOTH["proxy"]) as (cluster, connect):
         assert connect().command("RPUSH", "list", "a", text, binary, "z") == 4
         before = cluster.proxy.peak_rss()
@@ -312,7 +313,7 @@ def a_proxy_with_more_memory_than_its_shard():
         client.send(encode("SET", "k", "before") + encode("SET", "k", b"x" * (6 * BUFFERS)) + encode("GET", "k"))
         replies = [client.reply() for _ in range(3)]
         assert is_error(replies.pop(1), "ERR a command to a shard is too large") and replies == ["OK", b"before"], replies
-        assert is_error(client.command("DEL", *["k"] * (BUFFERS // 64)), "ERR no arguments, or too many")
+        assert is_error(client.command("DEL", *["k"] * (BUFFERS // 100)), "ERR no arguments, or too many")
         # On all links at once: they wait for each other.
         value, clients = b"x" * (BUFFERS // 4), [connect() for _ in range(12)]
         for request, expected in ((encode("SET", "k", value), "OK"), (encode("GET", "k"), value)):
