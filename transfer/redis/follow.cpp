@@ -88,11 +88,6 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
           .forgets = request.forgets};
 }
 
-Result<void> check_target(const Target& target, const LoadRun::Options& options) {
-  if (!options.spec.databases.any()) return Error{"--database selects no database that the source can have"};
-  return LoadRun::check_no_other_job(target, options.spec);
-}
-
 // A database in which only the cluster has keys is another application's, unless --database chooses it. The
 // cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
 Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
@@ -207,7 +202,8 @@ class FollowAttempt {
 
   Result<void> begin(const Target& target, bool is_first) {
     LoadRun::Options options = options_to_follow(request_, source_);
-    if (Result<void> allowed = check_target(target, options); !allowed) return allowed;
+    if (Result<void> chosen = check_selection_to_follow(request_, source_); !chosen) return chosen;
+    if (Result<void> allowed = LoadRun::check_no_other_job(target, options.spec); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
     is_passing_ = !good && !is_first && !source_.resharding();
     if (good) good = receive_copies();
@@ -388,6 +384,11 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
 
 }  // namespace
 
+Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSource& source) {
+  if (source.targets(request.selection).any()) return {};
+  return Error{"--database selects no database that the source can have"};
+}
+
 Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                    const RedisSource& source, const Contents& contents, Report& report) {
   const bool is_new = target.open_job() == nullptr;
@@ -395,7 +396,7 @@ Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const
     return finished->failure.empty() ? Result<LoadPlan>(LoadPlan()) : Error{finished->failure};
   if (LoadRun::resumable(target, request.name()) == nullptr) {
     const LoadRun::Options options = options_to_follow(request, source);
-    Result<void> good = check_target(target, options);
+    Result<void> good = LoadRun::check_no_other_job(target, options.spec);
     if (good) good = LoadRun::check_moves_can_end(target, options.spec);
     if (good) good = check_not_emptied(cluster, target, nullptr, contents.keys);
     if (!good) return good.error();

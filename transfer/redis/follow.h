@@ -14,6 +14,9 @@ namespace ringhold::transfer {
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
 
+// Fails if no database of the source could be followed. This is checked before any of its keys.
+Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSource& source);
+
 // For a dry run, which reads the source like an import that does not follow: the plan of this one, or what
 // would stop it.
 Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,

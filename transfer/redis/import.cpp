@@ -200,7 +200,9 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
   }
   Result<Report> report = load_source(
       cluster, progress, request, [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
-        if (const Result<void> fetched = redis.fetch(); !fetched) return fetched.error();
+        Result<void> good = redis.fetch();
+        if (good && options.follow) good = check_selection_to_follow(request, redis.source());
+        if (!good) return good.error();
         return OpenedSource{.source = std::make_unique<SpooledRedisSource>(redis),
                             .moment = redis.moment(),
                             .moment_by_clock = redis.moment(),
