@@ -320,3 +320,15 @@ def an_export_at_one_redis_does_not_take_the_other_database_0():
         ask(door, "MSET", "a", 1, "b", 2)
         expect_words(refused(door, "export", file, "--database", "0")["error"], "write one-redis")
         assert done(door, "export", file, "--database", "one-redis")["keys"] == 2
+
+
+@case(slow=True)
+def a_library_comes_back_that_a_file_without_keys_has_replaced():
+    old, new = (f"#!lua name=only\nredis.register_function('only', function() return {number} end)" for number in (1, 2))
+    with durable_server() as server, server.connect("admin") as admin:
+        admin.command("FUNCTION", "LOAD", old)
+        report = done(server, "import", file_with(("FUNCTION", "LOAD", new)), "--database", "0=2,2=0", "--replace")
+        assert report["undoable"] and admin.command("FCALL", "only", 0) == 2, report
+        assert [one["libraries"] for one in flushes(server)] == [1]
+        done(server, "undo-flush", "--flush", 1, "--replace")
+        assert admin.command("FCALL", "only", 0) == 1

@@ -48,7 +48,7 @@ std::optional<Candidate> candidate_of(const KeptFlush& flush, const Selection& s
     one.selection.read_from(*tenant);
   }
   if (!one.selection.takes_all()) one.databases = one.databases & one.selection.sources();
-  return one.databases.any() ? std::optional(std::move(one)) : std::nullopt;
+  return one.databases.any() || one.libraries() > 0 ? std::optional(std::move(one)) : std::nullopt;
 }
 
 // Empty unless it is about one tenant.
