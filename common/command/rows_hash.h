@@ -1,7 +1,7 @@
 // The rows of the hash commands. Included by command_table.cpp alone.
 #pragma once
 
-#include "common/command/newer_options.h"
+#include "common/command/field_options.h"
 #include "common/command/row_parts.h"
 #include "common/command/scan_options.h"
 
@@ -272,7 +272,7 @@ inline constexpr CommandRow kHashRows[] = {
      .syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
      .summary = "Goes through the fields of a hash, some at each call.",
      .complexity = "O(1) for each call.",
-     .effects = hscan_effects},
+     .effects = scan_effects},
     {.name = "hset",
      .id = CommandId::kHset,
      .arity = -4,

@@ -2,9 +2,10 @@
 #pragma once
 
 #include "common/command/effects.h"
-#include "common/command/newer_options.h"
 #include "common/command/pop_options.h"
 #include "common/command/row_parts.h"
+#include "common/command/scan_options.h"
+#include "common/command/zset_options.h"
 
 namespace ringhold::rows {
 
@@ -359,7 +360,7 @@ inline constexpr CommandRow kSortedSetRows[] = {
      .syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
      .summary = "Goes through the members of a sorted set and their scores, a few at each call.",
      .complexity = "O(1) for each call, O(N) for all members.",
-     .effects = zscan_effects},
+     .effects = scan_effects},
     {.name = "zscore",
      .id = CommandId::kZscore,
      .arity = 3,

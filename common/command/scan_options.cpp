@@ -37,9 +37,11 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
 }
 
 // It stays valid: the options do not matter where the key is missing.
-void hscan_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
-  const Result<ScanOptions> options = parse_scan_options(args.subspan(3), ScanOf::kFields);
-  if (options && !options->has_values) effects.level = kLevelOfRedis74;
+void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
+  const bool is_hash = row.id == CommandId::kHscan;
+  const auto options =
+      parse_scan_options(args.subspan(3), is_hash ? ScanOf::kFields : ScanOf::kScoredMembers);
+  if (options && !options->has_values) effects.level = is_hash ? kLevelOfRedis74 : kLevelOfRedis88;
 }
 
 }  // namespace ringhold

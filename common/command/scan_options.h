@@ -25,6 +25,6 @@ enum class ScanOf : std::uint8_t { kKeys, kFields, kMembers, kScoredMembers };
 // [MATCH pattern] [COUNT count], for keys [TYPE type], for fields [NOVALUES], for scored members [NOSCORES].
 Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, ScanOf of);
 
-void hscan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "common/command/error_text.h"
+#include "common/command/field_options.h"
 #include "common/command/string_options.h"
 #include "dataserver/commands/handler.h"
 #include "dataserver/store/store.h"
@@ -15,7 +16,6 @@ namespace ringhold {
 
 namespace errors {
 
-inline constexpr std::string_view kNotFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kTooLong = "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 inline constexpr std::string_view kOverflow = "ERR increment or decrement would overflow";
 inline constexpr std::string_view kNotFinite = "ERR increment would produce NaN or Infinity";
@@ -44,11 +44,20 @@ bool reply_if_invalid(CommandContext& context, const Result<Options>& parsed) {
   if (!parsed) context.reply.error(parsed.error().message);
   return !parsed;
 }
+inline bool reply_if_invalid(CommandContext& context, const ParsedOptions& parsed) {
+  if (!parsed.error.empty()) context.reply.error(parsed.error);
+  return !parsed.error.empty();
+}
 
 // Converts the argument to a deadline. Nullopt after replying that it is not a positive number or too large;
 // `command` is the name for that reply.
 std::optional<UnixMs> expire_deadline(CommandContext& context, const ExpireArgument& argument,
                                       std::string_view command);
+
+inline bool rule_allows(const ExpireRule& rule, UnixMs old_deadline, UnixMs deadline) {
+  if (old_deadline == kNoDeadline) return !rule.xx && !rule.gt;
+  return !rule.nx && (!rule.gt || deadline > old_deadline) && (!rule.lt || deadline < old_deadline);
+}
 
 // "ERR invalid expire time in 'set' command"
 void reply_invalid_expire(CommandContext& context, std::string_view command);

@@ -4,7 +4,6 @@
 #include "common/base/text.h"
 #include "common/command/error_text.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/expire_rule.h"
 #include "dataserver/commands/handler_tables.h"
 
 namespace ringhold::handlers {
@@ -46,7 +45,7 @@ void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   if (!deadline) return;
   const HashedKey key = context.store.hash(context.args[1]);
   Place place = context.store.find(key, context.now, Use::kWrite);
-  if (!place || !rule->allows(place.entry->deadline(), *deadline)) return context.reply.integer(0);
+  if (!place || !rule_allows(*rule, place.entry->deadline(), *deadline)) return context.reply.integer(0);
   if (context.store.is_over(*deadline, context.store.database(), context.now)) {
     context.store.erase(key, place);
   } else {

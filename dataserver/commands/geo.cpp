@@ -7,35 +7,13 @@
 
 #include "common/base/long_double.h"
 #include "common/base/text.h"
+#include "common/command/geo_options.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/commands/geo_arguments.h"
+#include "dataserver/commands/geo_replies.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
 
 namespace ringhold {
-
-std::optional<geo::Position> position_argument(CommandContext& context, std::string_view longitude,
-                                               std::string_view latitude) {
-  const auto x = score_argument(context, longitude, errors::kNotFloat);
-  if (!x) return std::nullopt;
-  const auto y = score_argument(context, latitude, errors::kNotFloat);
-  if (!y) return std::nullopt;
-  const geo::Position position{*x, *y};
-  if (geo::is_on_map(position)) return position;
-  return refuse(context, fmt::format("ERR invalid longitude,latitude pair {:f},{:f}", *x, *y));
-}
-
-std::optional<double> unit_argument(CommandContext& context, std::string_view unit) {
-  struct Unit {
-    std::string_view name;
-    double metres;
-  };
-  constexpr Unit kUnits[] = {{"m", 1}, {"km", 1000}, {"ft", 0.3048}, {"mi", 1609.34}};
-  for (const Unit& known : kUnits) {
-    if (equals_ignore_case(unit, known.name)) return known.metres;
-  }
-  return refuse(context, "ERR unsupported unit provided. please use M, KM, FT, MI");
-}
 
 void reply_position(CommandContext& context, const geo::Position& position) {
   constexpr std::size_t kTextBytes = std::size_t{5} * 1024;
@@ -90,8 +68,8 @@ void geoadd(CommandContext& context) {
   scores.reserve((args.size() - at) / 3);
   std::vector<std::string_view> words(args.begin(), args.begin() + static_cast<std::ptrdiff_t>(at));
   for (std::size_t i = at; i < args.size(); i += 3) {
-    const auto position = position_argument(context, args[i], args[i + 1]);
-    if (!position) return;
+    const auto position = parse_geo_position(args[i], args[i + 1]);
+    if (reply_if_invalid(context, position)) return;
     scores.push_back(fmt::format("{:.0f}", geo::score_of(*position)));
     words.insert(words.end(), {scores.back(), args[i + 2]});
   }
@@ -103,8 +81,8 @@ void geoadd(CommandContext& context) {
 void geodist(CommandContext& context) {
   const auto args = context.args;
   if (args.size() > 5) return context.reply.error(errors::kSyntax);
-  const auto unit = args.size() == 5 ? unit_argument(context, args[4]) : std::optional(1.0);
-  if (!unit) return;
+  const auto unit = args.size() == 5 ? parse_geo_unit(args[4]) : Result<double>(1.0);
+  if (reply_if_invalid(context, unit)) return;
   const auto view = zset_to_read(context, args[1], [&] { context.reply.null(); });
   if (!view) return;
   const auto from = view->score(args[2]);

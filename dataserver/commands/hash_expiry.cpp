@@ -7,9 +7,9 @@
 #include <unordered_set>
 #include <utility>
 
+#include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/commands/field_arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/hash_editor.h"
 
@@ -41,7 +41,7 @@ class DeadlineChange {
     const UnixMs before = hash_.deadline(field);
     const bool persists = deadline_ == kNoDeadline;
     if (persists && before == kNoDeadline) return kFieldLasts;
-    if (!rule.allows(before, deadline_)) return 0;
+    if (!rule_allows(rule, before, deadline_)) return 0;
     // The event comes first, since the store may add `del`.
     if (!std::exchange(has_notified_, true))
       tell_key_event(context_,
@@ -67,19 +67,19 @@ class DeadlineChange {
 void hexpire(CommandContext& context, TimeUnit unit, TimeBase base) {
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  const auto arguments = hexpire_arguments(context, unit, base);
-  if (!arguments) return;
-  DeadlineChange change(context, hash, arguments->deadline.value());
-  context.reply.array(arguments->fields.size());
-  for (const std::string_view field : arguments->fields)
-    context.reply.integer(change.apply(field, arguments->rule));
+  const auto options = parse_hexpire(context.args, unit, base, context.now, context.store.level());
+  if (reply_if_invalid(context, options)) return;
+  DeadlineChange change(context, hash, options.deadline.value());
+  context.reply.array(options.fields.size());
+  for (const std::string_view field : options.fields)
+    context.reply.integer(change.apply(field, options.rule));
 }
 
 void hpersist(CommandContext& context) {
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  const auto fields = plain_field_arguments(context);
-  if (!fields) return;
+  const auto fields = parse_plain_fields(context.args);
+  if (reply_if_invalid(context, fields)) return;
   DeadlineChange change(context, hash, kNoDeadline);
   context.reply.array(fields->size());
   for (const std::string_view field : *fields) context.reply.integer(change.apply(field));
@@ -88,8 +88,8 @@ void hpersist(CommandContext& context) {
 void httl(CommandContext& context, TimeUnit unit, TimeBase base) {
   const HashEditor hash(context.store, context.args[1], context.now, Use::kRead);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  const auto fields = plain_field_arguments(context);
-  if (!fields) return;
+  const auto fields = parse_plain_fields(context.args);
+  if (reply_if_invalid(context, fields)) return;
   const auto time_of = [&](std::string_view field) {
     if (!hash.fields().find(field)) return kNoSuchField;
     const UnixMs deadline = hash.deadline(field);
@@ -123,35 +123,38 @@ void hgetdel(CommandContext& context) {
   constexpr UnixMs kAlwaysOver = 0;
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  if (const auto fields = plain_field_arguments(context))
-    get_and_change_fields(context, hash, *fields, kAlwaysOver);
+  const auto fields = parse_plain_fields(context.args);
+  if (!reply_if_invalid(context, fields)) get_and_change_fields(context, hash, *fields, kAlwaysOver);
 }
 
 void hgetex(CommandContext& context) {
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  if (const auto arguments = field_access_arguments(context, FieldAccess::kGet))
-    get_and_change_fields(context, hash, arguments->fields, arguments->deadline);
+  const auto options =
+      parse_field_access(context.args, FieldAccess::kGet, context.now, context.store.level());
+  if (reply_if_invalid(context, options)) return;
+  get_and_change_fields(context, hash, options.fields, options.persists ? kNoDeadline : options.deadline);
 }
 
 void hsetex(CommandContext& context) {
-  const auto arguments = field_access_arguments(context, FieldAccess::kSet);
-  if (!arguments) return;
+  const auto options =
+      parse_field_access(context.args, FieldAccess::kSet, context.now, context.store.level());
+  if (reply_if_invalid(context, options)) return;
   HashEditor hash(context.store, context.args[1], context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  if (arguments->key_must_exist == (hash.fields().size() == 0)) return context.reply.integer(0);
-  const auto pairs = arguments->fields;
-  for (std::size_t i = 0; arguments->must_exist && i < pairs.size(); i += 2) {
-    if (hash.fields().find(pairs[i]).has_value() != arguments->must_exist) return context.reply.integer(0);
+  if (options.key_must_exist == (hash.fields().size() == 0)) return context.reply.integer(0);
+  const auto pairs = options.fields;
+  for (std::size_t i = 0; options.must_exist && i < pairs.size(); i += 2) {
+    if (hash.fields().find(pairs[i]).has_value() != options.must_exist) return context.reply.integer(0);
   }
-  if (arguments->deadline || arguments->keeps_deadlines) {
+  if (options.deadline || options.keeps_deadlines) {
     for (std::size_t i = 0; i < pairs.size(); i += 2) hash.put(pairs[i], pairs[i + 1]);
   } else {
     hash.replace_all(pairs);
   }
   tell_key_event(context, "hset", KeyEventClass::kHash, context.args[1]);
-  if (arguments->deadline) {
-    DeadlineChange change(context, hash, *arguments->deadline);
+  if (options.deadline) {
+    DeadlineChange change(context, hash, *options.deadline);
     for (std::size_t i = 0; i < pairs.size(); i += 2) change.apply(pairs[i]);
   }
   context.reply.integer(1);

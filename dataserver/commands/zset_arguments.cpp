@@ -1,11 +1,10 @@
 #include "dataserver/commands/zset_arguments.h"
 
-#include <cctype>
-#include <cerrno>
 #include <cmath>
 #include <cstdlib>
 #include <string>
 
+#include "common/command/zset_options.h"
 #include "dataserver/commands/arguments.h"
 
 namespace ringhold {
@@ -19,19 +18,6 @@ std::optional<double> parse_bound(std::string_view text) {
   char* end = nullptr;
   const double value = std::strtod(terminated.c_str(), &end);
   if (*end != '\0' || std::isnan(value)) return std::nullopt;
-  return value;
-}
-
-// A double as scores are read: neither blanks nor anything else around it, no NaN, and nothing too large or
-// too small for a double.
-std::optional<double> parse_score(std::string_view text) {
-  if (text.empty() || std::isspace(static_cast<unsigned char>(text.front())) != 0) return std::nullopt;
-  const std::string terminated(text);
-  char* end = nullptr;
-  errno = 0;
-  const double value = std::strtod(terminated.c_str(), &end);
-  if (end != terminated.c_str() + terminated.size() || std::isnan(value)) return std::nullopt;
-  if (errno == ERANGE && (std::isinf(value) || value == 0)) return std::nullopt;
   return value;
 }
 

@@ -17,10 +17,6 @@ std::uint64_t bits_on_map(const Position& position, const Span& latitudes) {
 
 }  // namespace
 
-bool is_on_map(const Position& position) {
-  return std::fabs(position.longitude) <= kLongitudeMax && std::fabs(position.latitude) <= kLatitudeMax;
-}
-
 double score_of(const Position& position) {
   return static_cast<double>(bits_on_map(position, kLatitudes));
 }

@@ -9,35 +9,16 @@
 #include <string>
 #include <vector>
 
+#include "common/base/geo_area.h"
 #include "common/base/release_level.h"
 #include "dataserver/store/score_range.h"
 
 namespace ringhold::geo {
 
-struct Position {
-  double longitude = 0;  // degrees, -180 to 180
-  double latitude = 0;   // degrees, up to kLatitudeMax north and south, where Mercator's map is a square
-};
-
-inline constexpr double kLongitudeMax = 180;
-inline constexpr double kLatitudeMax = 85.05112878;
-
-bool is_on_map(const Position& position);
 // Precondition: is_on_map(position).
 double score_of(const Position& position);
 // The 11 characters by which other software knows a place (geohash.org).
 std::string name_of(const Position& position);
-
-// What a search covers: a circle, a box whose sides run north and east, or a polygon whose sides are straight
-// on the map of longitudes and latitudes. Lengths are in metres.
-struct Area {
-  Position center;
-  bool is_box = false;
-  double radius = 0;
-  double width = 0;
-  double height = 0;
-  std::vector<Position> polygon = {};  // empty: it is none
-};
 
 // What depends on rounding, and so on the level of the log.
 class Geometry {

@@ -8,14 +8,13 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/aggregate.h"
 #include "dataserver/store/entry.h"
 #include "dataserver/store/scratch.h"
 #include "dataserver/store/set_members.h"
 #include "dataserver/store/zsets.h"
 
 namespace ringhold::zsets {
-
-enum class Aggregate : std::uint8_t { kSum, kMin, kMax, kCount };  // kCount: every score counts as 1
 
 // One of the sets that are combined. Valid until the store changes.
 class Source {

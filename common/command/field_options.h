@@ -1,0 +1,52 @@
+// The arguments of the hash commands that have `FIELDS numfields ...`, with the errors of Redis 8.
+#pragma once
+
+#include <optional>
+
+#include "common/base/ids.h"
+#include "common/command/option_reader.h"
+#include "common/command/string_options.h"
+
+namespace ringhold {
+
+// The conditions under which a key or a field takes a new deadline.
+struct ExpireRule {
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+
+  // Null if the word is none of the four.
+  bool* flag_of(std::string_view word) {
+    return equals_ignore_case(word, "nx")   ? &nx
+           : equals_ignore_case(word, "xx") ? &xx
+           : equals_ignore_case(word, "gt") ? &gt
+           : equals_ignore_case(word, "lt") ? &lt
+                                            : nullptr;
+  }
+  bool any() const { return nx || xx || gt || lt; }
+};
+
+struct FieldOptions : ParsedOptions {
+  std::span<const std::string_view> fields;  // in HSETEX, each is followed by its value
+  std::optional<UnixMs> deadline;
+  bool persists = false;               // PERSIST
+  bool keeps_deadlines = false;        // KEEPTTL
+  std::optional<bool> must_exist;      // FXX or FNX
+  std::optional<bool> key_must_exist;  // XX or NX in HSETEX
+  ExpireRule rule;
+};
+
+// key FIELDS numfields field ...
+Result<std::span<const std::string_view>> parse_plain_fields(std::span<const std::string_view> args);
+
+// These commands take options before or after the fields. Relative times count from `now`.
+FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit, TimeBase base, UnixMs now,
+                           ReleaseLevel level);
+enum class FieldAccess : std::uint8_t { kGet, kSet };  // HGETEX, HSETEX
+FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAccess access, UnixMs now,
+                                ReleaseLevel level);
+
+void hsetex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold

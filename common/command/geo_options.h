@@ -1,0 +1,39 @@
+// The arguments of GEOSEARCH, GEORADIUS and their variants.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "common/base/geo_area.h"
+#include "common/command/effects.h"
+#include "common/command/option_reader.h"
+
+namespace ringhold {
+
+Result<geo::Position> parse_geo_position(std::string_view longitude, std::string_view latitude);
+// Returns the unit's length in metres.
+Result<double> parse_geo_unit(std::string_view unit);
+
+struct GeoSearch : ParsedOptions {
+  enum class Order : std::uint8_t { kNone, kNearest, kFarthest };
+
+  geo::Area area;   // the center of a polygon is not set
+  double unit = 1;  // in metres
+  bool with_distance = false;
+  bool with_score = false;
+  bool with_position = false;
+  Order order = Order::kNone;
+  std::int64_t count = 0;  // 0: all
+  bool takes_any = false;
+  std::optional<std::string_view> store_at;
+  bool stores_distances = false;
+};
+
+// Looks up a member of the searched key. Pass an empty function if that key does not exist.
+using LocateMember = std::function<std::optional<geo::Position>(std::string_view)>;
+GeoSearch parse_geo_search(CommandId id, std::span<const std::string_view> args, ReleaseLevel level,
+                           const LocateMember& locate);
+
+void geosearch_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold

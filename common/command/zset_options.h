@@ -1,0 +1,44 @@
+// Scores, and the arguments of ZUNION, ZINTER, ZDIFF, ZINTERCARD and their STORE variants.
+#pragma once
+
+#include <cctype>
+#include <cerrno>
+#include <cmath>
+#include <cstdlib>
+#include <vector>
+
+#include "common/base/aggregate.h"
+#include "common/command/effects.h"
+#include "common/command/option_reader.h"
+
+namespace ringhold {
+
+// A double as scores are read: neither blanks nor anything else around it, no NaN, and nothing too large or
+// too small for a double.
+inline std::optional<double> parse_score(std::string_view text) {
+  if (text.empty() || std::isspace(static_cast<unsigned char>(text.front())) != 0) return std::nullopt;
+  const std::string terminated(text);
+  char* end = nullptr;
+  errno = 0;
+  const double value = std::strtod(terminated.c_str(), &end);
+  if (end != terminated.c_str() + terminated.size() || std::isnan(value)) return std::nullopt;
+  if (errno == ERANGE && (std::isinf(value) || value == 0)) return std::nullopt;
+  return value;
+}
+
+enum class ZsetOperation : std::uint8_t { kUnion, kIntersection, kDifference, kCount };
+enum class ZsetTarget : std::uint8_t { kReply, kKey };
+
+struct ZsetCombination : ParsedOptions {
+  std::span<const std::string_view> keys;  // empty if numkeys is invalid
+  std::vector<double> weights;             // empty, or one for each key
+  zsets::Aggregate aggregate = zsets::Aggregate::kSum;
+  bool with_scores = false;
+  std::int64_t limit = 0;
+};
+ZsetCombination parse_zset_combination(std::span<const std::string_view> args, ZsetOperation operation,
+                                       ZsetTarget target, ReleaseLevel level);
+
+void aggregate_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
+
+}  // namespace ringhold
