@@ -41,9 +41,11 @@ const char* take_count(std::string_view text, std::optional<std::uint64_t>& coun
 const char* take_threshold(std::span<const std::string_view> args, std::size_t& at, StreamTrim& trim) {
   if (trim.is_given())
     return "ERR syntax error, MAXLEN and MINID options at the same time are not compatible";
-  const bool is_length = equals_ignore_case(args[at++], "maxlen");
+  const std::size_t first = at++;
   if (at + 1 < args.size() && (args[at] == "~" || args[at] == "=")) trim.is_about = args[at++] == "~";
-  if (is_length) return take_count(args[at], trim.length, "ERR The MAXLEN argument must be >= 0.");
+  trim.threshold = args.subspan(first, at + 1 - first);
+  if (equals_ignore_case(args[first], "maxlen"))
+    return take_count(args[at], trim.length, "ERR The MAXLEN argument must be >= 0.");
   trim.first = parse_stream_id(args[at]);
   return trim.first ? nullptr : errors::kStreamId;
 }
@@ -152,7 +154,8 @@ std::optional<GroupReferences> group_references_named(std::string_view word) {
   return std::nullopt;
 }
 
-Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool is_add, ReleaseLevel level) {
+Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool is_add, ReleaseLevel level,
+                                   bool is_replicated) {
   StreamAdd add;
   for (std::size_t at = 2; at < args.size(); ++at) {
     const std::string_view word = args[at];
@@ -161,8 +164,6 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
     if (const auto id = is_add ? parse_wanted_id(word) : std::nullopt) {
       add.id = *id;
       add.fields = args.subspan(at + 1);
-      if (add.idempotence && id->ms)
-        return Error{"ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"};
       break;
     }
     if (has_more && (equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid"))) {
@@ -182,6 +183,9 @@ Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool 
     }
     if (error != nullptr) return Error{error};
   }
+  if (is_replicated) return add;
+  if (add.idempotence && add.id.ms)
+    return Error{"ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs"};
   if (const char* conflict = find_trim_conflict(add.trim, is_add)) return Error{conflict};
   if (is_add && (add.fields.empty() || add.fields.size() % 2 != 0))
     return Error{"ERR wrong number of arguments for 'xadd' command"};

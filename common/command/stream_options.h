@@ -33,6 +33,7 @@ struct StreamTrim {
   bool is_about = false;                // ~
   std::optional<std::uint64_t> limit;   // of entries that go; 0: none
   std::optional<GroupReferences> references;
+  std::span<const std::string_view> threshold;  // the words from MAXLEN or MINID to its value
 
   bool is_given() const { return length || first; }
 };
@@ -59,7 +60,10 @@ struct StreamAdd {
   std::span<const std::string_view> fields;
 };
 
-Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool is_add, ReleaseLevel level);
+// `is_replicated` skips the checks of how options combine. In what Redis sends to its replicas, IDMP comes
+// with an explicit ID, and LIMIT without `~`.
+Result<StreamAdd> parse_stream_add(std::span<const std::string_view> args, bool is_add, ReleaseLevel level,
+                                   bool is_replicated = false);
 
 // --- XREAD, XREADGROUP ---
 

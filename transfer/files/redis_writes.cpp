@@ -6,9 +6,11 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/command/bit_options.h"
 #include "common/command/command_table.h"
 #include "common/command/foreign_types.h"
 #include "common/command/stream_options.h"
+#include "common/command/zset_options.h"
 #include "transfer/files/json_writes.h"
 
 namespace ringhold::transfer {
@@ -128,21 +130,14 @@ WriteKind rewrite_restore_asking(const Rewriting& command) {
 }
 
 WriteKind check_bitop(const Rewriting& command) {
-  return is_any_of(command.words[1], {"and", "or", "xor", "not", "diff", "diff1", "andor", "one"})
-             ? WriteKind::kWrite
-             : WriteKind::kUnknown;
+  return parse_bitop(command.words, kOwnLevel) ? WriteKind::kWrite : WriteKind::kUnknown;
 }
 
 // ZUNIONSTORE and ZINTERSTORE.
 WriteKind check_aggregate(const Rewriting& command) {
-  const Words words = command.words;
-  const auto keys = parse_uint64(words[2]);
-  if (!keys || *keys > words.size() - 3) return WriteKind::kUnknown;
-  for (std::size_t i = 3 + *keys; i + 1 < words.size(); ++i) {
-    if (equals_ignore_case(words[i], "aggregate") && !is_any_of(words[i + 1], {"sum", "min", "max", "count"}))
-      return WriteKind::kUnknown;
-  }
-  return WriteKind::kWrite;
+  const auto parsed =
+      parse_zset_combination(command.words, ZsetOperation::kUnion, ZsetTarget::kKey, kOwnLevel);
+  return parsed.error.empty() ? WriteKind::kWrite : WriteKind::kUnknown;
 }
 
 // --- hashes ---
@@ -213,46 +208,22 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
 
 // XADD and XTRIM. A `~` is passed on as `=` with the threshold that was reached; its LIMIT stays in the
 // command, and no longer counts.
+template <bool IsAdd>
 WriteKind rewrite_stream_options(const Rewriting& command) {
-  const Words words = command.words;
-  std::vector<std::string_view> kept;
-  bool is_about = false;
-  bool is_idempotent = false;
-  std::size_t at = 2;
-  while (at < words.size()) {
-    const std::string_view word = words[at];
-    std::size_t count = 1;
-    bool keeps = false;
-    if (is_any_of(word, {"maxlen", "minid"}) && at + 1 < words.size()) {
-      is_about = words[at + 1] == "~";
-      count = is_about || words[at + 1] == "=" ? 3 : 2;
-      keeps = true;
-    } else if (equals_ignore_case(word, "limit")) {
-      count = 2;
-      keeps = is_about;
-    } else if (is_any_of(word, {"idmp", "idmpauto"})) {
-      count = equals_ignore_case(word, "idmp") ? 3 : 2;
-      is_idempotent = true;
-    } else if (is_any_of(word, {"keepref", "delref", "acked"})) {
-      keeps = !equals_ignore_case(word, "keepref");
-    } else if (equals_ignore_case(word, "nomkstream")) {
-      keeps = true;
-    } else {
-      break;
-    }
-    if (at + count > words.size()) return WriteKind::kUnknown;
-    for (; count > 0; --count, ++at) {
-      if (keeps) kept.push_back(words[at]);
-    }
-  }
+  const Result<StreamAdd> add = parse_stream_add(command.words, IsAdd, kOwnLevel, /*is_replicated=*/true);
+  if (!add || (IsAdd && add->fields.empty())) return WriteKind::kUnknown;
   // Redis also passes on the duplicates that it has turned down. Only they still have `*` for an ID.
-  if (is_idempotent && at < words.size() && words[at] == "*") return WriteKind::kIgnored;
-  // Only an ID may follow, not an option of a later release.
-  const bool has_other_option = at < words.size() && words[at].find_first_of("*0123456789") != 0;
-  if (has_other_option) return WriteKind::kUnknown;
-  if (kept.size() == at - 2) return WriteKind::kWrite;
-  command.become(words[0], kept);
-  command.add(words.subspan(at));
+  if (add->idempotence && !add->id.ms) return WriteKind::kIgnored;
+  const StreamTrim& trim = add->trim;
+  if (!add->idempotence && trim.references != GroupReferences::kKeep && (!trim.limit || trim.is_about))
+    return WriteKind::kWrite;
+  command.become(command.words[0], trim.threshold);
+  if (trim.limit && trim.is_about)
+    command.out.insert(command.out.end(), {"LIMIT", std::to_string(*trim.limit)});
+  if (trim.references == GroupReferences::kDelete) command.out.emplace_back("DELREF");
+  if (trim.references == GroupReferences::kRespect) command.out.emplace_back("ACKED");
+  if (!add->makes_stream) command.out.emplace_back("NOMKSTREAM");
+  if (IsAdd) command.add(command.words.last(1 + add->fields.size()));
   return WriteKind::kWrite;
 }
 
@@ -262,30 +233,6 @@ WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
   const Words ids = counted_words(command.words, has_mode ? 3 : 2, "ids", 1);
   return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
-}
-
-// The producer, the idempotent ID and the entry's ID, as XIDMPRECORD takes them. Empty if the XADD has none.
-std::vector<std::string> record_of_xadd(Words words) {
-  // Ringhold's parser takes IDMP only before `*`.
-  std::vector<std::string_view> asked(words.begin(), words.end());
-  std::size_t at = 2;
-  while (at < words.size() && !parse_stream_id(words[at])) {
-    const bool is_trim = is_any_of(words[at], {"maxlen", "minid"}) && at + 1 < words.size();
-    const bool has_sign = is_trim && (words[at + 1] == "=" || words[at + 1] == "~");
-    const bool is_limit = equals_ignore_case(words[at], "limit");
-    if (is_limit) asked[at] = "nomkstream";
-    if (is_limit && at + 1 < words.size()) asked[at + 1] = "nomkstream";
-    at += has_sign || equals_ignore_case(words[at], "idmp")        ? 3U
-          : is_trim || is_any_of(words[at], {"idmpauto", "limit"}) ? 2U
-                                                                   : 1U;
-  }
-  if (at >= words.size()) return {};
-  asked[at] = "*";
-  const Result<StreamAdd> add = parse_stream_add(asked, /*is_add=*/true, kOwnLevel);
-  if (!add || !add->idempotence) return {};
-  const auto& [producer, name] = *add->idempotence;
-  return {"XIDMPRECORD", std::string(words[1]), std::string(producer),
-          name.empty() ? automatic_name(add->fields) : std::string(name), std::string(words[at])};
 }
 
 // --- by name ---
@@ -333,8 +280,8 @@ constexpr RewriteRule kRewriteRules[] = {
     {"hpexpire", 6, rewrite_hexpire<false, false>},
     {"hpexpireat", 6, rewrite_hexpire<false, true>},
     {"hpersist", 5, always<WriteKind::kFieldDeadlines>},
-    {"xadd", 5, rewrite_stream_options},
-    {"xtrim", 4, rewrite_stream_options},
+    {"xadd", 5, rewrite_stream_options<true>},
+    {"xtrim", 4, rewrite_stream_options<false>},
     {"xdelex", 5, rewrite_xdelex},
     // It changes only the value's form.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
@@ -365,14 +312,14 @@ WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs no
 }
 
 std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words) {
-  std::vector<std::vector<std::string>> writes;
-  if (equals_ignore_case(words[0], "xadd") && std::ranges::any_of(words, [](std::string_view word) {
-        return is_any_of(word, {"idmp", "idmpauto"});
-      })) {
-    if (std::vector<std::string> record = record_of_xadd(words); !record.empty())
-      writes.push_back(std::move(record));
-  }
-  return writes;
+  if (!is_keyword(words[0], "xadd") || !(has_keyword(words, "idmp") || has_keyword(words, "idmpauto")))
+    return {};
+  const Result<StreamAdd> add = parse_stream_add(words, /*is_add=*/true, kOwnLevel, /*is_replicated=*/true);
+  if (!add || !add->idempotence) return {};
+  const auto& [producer, name] = *add->idempotence;
+  const std::string_view id = words.last(1 + add->fields.size()).front();
+  return {{"XIDMPRECORD", std::string(words[1]), std::string(producer),
+           name.empty() ? automatic_name(add->fields) : std::string(name), std::string(id)}};
 }
 
 std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words) {

@@ -44,6 +44,10 @@ TEST_CASE("Redis's writes: newer forms become those of Ringhold") {
   CHECK(rewritten("RESTORE-ASKING k 0 payload REPLACE") == "RESTORE k 0 payload REPLACE");
   CHECK(rewritten("XADD s KEEPREF MAXLEN = 2 LIMIT 5 IDMP p i 1-0 acked 1") ==
         "XADD s MAXLEN = 2 1-0 acked 1");
+  CHECK(rewritten("XADD s NOMKSTREAM DELREF MINID = 2 LIMIT 5 3-0 f v") ==
+        "XADD s MINID = 2 DELREF NOMKSTREAM 3-0 f v");
+  CHECK(rewritten("XADD s ACKED MAXLEN ~ 2 LIMIT 5 IDMPAUTO p 3-0 f v") ==
+        "XADD s MAXLEN ~ 2 LIMIT 5 ACKED 3-0 f v");
   CHECK(rewritten("XTRIM s MINID 5 KEEPREF") == "XTRIM s MINID 5");
   CHECK(rewritten("XDELEX s KEEPREF IDS 2 1-0 2-0") == "XDEL s 1-0 2-0");
 }
