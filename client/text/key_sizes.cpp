@@ -7,17 +7,11 @@
 #include "client/text/text_table.h"
 #include "common/base/json_text.h"
 #include "common/base/text.h"
+#include "common/base/value_type.h"
 
 namespace ringhold::client {
 
 namespace {
-
-struct LengthCommand {
-  std::string_view type;
-  std::string_view command;
-};
-constexpr LengthCommand kLengthCommands[] = {{"string", "STRLEN"}, {"list", "LLEN"}, {"set", "SCARD"},
-                                             {"zset", "ZCARD"},    {"hash", "HLEN"}, {"stream", "XLEN"}};
 
 std::string counted(std::uint64_t number) {
   return count_text(static_cast<double>(number));
@@ -82,8 +76,8 @@ void TypeSizes::add(const std::string& key, std::uint64_t its_length, std::uint6
 }
 
 std::string_view length_command(std::string_view type) {
-  for (const LengthCommand& known : kLengthCommands) {
-    if (known.type == type) return known.command;
+  for (const ValueTypeRow& row : kValueTypeRows) {
+    if (row.name == type) return row.length_command;
   }
   return "";
 }

@@ -11,16 +11,17 @@
 #include "common/base/sha256.h"
 #include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/base/value_type.h"
 
 namespace ringhold::acl {
 
 namespace {
 
 // The command that REST GET stands for, by the type of the value.
-constexpr std::pair<std::string_view, CommandId> kWholeReads[] = {{"string", CommandId::kGet},
-                                                                  {"list", CommandId::kLrange},
-                                                                  {"hash", CommandId::kHgetall},
-                                                                  {"ReJSON-RL", CommandId::kJsonGet}};
+constexpr std::pair<ValueType, CommandId> kWholeReads[] = {{ValueType::kString, CommandId::kGet},
+                                                           {ValueType::kList, CommandId::kLrange},
+                                                           {ValueType::kHash, CommandId::kHgetall},
+                                                           {ValueType::kJson, CommandId::kJsonGet}};
 
 }  // namespace
 
@@ -179,7 +180,7 @@ std::string User::hidden_types(const Request& request) const {
   std::string types;
   if (request.row.id != CommandId::kRestGet && request.row.id != CommandId::kRestHead) return types;
   for (const auto& [type, read] : kWholeReads) {
-    if (check_as(request, read)) types.append(types.empty() ? "" : ",").append(type);
+    if (check_as(request, read)) types.append(types.empty() ? "" : ",").append(type_row(type).name);
   }
   return types;
 }

@@ -7,13 +7,14 @@
 
 #include <string_view>
 
+#include "common/base/value_type.h"
 #include "common/formats/rdb_extensions.h"
 #include "common/formats/rdb_value.h"
 #include "common/formats/rdb_writer.h"
 
 namespace ringhold::rdb {
 
-inline constexpr std::string_view kDocumentModuleType = "ReJSON-RL";
+inline constexpr std::string_view kDocumentModuleType = type_row(ValueType::kJson).name;
 
 // Reads what follows the module type. The visitor gets canonical text, or learns why the value does not fit.
 void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor);

@@ -8,6 +8,7 @@
 #include "common/base/json_text.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/base/value_type.h"
 #include "common/http/response.h"
 #include "common/resp/reply_element.h"
 
@@ -15,6 +16,8 @@ namespace ringhold {
 
 namespace {
 
+constexpr std::string_view kStringName = type_row(ValueType::kString).name;
+constexpr std::string_view kHashName = type_row(ValueType::kHash).name;
 constexpr std::string_view kJsonType = "application/json";
 constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -42,7 +45,8 @@ int status_of_error(std::string_view text) {
 
 // Lists and hashes come as items, and become JSON here.
 bool is_sent_as_bytes(std::string_view type) {
-  return type == "string" || type == "ReJSON-RL";
+  return std::ranges::any_of(kValueTypeRows,
+                             [type](const auto& row) { return row.name == type && row.is_text; });
 }
 
 // A field's name in a JSON object, which must be a text: what is none, and what could be mistaken for it, is
@@ -223,7 +227,7 @@ ReplyTranslator::Progress ReplyTranslator::read_value_head(ByteBuffer& reply, By
     return Progress::kDone;
   }
   if (array.children > 4) return read_part_head(reply, out, at);
-  return type_ == "string" ? start_bytes(reply, out, at) : start_items(reply, out, at);
+  return type_ == kStringName ? start_bytes(reply, out, at) : start_items(reply, out, at);
 }
 
 // Of a part of a string: the whole's size, and where the part begins; null: there is no such part.
@@ -246,7 +250,7 @@ ReplyTranslator::Progress ReplyTranslator::read_part_head(ByteBuffer& reply, Byt
     return finish(reply, at, out, answer);
   }
   // A document always comes as one part with all of it.
-  if (type_ == "string") part_ = {static_cast<std::uint64_t>(parts[1].integer), size};
+  if (type_ == kStringName) part_ = {static_cast<std::uint64_t>(parts[1].integer), size};
   return start_bytes(reply, out, at);
 }
 
@@ -280,7 +284,7 @@ void ReplyTranslator::write_value_head(ByteBuffer& out, const std::optional<std:
   std::string more = fmt::format("Ringhold-Type: {}\r\n", type_);
   if (!tag_.empty()) more += fmt::format("ETag: \"{}\"\r\n", tag_);
   if (ttl_ms_ >= 0) more += fmt::format("Ringhold-Ttl: {}\r\n", (ttl_ms_ + 999) / 1000);
-  more += type_ == "string" ? "Accept-Ranges: bytes\r\n" : "Accept-Ranges: none\r\n";
+  more += type_ == kStringName ? "Accept-Ranges: bytes\r\n" : "Accept-Ranges: none\r\n";
   if (part_) {
     more += fmt::format("Content-Range: bytes {}-{}/{}\r\n", part_->offset, part_->offset + *length - 1,
                         part_->of_bytes);
@@ -290,7 +294,7 @@ void ReplyTranslator::write_value_head(ByteBuffer& out, const std::optional<std:
                     .wall_ms = context_.wall_ms,
                     .minor_version = context_.minor_version,
                     .close = context_.close || must_close_,
-                    .content_type = type_ == "string" ? "application/octet-stream" : kJsonType,
+                    .content_type = type_ == kStringName ? "application/octet-stream" : kJsonType,
                     .content_length = length,
                     .more = std::move(more)});
 }
@@ -363,14 +367,14 @@ bool ReplyTranslator::write_long_item(std::string_view rest, std::string& piece,
 }
 
 bool ReplyTranslator::is_name() const {
-  return type_ == "hash" && items_done_ % 2 == 0;
+  return type_ == kHashName && items_done_ % 2 == 0;
 }
 
 void ReplyTranslator::append_separator(std::string& piece) const {
   if (items_done_ == 0) {
-    piece += type_ == "hash" ? '{' : '[';
+    piece += type_ == kHashName ? '{' : '[';
   } else {
-    piece += type_ == "hash" && !is_name() ? ':' : ',';
+    piece += type_ == kHashName && !is_name() ? ':' : ',';
   }
 }
 
@@ -411,7 +415,7 @@ ReplyTranslator::Progress ReplyTranslator::write_items(ByteBuffer& reply, ByteBu
   if (consumed > 0) searched_ = 0;
   reply.consume(consumed);
   if (items_left_ == 0)
-    piece += items_done_ == 0 ? (type_ == "hash" ? "{}" : "[]") : type_ == "hash" ? "}" : "]";
+    piece += items_done_ == 0 ? (type_ == kHashName ? "{}" : "[]") : type_ == kHashName ? "}" : "]";
   write_piece(out, piece, items_left_ == 0);
   if (items_left_ == 0) return Progress::kDone;
   return goes_on || piece.size() >= out_bytes_max ? Progress::kFull : Progress::kNeedMore;

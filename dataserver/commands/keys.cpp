@@ -1,11 +1,11 @@
 // Commands on keys of any type.
 #include "common/base/text.h"
+#include "common/base/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/store/keys_ahead.h"
-#include "dataserver/store/value_type.h"
 
 namespace ringhold::handlers {
 

@@ -6,13 +6,13 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
+#include "common/base/value_type.h"
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/scan_replies.h"
-#include "dataserver/store/value_type.h"
 
 namespace ringhold::handlers {
 

@@ -26,9 +26,9 @@
 #include <string_view>
 
 #include "common/base/ids.h"
+#include "common/base/value_type.h"
 #include "dataserver/store/counted_heap.h"
 #include "dataserver/store/tag_table.h"
-#include "dataserver/store/value_type.h"
 
 namespace ringhold {
 

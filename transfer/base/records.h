@@ -10,8 +10,8 @@
 
 #include "common/base/database.h"
 #include "common/base/result.h"
+#include "common/base/value_type.h"
 #include "dataserver/store/entry.h"
-#include "dataserver/store/value_type.h"
 
 namespace ringhold::transfer {
 

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/value_type.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_document.h"
 #include "dataserver/store/value_tag.h"
-#include "dataserver/store/value_type.h"
 #include "tests/sim/everything/json_words.h"
 
 namespace ringhold::sim {

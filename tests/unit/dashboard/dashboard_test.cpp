@@ -2,11 +2,14 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
 #include <string>
+
+#include "common/base/value_type.h"
 
 namespace ringhold {
 namespace {
@@ -22,6 +25,19 @@ std::map<std::string, std::string> files_below(const char* folder) {
   }
   REQUIRE(files.size() > 10);
   return files;
+}
+
+TEST_CASE("the dashboard lists exactly the value types of the table") {
+  std::string list = files_below("proxy/dashboard").at("keys/facts.js");
+  list.erase(0, list.find("KEY_TYPES = {"));
+  list.erase(list.find("\n};"));
+  std::erase(list, '\'');
+  CHECK(static_cast<std::size_t>(std::ranges::count(list, '\n')) == kValueTypes);
+  for (const ValueTypeRow& row : kValueTypeRows) {
+    const std::size_t at = list.find("\n  " + std::string(row.name) + ": {");
+    REQUIRE_MESSAGE(at != std::string::npos, std::string(row.name));
+    CHECK(list.find("length: " + std::string(row.length_command), at) < list.find('}', at));
+  }
 }
 
 TEST_CASE("the dashboard in the program is its folder, byte for byte") {

@@ -17,8 +17,9 @@ namespace ringhold {
 enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream, kJson };
 
 struct ValueTypeRow {
-  std::string_view name;    // Redis's, as TYPE and SCAN use it
-  std::string_view plural;  // in messages
+  std::string_view name;                 // Redis's, as TYPE and SCAN use it
+  std::string_view plural;               // in messages
+  std::string_view length_command = {};  // empty if the type has none
   // The release level that added the type. It decides the backup version, and which shards may get a value.
   ReleaseLevel level = kFirstLevel;
   bool is_text = false;    // it is one run of bytes, rather than a collection
@@ -34,21 +35,34 @@ struct ValueTypeRow {
 constexpr ValueTypeRow make_type_row(ValueType type) {
   switch (type) {
     case ValueType::kString:
-      return {.name = "string", .plural = "strings", .is_text = true};
+      return {.name = "string", .plural = "strings", .length_command = "STRLEN", .is_text = true};
     case ValueType::kList:
-      return {.name = "list", .plural = "lists", .can_be_sorted = true};
+      return {.name = "list", .plural = "lists", .length_command = "LLEN", .can_be_sorted = true};
     case ValueType::kSet:
-      return {.name = "set", .plural = "sets", .is_unordered = true, .can_be_sorted = true};
+      return {.name = "set",
+              .plural = "sets",
+              .length_command = "SCARD",
+              .is_unordered = true,
+              .can_be_sorted = true};
     case ValueType::kZset:
       return {.name = "zset",
               .plural = "sorted sets",
+              .length_command = "ZCARD",
               .has_pairs = true,
               .is_unordered = true,
               .can_be_sorted = true};
     case ValueType::kHash:
-      return {.name = "hash", .plural = "hashes", .has_pairs = true, .is_unordered = true};
+      return {.name = "hash",
+              .plural = "hashes",
+              .length_command = "HLEN",
+              .has_pairs = true,
+              .is_unordered = true};
     case ValueType::kStream:
-      return {.name = "stream", .plural = "streams", .level = kLevelOfStreams, .wakes_on_removal = true};
+      return {.name = "stream",
+              .plural = "streams",
+              .length_command = "XLEN",
+              .level = kLevelOfStreams,
+              .wakes_on_removal = true};
     case ValueType::kJson:
       return {.name = "ReJSON-RL", .plural = "documents", .level = kLevelOfJson, .is_text = true};
   }
