@@ -103,4 +103,17 @@ struct ItemForm {
   bool is_known() const { return static_cast<std::size_t>(type) < kValueTypes; }
 };
 
+// Everything about a value that an older release may not support. See needs_of() in backup/value_items.h.
+struct ValueNeeds {
+  ItemForm form;
+  ReleaseLevel content_level = kFirstLevel;  // for parts that are newer than the type: a stream's producers
+};
+inline constexpr ValueNeeds kTimedHashNeeds{{ValueType::kHash, true}};
+
+// Whether a shard at this level can hold the value. Moves, loads, imports, transactions and RESTORE ask here.
+constexpr bool can_hold(ReleaseLevel level, ValueNeeds value) {
+  return level >= type_row(value.form.type).level && level >= value.content_level &&
+         (!value.form.has_field_deadlines || level >= kLevelOfFieldDeadlines);
+}
+
 }  // namespace ringhold

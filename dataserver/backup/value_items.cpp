@@ -165,16 +165,18 @@ Result<void> add_document(Store& store, std::string_view key, const std::vector<
 
 }  // namespace
 
-ReleaseLevel level_of_items(ItemForm form, std::span<const std::string_view> items) {
-  if (form.has_field_deadlines) return kLevelOfFieldDeadlines;
+ValueNeeds needs_of(ItemForm form, std::span<const std::string_view> items) {
   const bool is_newer = form.type == ValueType::kStream && std::ranges::any_of(items, is_of_redis88);
-  return is_newer ? kLevelOfRedis88 : type_row(form.type).level;
+  return {form, is_newer ? kLevelOfRedis88 : kFirstLevel};
 }
 
-ReleaseLevel level_of_value(const Entry& entry) {
-  if (entry.has_field_deadlines()) return kLevelOfFieldDeadlines;
-  if (entry.type() != ValueType::kStream) return type_row(entry.type()).level;
-  return static_cast<const StreamValue&>(*entry.collection()).level();
+ValueNeeds needs_of(const Entry& entry) {
+  if (entry.type() != ValueType::kStream) return {{entry.type(), entry.has_field_deadlines()}};
+  return {{ValueType::kStream}, static_cast<const StreamValue&>(*entry.collection()).level()};
+}
+
+ValueNeeds needs_of(const Store& store) {
+  return {{ValueType::kHash, store.timed_hashes() > 0}, store.values_level()};
 }
 
 std::size_t count_members(ValueType type, const std::vector<std::string>& items) {

@@ -27,9 +27,10 @@ ScoreItem score_item(double score);
 // The number of fields, members or entries, as clients count them.
 std::size_t count_members(ValueType type, const std::vector<std::string>& items);
 
-// These return the lowest release level that can read the items or the value.
-ReleaseLevel level_of_items(ItemForm form, std::span<const std::string_view> items);
-ReleaseLevel level_of_value(const Entry& entry);
+// For can_hold(). The needs of a store cover all its values, and may include values that were deleted.
+ValueNeeds needs_of(ItemForm form, std::span<const std::string_view> items);
+ValueNeeds needs_of(const Entry& entry);
+ValueNeeds needs_of(const Store& store);
 
 using VisitItem = std::function<void(std::string_view)>;
 

@@ -209,7 +209,7 @@ std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Re
     return refuse(context, kNoScratch);
   if (!read || !size.has_value)
     return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
-  if (size.has_deadlines && context.store.level() < kLevelOfFieldDeadlines)
+  if (size.has_deadlines && !can_hold(context.store.level(), kTimedHashNeeds))
     return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
   if (room.refuses_value(size.bytes + size.members * kBytesOfMember)) return std::nullopt;
   return type;

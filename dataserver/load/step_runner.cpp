@@ -317,7 +317,7 @@ Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, co
   for (StepOperation operation; step.next(operation);) {
     // Replicas of earlier releases cannot read it.
     if (context.store.level() < kOwnLevel &&
-        context.store.level() < level_of_items(operation.about.form(), operation.items))
+        !can_hold(context.store.level(), needs_of(operation.about.form(), operation.items)))
       return Error{kMalformed};
     Result<void> done = runner.run(operation);
     if (done) continue;

@@ -9,6 +9,7 @@
 #include "cluster/upstream/leader_client.h"
 #include "common/base/bug.h"
 #include "common/base/log.h"
+#include "dataserver/backup/value_items.h"
 #include "dataserver/migration/limits.h"
 #include "dataserver/migration/slot_importer.h"
 
@@ -320,15 +321,10 @@ void SlotMigrator::open() {
 }
 
 void SlotMigrator::send_more() {
-  if (attempt_.target_level < kLevelOfFieldDeadlines && shard_.store().timed_hashes() > 0 &&
-      !attempt_.shipment->keys().is_done()) {
-    give_up_attempt("the other shard does not know deadlines on hash fields yet: upgrade its servers");
-    return end_step();
-  }
-  if (attempt_.target_level < kLevelOfJson && shard_.store().values_level() >= kLevelOfJson &&
-      !attempt_.shipment->keys().is_done()) {
-    give_up_attempt(
-        "the other shard does not know JSON and the streams of Redis 8.8 yet: upgrade its servers");
+  // The first releases with streams do not report their level.
+  const ReleaseLevel level = std::max(attempt_.target_level, kLevelOfStreams);
+  if (!can_hold(level, needs_of(shard_.store())) && !attempt_.shipment->keys().is_done()) {
+    give_up_attempt("the other shard cannot hold all kinds of values of this one yet: upgrade its servers");
     return end_step();
   }
   attempt_.peak_bytes = std::max(attempt_.peak_bytes, bytes_of_set());

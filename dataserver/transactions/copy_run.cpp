@@ -158,7 +158,9 @@ void CopyRun::measure_changes() {
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
     // However a value gets to its shard, that must be able to hold it.
-    if (entry != nullptr && !broken(Bug::kValueAboveLevel)) writes.needs.raise_level(level_of_value(*entry));
+    if (entry != nullptr && !broken(Bug::kValueAboveLevel) &&
+        !can_hold(grant_of(key).level, needs_of(*entry)))
+      writes.needs.raise_level(kOwnLevel);
   }
   for (ShareWrites& writes : writes_) writes.peak_growth = std::max(writes.peak_growth, writes.growth);
 }

@@ -199,7 +199,7 @@ Result<void> FitCheck::take(const Record& record) {
       add_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
     return {};
   }
-  if (info.level < kOwnLevel && level_of_items(record.form(), record.items) > info.level)
+  if (info.level < kOwnLevel && !can_hold(info.level, needs_of(record.form(), record.items)))
     return Error{
         fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
                     "yet: upgrade all its servers",

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "common/base/value_type.h"
 #include "dataserver/load/load_job.h"
 #include "transfer/cluster/cluster.h"
 
@@ -35,7 +36,7 @@ struct Target {
   bool has_level(ReleaseLevel level) const;
   // Whether the key's shard does.
   bool knows_field_deadlines(std::string_view key, Database database) const {
-    return shards[layout.owner(key, database)].info.level >= kLevelOfFieldDeadlines;
+    return can_hold(shards[layout.owner(key, database)].info.level, kTimedHashNeeds);
   }
 
   Layout layout;

@@ -264,7 +264,7 @@ Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
     return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
   const std::vector<std::string_view> items(value.items.begin(), value.items.end());
-  if (level_of_items(value.form, items) > options_.target->shards[owner(key)].info.level)
+  if (!can_hold(options_.target->shards[owner(key)].info.level, needs_of(value.form, items)))
     return cannot_follow(cause, kNeedsUpgrade);
   const std::uint64_t bytes_max = options_.target->shards[owner(key)].info.value_bytes_max;
   if (value.form.type == ValueType::kJson && items.front().size() > bytes_max)
