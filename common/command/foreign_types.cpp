@@ -52,10 +52,6 @@ const ForeignType* foreign_type_of_module(std::string_view module_type) {
   });
 }
 
-const ForeignType* foreign_type_of_misfit(std::string_view misfit) {
-  return first_foreign_type([misfit](const ForeignType& type) { return type.misfit() == misfit; });
-}
-
 const ForeignType& search_indexes() {
   return *foreign_type_of_command("ft.create");
 }

@@ -21,7 +21,6 @@ struct ForeignType {
 // These return null if there is none.
 const ForeignType* foreign_type_of_command(std::string_view name);
 const ForeignType* foreign_type_of_module(std::string_view module_type);
-const ForeignType* foreign_type_of_misfit(std::string_view misfit);
 
 const ForeignType& search_indexes();
 const ForeignType& sparse_arrays();

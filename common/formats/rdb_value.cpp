@@ -9,7 +9,6 @@
 #include <limits>
 
 #include "common/base/text.h"
-#include "common/command/foreign_types.h"
 #include "common/formats/compact_forms.h"
 #include "common/formats/rdb_document.h"
 #include "common/formats/rdb_extensions.h"
@@ -70,6 +69,9 @@ class ValueParser {
     if (in_.ok()) stop_unless(visitor_.item(item), in_);
   }
 
+  void give_foreign(const ForeignType& type) {
+    if (in_.ok()) stop_unless(visitor_.foreign(type), in_);
+  }
   void give_unfit(Unfit reason, std::string_view detail) {
     if (in_.ok()) stop_unless(visitor_.unfit(reason, detail), in_);
   }
@@ -191,7 +193,7 @@ class ValueParser {
   void read_other() {
     if (form_ == Form::kArray) {
       skip_array(in_);
-      return give_unfit(Unfit::kOtherType, sparse_arrays().misfit());
+      return give_foreign(sparse_arrays());
     }
     const auto [name, encoding] = read_module_type(in_);
     if (form_ == Form::kOldModule) {
@@ -204,9 +206,8 @@ class ValueParser {
     if (name == kDocumentModuleType && in_.options().keeps_redis88)
       return read_document(in_, encoding, visitor_);
     skip_module_parts(in_);
-    const ForeignType* known = foreign_type_of_module(name);
-    give_unfit(Unfit::kOtherType,
-               known != nullptr ? known->misfit() : fmt::format("it is a value of the module type {}", name));
+    if (const ForeignType* known = foreign_type_of_module(name)) return give_foreign(*known);
+    give_unfit(Unfit::kOtherType, fmt::format("it is a value of the module type {}", name));
   }
 
   Input& in_;

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/command/foreign_types.h"
 #include "common/formats/rdb_forms.h"
 #include "common/formats/rdb_input.h"
 #include "common/formats/rdb_stream.h"
@@ -36,6 +37,7 @@ class ValueVisitor {
   virtual void original_document(std::string_view /*text*/) {}
   // The value was skipped. `detail` is a clause, such as "the stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
+  virtual bool foreign(const ForeignType& type) { return unfit(Unfit::kOtherType, type.misfit()); }
 };
 
 // After a mistake, the visitor has had what came before it.

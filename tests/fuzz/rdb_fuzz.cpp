@@ -41,8 +41,8 @@ struct Digest final : RecordSink {
     sum = rdb::crc64(code, sum);
     return file->take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit /*reason*/,
-                           std::string_view /*detail*/) override {
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
+                           const MisfitCause& /*cause*/) override {
     INVARIANT(is_complete);
     return {};
   }

@@ -25,8 +25,8 @@ class CountingSink final : public RecordSink {
     ++counts_.libraries;
     return {};
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit /*reason*/,
-                           std::string_view /*detail*/) override {
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
+                           const MisfitCause& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }

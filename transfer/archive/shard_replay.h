@@ -88,9 +88,8 @@ class ShardKeys final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    return sink_.take_misfit(database, key, reason, detail);
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    return sink_.take_misfit(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override;
   // Tells an error of the sink from one of the source.

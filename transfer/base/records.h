@@ -56,8 +56,14 @@ struct Record {
 
 // Why something of a source does not fit into Ringhold.
 enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction, kNotExact };
+struct MisfitCause {
+  Misfit reason = Misfit::kModule;
+  std::string detail;             // completes the sentence "it does not fit: ..."
+  std::string foreign_type = {};  // ForeignType::many, if the value has such a type
+  bool operator==(const MisfitCause&) const = default;
+};
 // The detail of kFieldDeadlines.
-inline constexpr std::string_view kFieldDeadlinesUnknown =
+inline constexpr const char* kFieldDeadlinesUnknown =
     "its shard does not know deadlines on fields yet: upgrade all its servers";
 // As --skip names it.
 std::string_view misfit_name(Misfit reason);
@@ -74,9 +80,9 @@ class RecordSink {
   virtual Result<void> take(const Record& record) = 0;
   // The code of a library of functions.
   virtual Result<void> take_library(std::string_view code) = 0;
-  // In place of all records of a key. `detail` completes the sentence "it does not fit: ...".
-  virtual Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                                   std::string_view detail) = 0;
+  // In place of all records of a key.
+  virtual Result<void> take_misfit(SourceDatabase database, std::string_view key,
+                                   const MisfitCause& cause) = 0;
   // Something was left out or changed. Each text comes once.
   virtual void warn(std::string_view /*text*/) {}
   // Called at least once for each megabyte, in any unit; it lets other tasks run.

@@ -39,9 +39,8 @@ class ExportFilter final : public RecordSink {
     ++libraries_;
     return out_.take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    return out_.take_misfit(database, key, reason, detail);
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    return out_.take_misfit(database, key, cause);
   }
   void warn(std::string_view text) override { context_.progress.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override {

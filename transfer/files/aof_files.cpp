@@ -17,9 +17,8 @@ class WarningsKept final : public RecordSink {
   WarningsKept(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
   Result<void> take(const Record& record) override { return watch(sink_.take(record)); }
   Result<void> take_library(std::string_view code) override { return watch(sink_.take_library(code)); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    return watch(sink_.take_misfit(database, key, reason, detail));
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    return watch(sink_.take_misfit(database, key, cause));
   }
   void warn(std::string_view text) override { warnings_.emplace(text); }
   bool has_failed() const { return has_failed_; }

@@ -74,20 +74,20 @@ Result<void> AofReplay::take(const Record& record) {
 
 Result<void> AofReplay::take_library(std::string_view code) {
   const Result<std::string> name = FunctionLibraries::name_of(code);
-  if (!name) return take_misfit(0, code.substr(0, code.find('\n')), Misfit::kFunction, name.error().message);
+  if (!name)
+    return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, name.error().message});
   functions_.set(*name, std::string(code));
   return {};
 }
 
-Result<void> AofReplay::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                                    std::string_view detail) {
-  if (reason == Misfit::kFunction) {
-    if (unfit_libraries_.size() < kUnfitLibrariesMax) unfit_libraries_.emplace_back(key, detail);
+Result<void> AofReplay::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
+  if (cause.reason == Misfit::kFunction) {
+    if (unfit_libraries_.size() < kUnfitLibrariesMax) unfit_libraries_.emplace_back(key, cause.detail);
     return {};
   }
   const Result<Store*> store = keys_.select(database);
   if (!store) return store.error();
-  keys_.set_misfit(**store, key, {reason, std::string(detail)});
+  keys_.set_misfit(**store, key, cause);
   return check_size();
 }
 
@@ -143,7 +143,7 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
   if (mentions(error, "already exists") || mentions(error, "Unknown option"))
     return count_failure(call, error);
   const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
-  return take_misfit(0, code.substr(0, code.find('\n')), Misfit::kFunction, error);
+  return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, std::string(error)});
 }
 
 // Up to Redis 4, and on request up to Redis 6, the file has scripts instead of what they have written.
@@ -200,8 +200,8 @@ void AofReplay::execute_json(const Call& call) {
 // A new document ends the doubt about the old one, but not about a deadline: the key may have been deleted.
 bool AofReplay::execute_translated(const Call& call) {
   const std::string_view key = call.words[1];
-  const ScratchKeys::MisfitCause* cause = keys_.misfit(call.store, key);
-  if (cause != nullptr && cause->first == Misfit::kNotExact && replaces_document(call.words) &&
+  const MisfitCause* cause = keys_.misfit(call.store, key);
+  if (cause != nullptr && cause->reason == Misfit::kNotExact && replaces_document(call.words) &&
       call.store.peek(call.store.hash(key))->deadline() == kNoDeadline)
     ScratchKeys::erase(call.store, key, now_);
   const CommandRow* row = find_command_row(call.words);
@@ -295,12 +295,12 @@ Result<void> AofReplay::restore_key(const Call& call) {
 bool AofReplay::spreads_misfit(const Call& call) {
   if (!keys_.may_have_misfits()) return false;
   find_command_keys(call.words, positions_);
-  const ScratchKeys::MisfitCause* found = nullptr;
+  const MisfitCause* found = nullptr;
   for (const std::uint32_t at : positions_) {
     if (found == nullptr) found = keys_.misfit(call.store, call.words[at]);
   }
   if (found == nullptr) return false;
-  const ScratchKeys::MisfitCause cause = *found;
+  const MisfitCause cause = *found;
   for (const std::uint32_t at : positions_) {
     if (keys_.misfit(call.store, call.words[at]) == nullptr)
       keys_.set_misfit(call.store, call.words[at], cause);
@@ -321,7 +321,7 @@ Result<void> AofReplay::yield(RecordSink& sink, const OnProgress& on_progress) c
     if (Result<void> taken = sink.take_library(code); !taken) return taken;
   }
   for (const auto& [name, cause] : unfit_libraries_) {
-    if (Result<void> taken = sink.take_misfit(0, name, Misfit::kFunction, cause); !taken) return taken;
+    if (Result<void> taken = sink.take_misfit(0, name, {Misfit::kFunction, cause}); !taken) return taken;
   }
   return keys_.yield(sink, on_progress);
 }

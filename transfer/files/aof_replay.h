@@ -31,8 +31,7 @@ class AofReplay final : public AofSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override;
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
   Result<void> take_command(SourceDatabase database, CommandWords words) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 

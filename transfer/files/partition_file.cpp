@@ -12,7 +12,7 @@
 namespace ringhold::transfer {
 
 struct PartitionFile::Head {
-  // The words behind it: the key and the items; the code; the key and the detail; the command.
+  // The words behind it: the key and the items; the code; the key and the cause; the command.
   enum class Kind : std::uint8_t { kRecord, kLibrary, kMisfit, kCommand };
 
   UnixMs deadline = 0;
@@ -56,11 +56,13 @@ Result<void> PartitionFile::take_library(std::string_view code) {
   return write({.kind = Head::Kind::kLibrary}, {&code, 1}, {});
 }
 
-Result<void> PartitionFile::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                                        std::string_view detail) {
-  const Head head{
-      .database = database, .kind = Head::Kind::kMisfit, .type_or_reason = static_cast<std::uint8_t>(reason)};
-  return write(head, {&key, 1}, {&detail, 1});
+Result<void> PartitionFile::take_misfit(SourceDatabase database, std::string_view key,
+                                        const MisfitCause& cause) {
+  const Head head{.database = database,
+                  .kind = Head::Kind::kMisfit,
+                  .type_or_reason = static_cast<std::uint8_t>(cause.reason)};
+  const std::string_view texts[] = {cause.detail, cause.foreign_type};
+  return write(head, {&key, 1}, texts);
 }
 
 Result<void> PartitionFile::take_command(SourceDatabase database, CommandWords words) {
@@ -146,8 +148,10 @@ Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
     case Head::Kind::kLibrary:
       return sink.take_library(words[1]);
     case Head::Kind::kMisfit:
-      return sink.take_misfit(head.database, words[1], static_cast<Misfit>(head.type_or_reason),
-                              words.back());
+      if (words.size() != 4) return changed();
+      return sink.take_misfit(
+          head.database, words[1],
+          {static_cast<Misfit>(head.type_or_reason), std::string(words[2]), std::string(words[3])});
     case Head::Kind::kCommand:
       return sink.take_command(head.database, words.subspan(1));
   }

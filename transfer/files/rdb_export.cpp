@@ -213,9 +213,9 @@ class RdbFileExport final : public RdbExport {
     return flush_if_full();
   }
 
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit /*reason*/,
-                           std::string_view detail) override {
-    return cannot_export(key, detail);
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
+                           const MisfitCause& cause) override {
+    return cannot_export(key, cause.detail);
   }
 
   Result<void> finish() override {

@@ -124,7 +124,11 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     const Misfit misfit = reason == rdb::Unfit::kTooLarge   ? Misfit::kTooLarge
                           : reason == rdb::Unfit::kNotExact ? Misfit::kNotExact
                                                             : Misfit::kModule;
-    return passed(sink_.take_misfit(record_.database, record_.key, misfit, detail));
+    return passed(sink_.take_misfit(record_.database, record_.key, {misfit, std::string(detail)}));
+  }
+  bool foreign(const ForeignType& type) override {
+    const MisfitCause cause{Misfit::kModule, type.misfit(), std::string(type.many)};
+    return passed(sink_.take_misfit(record_.database, record_.key, cause));
   }
 
   bool library(std::string_view code) override { return passed(sink_.take_library(code)); }

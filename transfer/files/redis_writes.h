@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "transfer/base/records.h"
 
 namespace ringhold::transfer {
 
@@ -38,7 +39,7 @@ std::vector<std::vector<std::string>> further_writes(std::span<const std::string
 
 struct ModuleWrite {
   std::vector<std::string_view> keys;  // none if it is about a search index, whose name is no key
-  std::string misfit;                  // completes the sentence "the key does not fit: ..."
+  MisfitCause misfit;
 };
 inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CREATE) are left out";
 

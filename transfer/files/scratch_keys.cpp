@@ -42,12 +42,11 @@ class ScratchKeys::Renumbering final : public RecordSink {
     const Database database{static_cast<std::uint8_t>(record.database)};
     const MisfitCause* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
     if (cause == nullptr) return sink_.take(renumbered);
-    return take_misfit(renumbered.database, record.key, cause->first, cause->second);
+    return take_misfit(renumbered.database, record.key, *cause);
   }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    return sink_.take_misfit(database, key, reason, detail);
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    return sink_.take_misfit(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override {
     const double part = total == 0 ? 1 : static_cast<double>(done) / static_cast<double>(total);
@@ -160,7 +159,7 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
 
 void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCause& cause, UnixMs deadline) {
   const bool is_full = causes_.size() >= kMisfitCausesMax;
-  const MisfitCause kept = is_full ? MisfitCause(cause.first, "Ringhold cannot hold its value") : cause;
+  const MisfitCause kept = is_full ? MisfitCause{cause.reason, "Ringhold cannot hold its value"} : cause;
   const auto index =
       static_cast<std::size_t>(std::find(causes_.begin(), causes_.end(), kept) - causes_.begin());
   if (index == causes_.size()) causes_.push_back(kept);
@@ -176,11 +175,11 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   store.set_deadline(hashed, place, deadline);
 }
 
-const ScratchKeys::MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key) const {
+const MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key) const {
   return cause_of(store.peek(store.hash(key)));
 }
 
-const ScratchKeys::MisfitCause* ScratchKeys::cause_of(const Entry* entry) const {
+const MisfitCause* ScratchKeys::cause_of(const Entry* entry) const {
   if (entry == nullptr || entry->type() != ValueType::kStream) return nullptr;
   const StreamMarks& marks = static_cast<const StreamValue&>(*entry->collection()).marks;
   return marks.added == kStandInMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms] : nullptr;

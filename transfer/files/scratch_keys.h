@@ -31,7 +31,6 @@ class ScratchKeys {
     SourceDatabase database;
     std::string_view name;
   };
-  using MisfitCause = std::pair<Misfit, std::string>;
 
   explicit ScratchKeys(UnixMs now) : now_(now) {}
 

@@ -6,7 +6,6 @@
 #include <limits>
 
 #include "common/base/text.h"
-#include "common/command/foreign_types.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/stream_items.h"
@@ -142,15 +141,12 @@ void FitCheck::advance(std::uint64_t done, std::uint64_t total) {
   tasks_.yield_if_due();
 }
 
-void FitCheck::add_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                          std::string_view detail) {
+void FitCheck::add_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
+  const auto& [reason, detail, type] = cause;
   ++contents_.misfits[reason];
-  if (reason == Misfit::kModule) {
-    const ForeignType* type = foreign_type_of_misfit(detail);
-    ++contents_.foreign_keys[type != nullptr ? type->many : "values of other modules"];
-  }
+  if (reason == Misfit::kModule) ++contents_.foreign_keys[type.empty() ? "values of other modules" : type];
   if (contents_.named.size() < limits::kMisfitsNamedMax || contents_.misfits[reason] == 1)
-    contents_.named.push_back({database, std::string(key), reason, std::string(detail)});
+    contents_.named.push_back({database, std::string(key), reason, detail});
   if (reason == Misfit::kFunction || reason == Misfit::kDatabase) return;
   if (reason == Misfit::kTooLarge || contents_.left_out.size() < limits::kMisfitsKeptMax) {
     contents_.left_out.emplace(database, key);
@@ -159,9 +155,8 @@ void FitCheck::add_misfit(SourceDatabase database, std::string_view key, Misfit 
   }
 }
 
-Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                                   std::string_view detail) {
-  if (selection_.takes(database, key)) add_misfit(database, key, reason, detail);
+Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
+  if (selection_.takes(database, key)) add_misfit(database, key, cause);
   return {};
 }
 
@@ -184,9 +179,10 @@ Result<void> FitCheck::take(const Record& record) {
   const std::optional<Database> database = selection_.target_of(record.database);
   if (!database || !target_.layout.has_owner(*database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key, Misfit::kDatabase,
-                 fmt::format("its database has no place here; give it one, as in --database {}=5",
-                             source_database_name(record.database)));
+      add_misfit(record.database, record.key,
+                 {Misfit::kDatabase,
+                  fmt::format("its database has no place here; give it one, as in --database {}=5",
+                              source_database_name(record.database))});
     return {};
   }
   if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
@@ -196,7 +192,7 @@ Result<void> FitCheck::take(const Record& record) {
   const ShardInfo& info = target_.shards[shard].info;
   if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+      add_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
     return {};
   }
   if (info.level < kOwnLevel && !can_hold(info.level, needs_of(record.form(), record.items)))
@@ -211,9 +207,10 @@ Result<void> FitCheck::take(const Record& record) {
   if (!is_whole && (is_misfit || record.is_last)) open_.erase({record.database, std::string(record.key)});
   if (is_misfit) {
     add_misfit(
-        record.database, record.key, Misfit::kTooLarge,
-        fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
-                    exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : ""));
+        record.database, record.key,
+        {Misfit::kTooLarge,
+         fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
+                     exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : "")});
     return {};
   }
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
@@ -261,8 +258,8 @@ Result<void> FitCheck::take_library(std::string_view code) {
   if (functions) {
     contents_.libraries.insert_or_assign(*name, code);
   } else {
-    add_misfit(0, name ? *name : code.substr(0, code.find('\n')), Misfit::kFunction,
-               functions.error().message);
+    add_misfit(0, name ? *name : code.substr(0, code.find('\n')),
+               {Misfit::kFunction, functions.error().message});
   }
   return {};
 }

@@ -44,8 +44,8 @@ struct Contents {
   std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // that have not expired
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
-  std::map<std::string_view, std::uint64_t> foreign_keys;  // those of Misfit::kModule, by ForeignType::many
-  std::vector<NamedMisfit> named;                          // the first limits::kMisfitsNamedMax
+  std::map<std::string, std::uint64_t> foreign_keys;  // those of Misfit::kModule, by ForeignType::many
+  std::vector<NamedMisfit> named;                     // the first limits::kMisfitsNamedMax
   std::set<SourceKey> left_out;  // keys that are too large, and up to limits::kMisfitsKeptMax other misfits
   bool has_all_left_out = true;
 };
@@ -65,15 +65,14 @@ class FitCheck final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override;
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
   void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
   Contents& contents() { return contents_; }
 
  private:
-  void add_misfit(SourceDatabase database, std::string_view key, Misfit reason, std::string_view detail);
+  void add_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause);
   bool is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard);
   Result<void> build(const Record& record);
 

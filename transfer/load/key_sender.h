@@ -28,8 +28,8 @@ class KeySender final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit /*reason*/,
-                           std::string_view /*detail*/) override {
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
+                           const MisfitCause& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }

@@ -30,7 +30,7 @@ class DigestSink final : public RecordSink {
     }
     if (!record.is_last || digest_.has_expired()) return {};
     if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, database_))
-      return take_misfit(record.database, record.key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+      return take_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
     if (record.type == ValueType::kString) digest_.add(text_);
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;
@@ -41,9 +41,9 @@ class DigestSink final : public RecordSink {
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit reason,
-                           std::string_view /*detail*/) override {
-    states[std::string(key)] = {.exists = true, .misfit = reason};
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
+                           const MisfitCause& cause) override {
+    states[std::string(key)] = {.exists = true, .misfit = cause.reason};
     return {};
   }
 

@@ -19,8 +19,8 @@ Result<void> replay_frame(WireReader in, std::vector<std::string_view>& items, R
   if (kind == SpooledKind::kLibrary) return sink.take_library(in.bytes());
   Record record{.database = static_cast<SourceDatabase>(in.varint()), .key = in.bytes()};
   if (kind == SpooledKind::kMisfit) {
-    const auto reason = static_cast<Misfit>(in.u8());
-    return sink.take_misfit(record.database, record.key, reason, in.bytes());
+    const MisfitCause cause{static_cast<Misfit>(in.u8()), std::string(in.bytes()), std::string(in.bytes())};
+    return sink.take_misfit(record.database, record.key, cause);
   }
   record.set_form(ItemForm::of_byte(in.u8()));
   record.deadline = static_cast<UnixMs>(in.u64());
@@ -55,14 +55,15 @@ Result<void> RecordSpool::take_library(std::string_view code) {
   return keep_frame();
 }
 
-Result<void> RecordSpool::take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                                      std::string_view detail) {
+Result<void> RecordSpool::take_misfit(SourceDatabase database, std::string_view key,
+                                      const MisfitCause& cause) {
   WireWriter out(frame_);
   out.u8(static_cast<std::uint8_t>(SpooledKind::kMisfit));
   out.varint(database);
   out.bytes(key);
-  out.u8(static_cast<std::uint8_t>(reason));
-  out.bytes(detail);
+  out.u8(static_cast<std::uint8_t>(cause.reason));
+  out.bytes(cause.detail);
+  out.bytes(cause.foreign_type);
   return keep_frame();
 }
 

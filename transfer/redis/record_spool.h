@@ -16,8 +16,7 @@ class RecordSpool final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view detail) override;
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 
   // Gives the sink all that was taken so far.

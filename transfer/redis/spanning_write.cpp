@@ -38,9 +38,9 @@ class KeyToBatch final : public RecordSink {
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/, Misfit /*reason*/,
-                           std::string_view detail) override {
-    return Error{std::string(detail)};
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
+                           const MisfitCause& cause) override {
+    return Error{cause.detail};
   }
 
  private:

@@ -15,8 +15,7 @@ struct WholeValue {
   ItemForm form;
   UnixMs deadline = kNoDeadline;
   std::vector<std::string> items;  // none: the key does not exist, or does not fit
-  std::optional<Misfit> misfit;
-  std::string detail;  // of the misfit
+  std::optional<MisfitCause> misfit;
   std::vector<std::string> warnings;
 };
 
@@ -33,10 +32,9 @@ class WholeValues final : public RecordSink {
     return record.is_last ? take_(record.key, std::exchange(value_, {})) : Result<void>();
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit reason,
-                           std::string_view detail) override {
-    value_.misfit = reason;
-    value_.detail = detail;
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
+                           const MisfitCause& cause) override {
+    value_.misfit = cause;
     return take_(key, std::exchange(value_, {}));
   }
   void warn(std::string_view text) override { value_.warnings.emplace_back(text); }

@@ -209,7 +209,7 @@ Result<void> WriteTranslator::take_unknown(Words words) {
   if (write->keys.empty() && !std::exchange(has_seen_index_, true))
     options_.progress->warn(kSearchIndexesLeftOut);
   for (const std::string_view key : write->keys) {
-    if (Result<void> left = leave_out(key, Misfit::kModule, write->misfit); !left) return left;
+    if (Result<void> left = leave_out(key, Misfit::kModule, write->misfit.detail); !left) return left;
   }
   return {};
 }
@@ -260,7 +260,7 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
 Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   const std::string_view key = cause[1];
   for (const std::string& text : value.warnings) warn(text);
-  if (value.misfit) return leave_out(key, *value.misfit, value.detail);
+  if (value.misfit) return leave_out(key, value.misfit->reason, value.misfit->detail);
   if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
     return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
   const std::vector<std::string_view> items(value.items.begin(), value.items.end());

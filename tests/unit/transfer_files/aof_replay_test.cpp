@@ -45,6 +45,7 @@ TEST_CASE_FIXTURE(FilesFixture, "replay: a key that does not fit is followed unt
   CHECK(replay("BF.ADD h 1; HSET h g 1; RENAME h i; COPY i j DB 1") == "0:i=<module> 1:j=<module>");
   CHECK(seen.warnings.empty());
   CHECK(replay("TS.MADD a 1 1 b 1 1 c 1 1 d 1 1; SET a 1; DEL b c; XADD d 5-0 f v") == "0:a=1 0:d=<module>");
+  CHECK(seen.foreign_type == "time series");
 }
 
 TEST_CASE_FIXTURE(FilesFixture, "replay: documents") {

@@ -70,9 +70,9 @@ class CollectedKeys final : public RecordSink {
     keys[std::string(code.substr(0, code.find('\n')))] = "library";
     return {};
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, Misfit reason,
-                           std::string_view) override {
-    keys[fmt::format("{}:{}", database, key)] = fmt::format("<{}>", misfit_name(reason));
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    keys[fmt::format("{}:{}", database, key)] = fmt::format("<{}>", misfit_name(cause.reason));
+    foreign_type = cause.foreign_type;
     return {};
   }
   void warn(std::string_view warning) override { warnings.append(warning).append("\n"); }
@@ -90,6 +90,7 @@ class CollectedKeys final : public RecordSink {
   std::map<std::string, std::string> keys;
   std::vector<std::string> order;
   std::string warnings;
+  std::string foreign_type;  // of the last misfit
   std::uint64_t progress = 0;
 };
 

@@ -58,9 +58,10 @@ struct Collected final : RecordSink {
     libraries.emplace_back(code);
     return {};
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key, Misfit reason,
-                           std::string_view /*detail*/) override {
-    misfits[std::string(key)] = reason;
+  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
+                           const MisfitCause& cause) override {
+    misfits[std::string(key)] = cause.reason;
+    if (key == "array") CHECK(cause.foreign_type == "arrays");
     return {};
   }
   void warn(std::string_view text) override { warnings.emplace_back(text); }
