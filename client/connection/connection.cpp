@@ -8,6 +8,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
 
@@ -39,7 +40,7 @@ Result<void> Connection::greet() {
   const auto reply = call(command);
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
-  if (!options_.credentials && reply->text.starts_with("NOAUTH")) {
+  if (!options_.credentials && has_code(*reply, "NOAUTH")) {
     return describe("the server wants a password: give --user, or --password-file");
   }
   return describe(reply->text);

@@ -17,6 +17,7 @@
 #include "client/modes/interrupt.h"
 #include "client/modes/scan_progress.h"
 #include "client/text/key_sizes.h"
+#include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
 
@@ -78,7 +79,7 @@ class BigKeys {
   Result<ReplyValue> receive(std::string_view command) {
     auto reply = connection_.receive();
     if (!reply || !reply->is_error()) return reply;
-    if (reply->text.starts_with("WRONGTYPE")) return ReplyValue{};
+    if (has_code(*reply, "WRONGTYPE")) return ReplyValue{};
     return Error{fmt::format("{} was refused: {}", command, reply->text)};
   }
 

@@ -11,6 +11,7 @@
 #include "client/text/hot_keys.h"
 #include "client/text/key_uses.h"
 #include "common/base/text.h"
+#include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
 
@@ -112,7 +113,7 @@ class HotKeySearch {
     const auto begun = connection ? (*connection)->call(Words{"MONITOR"}) : connection.error();
     if (!begun) return begun.error();
     if (begun->is_error()) {
-      const char* cure = begun->text.starts_with("NOPERM") ? "; give --cert and --key of the role admin" : "";
+      const char* cure = has_code(*begun, "NOPERM") ? "; give --cert and --key of the role admin" : "";
       return Attempt{.refusal = fmt::format("MONITOR was refused: {}{}", escape_controls(begun->text), cure)};
     }
     KeyUses uses(session_.connection.database, std::move(*pattern));

@@ -9,6 +9,7 @@
 #include "client/text/typed_command.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
+#include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
 
@@ -161,7 +162,7 @@ void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
   if (input_ == Input::kLines) unprinted_ += render_reply(reply, command.args, output_);
   was_error_ = reply.is_error();
   if (!was_error_) return;
-  if (reply.text.starts_with("NOPERM")) accepts_multi_ = false;
+  if (has_code(reply, "NOPERM")) accepts_multi_ = false;
   report_error(reply.text, command.number);
 }
 

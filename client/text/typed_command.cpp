@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/base/text_file.h"
 #include "common/command/command_table.h"
+#include "common/resp/error_kinds.h"
 #include "common/resp/split_arguments.h"
 
 namespace ringhold::client {
@@ -138,7 +139,7 @@ bool may_bear_password(std::string_view line) {
 }
 
 void hide_echoed_url(ReplyValue& reply) {
-  if (!reply.is_error() || !reply.text.starts_with("ERR unknown command")) return;
+  if (!is_uncoded(reply, UncodedError::kUnknownCommand)) return;
   // The server shortens long arguments, so the '@' behind a password may be missing.
   const std::size_t scheme = reply.text.find("://");
   if (scheme != std::string::npos) reply.text.replace(scheme, std::string::npos, "://...'");

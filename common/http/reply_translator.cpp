@@ -10,6 +10,7 @@
 #include "common/base/text.h"
 #include "common/base/value_type.h"
 #include "common/http/response.h"
+#include "common/resp/error_kinds.h"
 #include "common/resp/reply_element.h"
 
 namespace ringhold {
@@ -24,23 +25,14 @@ constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=ut
 // The first word of an error reply says what kind it is.
 int status_of_error(std::string_view text) {
   constexpr std::pair<std::string_view, int> kStatuses[] = {
-      {"NOAUTH ", 401},
-      {"WRONGPASS ", 401},
-      {"NOPERM ", 403},
-      {"ERR This instance has cluster support disabled", 403},
-      {"WRONGTYPE ", 409},
-      {"PRECONDITION ", 412},
-      {"CLUSTERDOWN ", 503},
-      {"NOTREADY ", 503},
-      {"UNCERTAIN ", 504},
-      {"OOM ", 507},
-      {"ERR string exceeds ", 413},
-      {"ERR a command to a shard ", 413},
-      {"ERR Protocol error: ", 413}};
+      {"NOAUTH ", 401},    {"WRONGPASS ", 401},    {"NOPERM ", 403},
+      {"WRONGTYPE ", 409}, {"PRECONDITION ", 412}, {"CLUSTERDOWN ", 503},
+      {"NOTREADY ", 503},  {"UNCERTAIN ", 504},    {"OOM ", 507}};
   for (const auto& [word, status] : kStatuses) {
     if (text.starts_with(word)) return status;
   }
-  return 500;
+  const UncodedError kind = classify_uncoded(text);
+  return kind == UncodedError::kNoCluster ? 403 : kind == UncodedError::kTooLarge ? 413 : 500;
 }
 
 // Lists and hashes come as items, and become JSON here.

@@ -10,6 +10,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/command/scatter_traits.h"
+#include "common/resp/error_kinds.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"

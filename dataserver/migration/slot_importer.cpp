@@ -7,6 +7,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/resp/error_kinds.h"
 #include "dataserver/replica/entry_codec.h"
 #include "dataserver/shard/formation.h"
 #include "dataserver/shard/limits.h"

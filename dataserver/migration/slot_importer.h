@@ -12,9 +12,6 @@
 
 namespace ringhold {
 
-// Ends the reason of a target that has no room for more keys. Every release sends these words.
-inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
-
 class SlotImporter {
  public:
   SlotImporter(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}

@@ -9,9 +9,9 @@
 #include "cluster/upstream/leader_client.h"
 #include "common/base/bug.h"
 #include "common/base/log.h"
+#include "common/resp/error_kinds.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/migration/limits.h"
-#include "dataserver/migration/slot_importer.h"
 
 namespace ringhold {
 
@@ -200,7 +200,7 @@ std::uint64_t SlotMigrator::bytes_of_set() const {
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
   const auto leader = leaders_.find(asked_);
   return mover_.set() != nullptr && leader != leaders_.end() &&
-         leader->second->why_unanswered().ends_with(kTargetIsFull) &&
+         classify_uncoded(leader->second->why_unanswered()) == UncodedError::kTargetFull &&
          bytes_of_set() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
 }
 

@@ -93,8 +93,4 @@ Result<void> RespConnection::wait_for_input(std::size_t bytes, std::chrono::micr
   return Error{fmt::format("the connection to {} was lost: {}", address_.text(), closed_->message)};
 }
 
-bool has_code(const ReplyValue& reply, std::string_view code) {
-  return reply.is_error() && std::string_view(reply.text).substr(0, reply.text.find(' ')) == code;
-}
-
 }  // namespace ringhold::transfer

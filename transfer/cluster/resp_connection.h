@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "common/reactor/network.h"
-#include "common/resp/reply_parser.h"
+#include "common/resp/error_kinds.h"
 #include "transfer/base/tasks.h"
 
 namespace ringhold::transfer {
@@ -61,8 +61,5 @@ class RespConnection final : private StreamHandler {
   ReplyParser parser_;
   ReplyParser::Status status_ = ReplyParser::Status::kNeedMore;
 };
-
-// Whether it is an error whose first word is `code`.
-bool has_code(const ReplyValue& reply, std::string_view code);
 
 }  // namespace ringhold::transfer

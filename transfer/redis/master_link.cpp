@@ -51,8 +51,7 @@ void MasterLink::run() {
       error_ = why;
       return;
     }
-    const bool has_broken_copy =
-        std::exchange(is_copying_, false) || why.message.find("BGSAVE") != std::string::npos;
+    const bool has_broken_copy = std::exchange(is_copying_, false) || connection.has_save_failed();
     if (std::exchange(warned, why.message) != why.message) {
       progress_.warn(fmt::format("{}; {}", why.message,
                                  has_broken_copy

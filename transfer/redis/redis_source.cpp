@@ -97,16 +97,16 @@ Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
     return Error{reply.error().message + (options_.url.with_tls ? "; it may need a certificate of this client"
                                                                 : "; if that port uses TLS, say rediss://")};
   if (!reply->is_error() || has_code(*reply, "NOPERM")) return {};
-  const bool is_turned_away = has_code(*reply, "DENIED") || reply->text.starts_with("ERR max number");
+  const bool is_turned_away = has_code(*reply, "DENIED") || is_uncoded(*reply, UncodedError::kTooManyClients);
   if (is_turned_away || (!password && !has_code(*reply, "NOAUTH")))
     return node.refusal("the connection", *reply);
   is_locked_out_ = true;
   const std::string who = fmt::format("{}{}", is_sentinel ? "the sentinel " : "", node.address().text());
   if (!password) return Error{who + " needs a password: `ringhold import --help` says how to give it"};
   return Error{fmt::format("{} has refused the password{}", who,
-                           reply->text.find(" without any password") != std::string::npos ? ": it has none"
-                           : user.empty()                                                 ? ""
-                                                                                          : " or the user")};
+                           is_uncoded(*reply, UncodedError::kNoPasswordSet) ? ": it has none"
+                           : user.empty()                                   ? ""
+                                                                            : " or the user")};
 }
 
 // --- the masters ---

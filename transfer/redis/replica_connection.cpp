@@ -18,10 +18,9 @@ constexpr std::size_t kReplicationLineBytesMax = 1024;
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
 bool is_passing_refusal(std::string_view line) {
-  constexpr std::string_view kPassing[] = {"-LOADING",  "-NOMASTERLINK", "-MASTERDOWN",
-                                           "-TRYAGAIN", "-BUSY",         "-ERR BGSAVE"};
-  return std::any_of(std::begin(kPassing), std::end(kPassing),
-                     [line](std::string_view front) { return line.starts_with(front); });
+  const std::string_view code = line.substr(0, line.find(' '));
+  return code == "-LOADING" || code == "-NOMASTERLINK" || code == "-MASTERDOWN" || code == "-TRYAGAIN" ||
+         code == "-BUSY";
 }
 
 }  // namespace
@@ -69,7 +68,8 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
     if (const std::optional<std::uint64_t> offset = parse_uint64(line.substr(at)))
       return Answer{true, {std::string(line.substr(kCopy.size(), kReplicationIdBytes)), *offset}};
   }
-  is_hopeless_ = !is_passing_refusal(line);
+  has_save_failed_ = classify_uncoded(line.substr(1)) == UncodedError::kSaveFailed;
+  is_hopeless_ = !has_save_failed_ && !is_passing_refusal(line);
   return Error{
       fmt::format("{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
                   is_hopeless_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "

@@ -43,6 +43,7 @@ class ReplicaConnection {
   std::uint64_t first_offset() const { return first_offset_; }
   // Whether the last error will come again on another connection.
   bool is_hopeless() const { return is_hopeless_; }
+  bool has_save_failed() const { return has_save_failed_; }  // the master could not begin its copy
 
  private:
   ByteBuffer& input() { return node_->connection().stream().input(); }
@@ -58,6 +59,7 @@ class ReplicaConnection {
   MonoTime heard_at_{};
   std::uint64_t first_offset_ = 0;
   bool is_hopeless_ = false;
+  bool has_save_failed_ = false;
 };
 
 }  // namespace ringhold::transfer
