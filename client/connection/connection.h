@@ -65,6 +65,7 @@ class Connection {
 
   // For the replies from now on; 0: for ever.
   void set_timeout(std::chrono::milliseconds timeout) { options_.timeout = timeout; }
+  void set_timeout_error(const char* text) { transport_->set_timeout_error(text); }
   // Nothing is waited for beyond it, not even the rest of a reply that is coming.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
 

@@ -114,7 +114,7 @@ Result<void> TlsConnection::receive(Deadline deadline) {
   const std::size_t before = input_.size();
   while (input_.size() == before) {
     if (const auto flushed = flush(deadline); !flushed) return flushed.error();
-    const auto events = wait(POLLIN, deadline, "no reply within the time that --timeout gives");
+    const auto events = wait(POLLIN, deadline, timeout_error_);
     if (!events) return events.error();
     if (const auto got = read_some(); !got) return got.error();
   }

@@ -64,6 +64,8 @@ class TlsConnection {
   Result<void> send_some();
   // Reads once, into input(). False if there was nothing.
   Result<bool> read_some();
+  // Sets what receive() says at its deadline. The text must outlive the connection.
+  void set_timeout_error(const char* text) { timeout_error_ = text; }
 
  private:
   TlsConnection(TlsContextPtr context, const Options& options)
@@ -81,6 +83,7 @@ class TlsConnection {
 
   TlsContextPtr context_;
   Options options_;
+  const char* timeout_error_ = "no reply within the time that --timeout gives";
   int socket_ = -1;
   std::unique_ptr<TlsSession> session_;
   ByteBuffer input_;       // plaintext received

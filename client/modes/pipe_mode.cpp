@@ -155,13 +155,11 @@ int run_protocol(const Session& session, int input, std::chrono::seconds timeout
   const auto connection = connect_for_batch(session);
   if (!connection) return report(connection.error());
   (*connection)->set_timeout(timeout);
+  (*connection)->set_timeout_error("no reply within the time that --pipe-timeout gives");
   Progress progress(input, session.output.style.unicode, session.colours_on_stderr);
   PipedCommands commands(**connection, session, progress, PipedCommands::Input::kProtocol);
   ProtocolReader reader(input);
   auto done = run_input(input, reader, commands, [&] { return run_requests(reader, commands); });
-  if (const std::size_t at = done ? std::string::npos : done.error().message.find("--timeout");
-      at != std::string::npos)
-    done = Error{std::string(done.error().message).insert(at + 2, "pipe-")};
   const int code = conclude(done, commands, progress);
   // Scripts look for this line of redis-cli.
   const ProgressFigures& figures = commands.figures();

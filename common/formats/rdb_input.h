@@ -22,9 +22,6 @@ namespace ringhold::rdb {
 // What a reader accepts. Logs of earlier levels must be applied as they were at first.
 enum class Scope : std::uint8_t { kRedis70, kAll };
 
-// The cause of the failure at ReadOptions::room_bytes.
-inline constexpr std::string_view kNoRoom = "there is too little memory to read it";
-
 struct ReadOptions {
   // Of an element or a compact collection, once it is unpacked; a longer one is a mistake.
   std::uint64_t text_bytes_max = limits::kBulkBytesMax;
@@ -69,9 +66,14 @@ class Input {
   // It begins with "at byte N: ". Precondition: !ok().
   Error error() const { return {error_.value_or("")}; }
   void fail(std::string_view cause);
+  void fail_for_room() {
+    if (ok()) lacks_room_ = true;
+    fail("there is too little memory to read it");
+  }
+  bool lacks_room() const { return lacks_room_; }
   // Call it before so many bytes are kept. They count four times, for growing buffers and copies.
   void take_room(std::uint64_t bytes) {
-    if (bytes > options_.room_bytes / 4) return fail(kNoRoom);
+    if (bytes > options_.room_bytes / 4) return fail_for_room();
     options_.room_bytes -= 4 * bytes;
   }
 
@@ -135,6 +137,7 @@ class Input {
   Text packed_;
   Text piece_;
   std::optional<std::string> error_;
+  bool lacks_room_ = false;
 };
 
 }  // namespace ringhold::rdb

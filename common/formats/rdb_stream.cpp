@@ -67,7 +67,7 @@ class StreamParser {
       if (length_++ == 0) first_ = entry;
       return std::exchange(top_, entry) < entry;
     });
-    if (!is_right) return in_.fail(nodes_.lacks_room ? kNoRoom : "a node of a stream is damaged");
+    if (!is_right) return nodes_.lacks_room ? in_.fail_for_room() : in_.fail("a node of a stream is damaged");
     if (stream_.is_too_large) return;
     held_ += sizeof node + node.listpack.bytes.size();
     stream_.nodes.push_back(std::move(node));

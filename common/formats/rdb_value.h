@@ -38,6 +38,8 @@ class ValueVisitor {
   // The value was skipped. `detail` is a clause, such as "the stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
   virtual bool foreign(const ForeignType& type) { return unfit(Unfit::kOtherType, type.misfit()); }
+  // Reading a DUMP payload has failed at ReadOptions::room_bytes.
+  virtual void out_of_room() {}
 };
 
 // After a mistake, the visitor has had what came before it.

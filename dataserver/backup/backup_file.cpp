@@ -15,7 +15,6 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kMagic = "RINGHOLD";
 constexpr std::size_t kChunkHeaderBytes = 13;
 constexpr std::size_t kLengthAndKindBytes = 5;
 constexpr std::uint8_t kCompressed = 0x80;
@@ -41,7 +40,7 @@ std::uint64_t chunk_checksum(std::string_view front, std::string_view body, std:
 }
 
 std::string file_header(std::uint32_t version) {
-  std::string header(kMagic);
+  std::string header(kBackupMagic);
   append_number(header, version);
   append_number(header, std::uint32_t{0});
   return header;
@@ -107,9 +106,9 @@ Result<ChunkReader> ChunkReader::open(std::unique_ptr<ReadableFile> file) {
   if (reader.file_bytes() < kBackupFileHeaderBytes) return cut_off(reader.file_bytes());
   Result<std::string> header = reader.read(kBackupFileHeaderBytes);
   if (!header) return header.error();
-  if (!header->starts_with(kMagic))
+  if (!header->starts_with(kBackupMagic))
     return Error{"it is not a Ringhold backup (it does not begin with RINGHOLD)"};
-  const auto version = number_at<std::uint32_t>(*header, kMagic.size());
+  const auto version = number_at<std::uint32_t>(*header, kBackupMagic.size());
   if (version < kBackupVersionMin || version > kBackupVersion) {
     return Error{fmt::format("it has format version {}, but this release reads only versions {} to {}",
                              version, kBackupVersionMin, kBackupVersion)};

@@ -29,6 +29,7 @@
 
 namespace ringhold {
 
+inline constexpr std::string_view kBackupMagic = "RINGHOLD";
 inline constexpr std::uint32_t kBackupVersion = 7;
 inline constexpr std::uint32_t kBackupVersionDocuments = 7;
 inline constexpr std::uint32_t kBackupVersionFieldDeadlines = 6;

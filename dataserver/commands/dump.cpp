@@ -127,6 +127,7 @@ struct PayloadSize final : rdb::ValueVisitor {
     refusal = fmt::format("ERR the value cannot be restored: {}", detail);
     return false;
   }
+  void out_of_room() override { lacks_room = true; }
 
   bool is_list;
   std::uint64_t field_bytes_max;
@@ -135,6 +136,7 @@ struct PayloadSize final : rdb::ValueVisitor {
   std::uint64_t timed_bytes = 0;
   bool has_deadlines = false;
   bool has_value = false;
+  bool lacks_room = false;
   std::string refusal = std::string(kBadData);  // if there is no value
 };
 
@@ -205,8 +207,7 @@ std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Re
   // damage.
   const Result<void> read = payload.read(size);
   // Replicas have no such bound, so the failure must be a refusal.
-  if (!read && read.error().message.find(rdb::kNoRoom) != std::string::npos)
-    return refuse(context, kNoScratch);
+  if (size.lacks_room) return refuse(context, kNoScratch);
   if (!read || !size.has_value)
     return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
   if (size.has_deadlines && !can_hold(context.store.level(), kTimedHashNeeds))

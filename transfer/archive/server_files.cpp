@@ -119,9 +119,12 @@ class ServerFilesSource final : public Source {
       replay = std::make_unique<ShardReplay>(tasks_.world(), part.shard);
       // A log that still begins with its first entry needs no snapshot. Any other would be applied to the
       // wrong values.
-      const auto stop = [](const raft::Entry& /*entry*/) { return Result<void>(Error{"enough"}); };
-      const Result<void> probe = salvage_log(tasks_, part.folder, {}, stop);
-      if (probe || !probe.error().message.ends_with("enough")) {
+      bool has_first_entry = false;
+      (void)salvage_log(tasks_, part.folder, {}, [&has_first_entry](const raft::Entry& /*entry*/) {
+        has_first_entry = true;
+        return Result<void>(Error{"enough"});
+      });
+      if (!has_first_entry) {
         if (is_partial_)
           sink.warn(fmt::format("the log in {} is left out, since its snapshot is damaged", part.folder));
         return read_file(part, sink, scale);
@@ -193,7 +196,9 @@ Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::strin
     Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
     const Result<BackupHeader> header = file ? read_header_of(std::move(*file), path) : file.error();
     if (!header) {
-      const bool is_foreign = header.error().message.ends_with("RINGHOLD)");
+      file = disk.open_file(path);
+      const Result<std::string> start = file ? (*file)->read(kBackupMagic.size()) : file.error();
+      const bool is_foreign = start && !kBackupMagic.starts_with(*start);
       return Error{header.error().message +
                    (is_foreign ? "; for the files of a Redis, use `ringhold import`" : "")};
     }

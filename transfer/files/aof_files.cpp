@@ -15,23 +15,16 @@ namespace {
 class WarningsKept final : public RecordSink {
  public:
   WarningsKept(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
-  Result<void> take(const Record& record) override { return watch(sink_.take(record)); }
-  Result<void> take_library(std::string_view code) override { return watch(sink_.take_library(code)); }
+  Result<void> take(const Record& record) override { return sink_.take(record); }
+  Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
   Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return watch(sink_.take_misfit(database, key, cause));
+    return sink_.take_misfit(database, key, cause);
   }
   void warn(std::string_view text) override { warnings_.emplace(text); }
-  bool has_failed() const { return has_failed_; }
 
  private:
-  Result<void> watch(Result<void> outcome) {
-    has_failed_ = !outcome.ok() && !outcome.error().message.starts_with(kDamagedRecord);
-    return outcome;
-  }
-
   RecordSink& sink_;
   std::set<std::string>& warnings_;
-  bool has_failed_ = false;
 };
 
 bool begins_with_command(std::string_view bytes) {
@@ -97,9 +90,7 @@ Result<void> AofFiles::read_file(std::size_t index, AofSink& sink, const ReadPie
   RdbSummary rdb;
   if (file.begins_with_rdb) {
     WarningsKept records(sink, warnings_);
-    Result<RdbSummary> summary = read_rdb(read_piece, records);
-    if (!summary && !records.has_failed() && summary.error().message.starts_with("at byte "))
-      return Error{fmt::format("{}: {}", file.path, summary.error().message)};
+    Result<RdbSummary> summary = read_rdb(read_piece, records, file.path + ": ");
     if (!summary) return summary.error();
     rdb = std::move(*summary);
     flavour_ = rdb.flavour;

@@ -256,17 +256,17 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
 }  // namespace
 
-Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink) {
+Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::string& prefix) {
   // The function may have a state that the caller goes on with, so it is not copied.
   rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
   RdbRecordMaker maker(sink);
   const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
   if (!checksum) {
-    Error error = maker.sink_error().value_or(checksum.error());
     const std::string& stopped = checksum.error().message;  // "at byte N: ..."
-    if (error.message.starts_with(kDamagedRecord))
-      error.message.insert(0, stopped, 0, stopped.find(": ") + 2);
-    return error;
+    const std::optional<Error>& refusal = maker.sink_error();
+    if (!refusal) return Error{prefix + stopped};
+    if (!refusal->message.starts_with(kDamagedRecord)) return *refusal;
+    return Error{prefix + stopped.substr(0, stopped.find(": ") + 2) + refusal->message};
   }
   return RdbSummary{.bytes = in.offset(),
                     .checksum = *checksum,

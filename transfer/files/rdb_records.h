@@ -26,9 +26,9 @@ struct RdbSummary {
   std::optional<JsonFlavour> flavour;  // nullopt if it does not name its server
 };
 
-// Errors of the file begin with "at byte N: ", and the caller adds its name; those of the sink are unchanged.
+// Errors of the file begin with `prefix` and "at byte N: "; those of the sink are unchanged.
 // Keys whose deadline is over are yielded, too.
-Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink);
+Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::string& prefix = {});
 
 // `key` has the database, the name, the deadline and the idle time; the payload gives the rest.
 Result<void> read_dump(std::string_view payload, const Record& key, RecordSink& sink);

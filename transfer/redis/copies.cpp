@@ -47,10 +47,10 @@ Result<RdbSummary> MastersSink::read_copy(std::size_t master, Spool& copy) {
     if (bytes) offset += bytes->size();
     return bytes;
   };
-  Result<RdbSummary> summary = read_rdb(read, *this);
+  Result<RdbSummary> summary =
+      read_rdb(read, *this, "the copy from " + source_.address(master).text() + ", ");
   done_ += copy.size();
-  if (summary || !summary.error().message.starts_with("at byte ")) return summary;
-  return Error{fmt::format("the copy from {}, {}", source_.address(master).text(), summary.error().message)};
+  return summary;
 }
 
 Result<void> MastersSink::take(const Record& record) {
