@@ -31,6 +31,8 @@ class Channel {
 
   // The command may leave something on the connection.
   void note_state(std::string_view command) { state_of_ = command; }
+  // False if a SELECT may have changed the database.
+  bool is_in_whole_database() const { return options_.database != 0 && state_of_.empty(); }
 
   // Null: writes have no stamps.
   Stamper* stamper() { return stamper_ ? &*stamper_ : nullptr; }

@@ -8,7 +8,7 @@
 
 namespace ringhold::client {
 
-CommandTraits traits_of(std::span<const std::string> args) {
+CommandTraits traits_of(std::span<const std::string> args, bool compares_slots) {
   constexpr CommandTraits kUnknown{.repeatable = false, .leaves_state = true, .waits = false};
   if (args.empty()) return kUnknown;
   // A row depends on the number of arguments (TTL key, and the short form TTL key seconds), so all are given.
@@ -21,17 +21,14 @@ CommandTraits traits_of(std::span<const std::string> args) {
   if (row.id == CommandId::kPing || row.id == CommandId::kEcho) return {.repeatable = true};
   // It is routed by its keys, but EXEC on another connection would not be guarded.
   if (row.id == CommandId::kWatch) return {.leaves_state = true};
+  const bool stampable = row.is_write() && !row.has(kBlocking) && !row.has(kMayBlock);
+  const bool may_span = compares_slots && row.routing != Routing::kSplit;
   return {.repeatable = row.is_read_only(),
           .leaves_state = row.routing == Routing::kConnection && !row.is_read_only(),
           .waits = row.has(kBlocking) || row.has(kMayBlock),
-          .stampable = row.is_write() && !row.has(kBlocking) && !row.has(kMayBlock)};
-}
-
-bool spans_shards(std::span<const std::string> args) {
-  const std::vector<std::string_view> views(args.begin(), args.end());
-  const CommandRow* row = args.empty() ? nullptr : find_command(views).row;
-  if (row == nullptr || row->routing == Routing::kSplit) return false;
-  return row->routing == Routing::kScatter || named_slots(*row, views).size() > 1;
+          .stampable = stampable,
+          .spans_shards = stampable && (row.routing == Routing::kScatter ||
+                                        (may_span && named_slots(row, views).size() > 1))};
 }
 
 }  // namespace ringhold::client

@@ -12,12 +12,12 @@ struct CommandTraits {
   bool leaves_state = false;  // may change what its connection remembers (CLIENT SETNAME)
   bool waits = false;         // may wait on purpose, longer than any time-out (BLPOP)
   bool stampable = false;     // changes keys, so that its shard's log knows it again (Stamper)
+  // A flush, or possibly a transaction across shards. No shard can tell whether such a write, when it is
+  // repeated, overtakes another.
+  bool spans_shards = false;
   bool operator==(const CommandTraits&) const = default;
 };
-CommandTraits traits_of(std::span<const std::string> args);
-
-// Whether the command is a flush, or may be a transaction across shards. No shard can tell whether such a
-// write, when it is repeated, overtakes another.
-bool spans_shards(std::span<const std::string> args);
+// Without `compares_slots`, all keys are taken to be on one shard.
+CommandTraits traits_of(std::span<const std::string> args, bool compares_slots = true);
 
 }  // namespace ringhold::client

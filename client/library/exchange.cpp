@@ -12,10 +12,15 @@ namespace ringhold::client {
 
 namespace {
 
-std::vector<CommandTraits> traits_of_all(Commands commands) {
+std::vector<CommandTraits> traits_of_all(Channel& channel, Commands commands) {
+  const bool has_stamped_pipeline = channel.stamper() != nullptr && commands.size() > 1;
+  bool is_whole = channel.is_in_whole_database();
   std::vector<CommandTraits> all;
   all.reserve(commands.size());
-  for (const auto& command : commands) all.push_back(traits_of(command));
+  for (const auto& command : commands) {
+    all.push_back(traits_of(command, has_stamped_pipeline && !is_whole));
+    if (all.back().leaves_state) is_whole = false;
+  }
   return all;
 }
 
@@ -40,7 +45,7 @@ std::string name_of(const std::vector<std::string>& command) {
 Exchange::Exchange(Channel& channel, Commands commands, std::chrono::milliseconds timeout)
     : channel_(channel),
       commands_(commands),
-      traits_(traits_of_all(commands)),
+      traits_(traits_of_all(channel, commands)),
       may_have_run_(commands.size()),
       timeout_(timeout),
       attempts_(channel.attempts(deadline_of(traits_, timeout))) {
@@ -105,7 +110,7 @@ Commands Exchange::next_window() const {
   while (count < rest.size() && count < limits::kInFlightCommandsMax) {
     const std::size_t at = replies_.size() + count;
     if (count > 0 && has_stamp(at) &&
-        (!has_stamp(at - 1) || spans_shards(commands_[at]) || spans_shards(commands_[at - 1])))
+        (!has_stamp(at - 1) || traits_[at].spans_shards || traits_[at - 1].spans_shards))
       break;
     for (const std::string& arg : rest[count]) bytes += arg.size();
     if (count > 0 && bytes > limits::kInFlightBytesMax) break;

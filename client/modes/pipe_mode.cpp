@@ -67,7 +67,7 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
 template <typename Reader, typename Run>
 Result<void> run_input(int input, Reader& reader, PipedCommands& commands, const Run& run_arrived) {
   for (bool more = true; more;) {
-    // Whoever writes slowly waits for these replies, perhaps before writing more.
+    // Print the pending replies before blocking on the input: its writer may be waiting for them.
     if (would_wait(input)) {
       if (auto drained = commands.drain(); !drained) return drained;
     }

@@ -27,7 +27,7 @@ class ProtocolReader {
   std::uint64_t bytes() const { return bytes_; }        // that were read
 
  private:
-  // Of the request that was just parsed; empty if it is sound.
+  // Says what is wrong with the framing of the request that was just parsed; empty if nothing is.
   std::string_view describe_damage() const;
   Error refuse(std::string_view why) const;
 

@@ -43,7 +43,8 @@ struct FlushChoice {
   Candidate candidate;
   bool is_confirmed = true;  // otherwise the user is to be asked about the plan
 };
-// It may ask the user. `knows_all`: all replicas have answered. Precondition: there is a candidate.
+// Picks the flush that the request names, or else asks the user. `knows_all` says that every replica has
+// reported its flushes. Precondition: `candidates` is not empty.
 Result<FlushChoice> choose_flush(const Context& context, std::vector<Candidate> candidates, bool knows_all);
 
 }  // namespace ringhold::transfer

@@ -39,9 +39,11 @@ TEST_CASE("CommandTraits: what stays on a connection") {
 
 TEST_CASE("CommandTraits: which writes are repeated only by themselves") {
   for (const Words& words : {Words{"FLUSHALL"}, Words{"RENAME", "a", "b"}, Words{"EVAL", "", "2", "a", "b"}})
-    CHECK_MESSAGE(spans_shards(words), words[0]);
+    CHECK_MESSAGE(traits_of(words).spans_shards, words[0]);
   for (const Words& words : {Words{"SET", "a", "b"}, Words{"DEL", "a", "b"}, Words{"RENAME", "{a}1", "{a}2"}})
-    CHECK_MESSAGE(!spans_shards(words), words[0]);
+    CHECK_MESSAGE(!traits_of(words).spans_shards, words[0]);
+  CHECK(traits_of(Words{"FLUSHALL"}, /*compares_slots=*/false).spans_shards);
+  CHECK_FALSE(traits_of(Words{"RENAME", "a", "b"}, /*compares_slots=*/false).spans_shards);
 }
 
 TEST_CASE("Attempts: pauses double up to the greatest, and end") {
