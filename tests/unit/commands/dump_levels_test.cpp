@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/text.h"
 #include "common/command/command_table.h"
 #include "common/command/effects.h"
 #include "dataserver/commands/function_libraries.h"
@@ -186,6 +187,34 @@ TEST_CASE("RESTORE: a small stream whose entries share a long name is refused fo
   shard.memory_ceiling = 10 * limits::kMiB;
   CHECK(shard.restore(body_with(20), 10).starts_with("-OOM"));
   CHECK(shard.restore(body_with(2), 10) == "+OK");
+}
+
+TEST_CASE("a newer option raises a command's level and fails below it; a name like it does neither") {
+  const auto check = [](std::string_view line, bool is_newer) {
+    CAPTURE(std::string(line));
+    const std::vector<std::string_view> args = split_at(line, ' ');
+    CHECK(needs_level_above(kLevelOfRedis88 - 1, *find_command(args).row, args) == is_newer);
+    CHECK(ShardAtLevel(kLevelOfRedis88 - 1).reply_to(args).starts_with('-') == is_newer);
+    CHECK_FALSE(ShardAtLevel(kLevelOfRedis88).reply_to(args).starts_with('-'));
+  };
+  check("ZUNIONSTORE d 1 a WEIGHTS 2 AGGREGATE COUNT AGGREGATE SUM", true);
+  check("ZINTER 1 a WITHSCORES AGGREGATE COUNT", true);
+  check("ZUNION 2 aggregate count", false);
+  check("GEOSEARCHSTORE d g ASC BYPOLYGON 3 0 0 0 1 1 1", true);
+  check("GEOSEARCH bypolygon FROMMEMBER bypolygon BYRADIUS 1 m", false);
+  check("HSETEX h EX 5 FIELDS 1 f v XX", true);
+  check("HSETEX h NX FIELDS 1 f v", true);
+  check("HSETEX nx FIELDS 1 nx xx", false);
+}
+
+TEST_CASE("a shard can hold a value from the level of its newest part on") {
+  const auto begins_at = [](ReleaseLevel level, ValueNeeds value) {
+    return can_hold(level, value) && !can_hold(static_cast<ReleaseLevel>(level - 1), value);
+  };
+  CHECK(begins_at(kFirstLevel, {{ValueType::kHash}}));
+  CHECK(begins_at(kLevelOfJson, {{ValueType::kJson}}));
+  CHECK(begins_at(kLevelOfFieldDeadlines, kTimedHashNeeds));
+  CHECK(begins_at(kLevelOfRedis88, {{ValueType::kStream}, kLevelOfRedis88}));
 }
 
 }  // namespace
