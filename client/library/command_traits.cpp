@@ -21,14 +21,13 @@ CommandTraits traits_of(std::span<const std::string> args, bool compares_slots) 
   if (row.id == CommandId::kPing || row.id == CommandId::kEcho) return {.repeatable = true};
   // It is routed by its keys, but EXEC on another connection would not be guarded.
   if (row.id == CommandId::kWatch) return {.leaves_state = true};
-  const bool stampable = row.is_write() && !row.has(kBlocking) && !row.has(kMayBlock);
-  const bool may_span = compares_slots && row.routing != Routing::kSplit;
-  return {.repeatable = row.is_read_only(),
-          .leaves_state = row.routing == Routing::kConnection && !row.is_read_only(),
-          .waits = row.has(kBlocking) || row.has(kMayBlock),
-          .stampable = stampable,
-          .spans_shards = stampable && (row.routing == Routing::kScatter ||
-                                        (may_span && named_slots(row, views).size() > 1))};
+  const bool may_span = compares_slots && !row.is_read_only() && row.routing != Routing::kSplit;
+  return {
+      .repeatable = row.is_read_only(),
+      .leaves_state = row.routing == Routing::kConnection && !row.is_read_only(),
+      .waits = row.has(kBlocking) || row.has(kMayBlock),
+      .stampable = row.is_write() && !row.has(kBlocking) && !row.has(kMayBlock),
+      .spans_shards = row.routing == Routing::kScatter || (may_span && named_slots(row, views).size() > 1)};
 }
 
 }  // namespace ringhold::client
