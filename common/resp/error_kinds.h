@@ -29,6 +29,7 @@ enum class UncodedError : std::uint8_t {
   kValueLost,
   kTargetFull
 };
+// LoadJob::error after an eviction or a flush in a merge. Loading again helps.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
 
