@@ -263,10 +263,10 @@ class DataServer::Impl final : private AcceptHandler,
     // It was accepted just before the server began to stop, too late for its session to be ended in order.
     if (listener_ == nullptr) return drop_stream(world_.scheduler, std::move(stream));
     const std::uint64_t id = next_id_++;
-    peers_[id] =
-        std::make_unique<PeerSession>(id, std::move(stream), world_, shard_, dispatcher_, backpressure_,
-                                      RequestHolders{blocked_, channels_, acks_}, coordinator_, control_,
-                                      process_, [this, id] { remove_later(peers_, id); });
+    const PeerSession::Parts parts{shard_, dispatcher_,  backpressure_, blocked_, channels_,
+                                   acks_,  coordinator_, control_,      process_};
+    peers_[id] = std::make_unique<PeerSession>(id, std::move(stream), world_, parts,
+                                               [this, id] { remove_later(peers_, id); });
     peers_[id]->resume();
   }
 

@@ -12,6 +12,7 @@
 #include "common/command/stream_options.h"
 #include "common/command/wait_time.h"
 #include "dataserver/blocking/stream_waits.h"
+#include "dataserver/dispatch/replies.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/zset_view.h"
@@ -24,16 +25,6 @@ constexpr std::string_view kReplyNotKept =
     "-UNCERTAIN an element was taken for this client, but the reply was lost and is too large to be kept\r\n";
 
 constexpr std::string_view kMalformedTurn = "ERR malformed turn of a waiting command";
-
-std::string error_reply(std::string_view error) {
-  ByteBuffer reply;
-  ReplyWriter(reply, RespVersion::k2).error(error);
-  return std::string(reply.view());
-}
-
-std::string_view timeout_reply(RespVersion resp) {
-  return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
-}
 
 QueueName queue_for(const CommandRow& row, std::optional<std::string_view> group, NamedKey key) {
   if (row.group == CommandGroup::kList) return {std::move(key), QueueKind::kList, {}};
@@ -75,7 +66,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   // The next leader must know a TAKE_TURN that comes on a link.
   if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
     const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
-    outcomes_.push_back({&handler, request, ReplyStatus::kDone, error_reply(error)});
+    outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
     return notify_soon();
   }
   const Id id = enqueue(command, held, handler, request);
@@ -403,11 +394,8 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
-  if (const Result<void> found = dispatcher_.find_keys(call); !found) {
-    ByteBuffer error;
-    ReplyWriter(error, client.resp).error(found.error().message);
-    return on_end(id, CommandEnd::kDone, error.view(), {});
-  }
+  if (const Result<void> found = dispatcher_.find_keys(call); !found)
+    return on_end(id, CommandEnd::kDone, encode_error(found.error().message), {});
   if (dispatcher_.may_run_now(call)) {
     ByteBuffer reply;
     ReplyWriter writer(reply, client.resp);
@@ -452,7 +440,7 @@ void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
   const std::string error = command.offer != OfferMode::kAgain && has_wrong_type(id)
                                 ? std::string(errors::kWrongType)
                                 : why_not_waiting(id, *command.row, command.args);
-  if (!error.empty()) return finish(id, ReplyStatus::kDone, error_reply(error));
+  if (!error.empty()) return finish(id, ReplyStatus::kDone, encode_error(error));
   const QueueName& name = queues_.queues_of(id).front();
   // A command that does not block ignores claims. If the store is ahead of the log, only its take can tell.
   const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
@@ -588,7 +576,7 @@ void BlockedClients::notify_soon() {
     while (!life.expired() && !outcomes_.empty()) {
       const Outcome outcome = std::move(outcomes_.front());
       outcomes_.pop_front();
-      outcome.event.empty() ? outcome.handler->on_unblocked(outcome.request, outcome.status, outcome.reply)
+      outcome.event.empty() ? outcome.handler->on_wait_ended(outcome.request, outcome.status, outcome.reply)
                             : outcome.handler->on_message({outcome.request}, outcome.event, {});
     }
     if (life.expired()) return;

@@ -43,8 +43,8 @@ void ReplicaAcks::poll() {
       continue;
     }
     waits_.erase(next);
-    who.first->on_unblocked(who.second, leads ? ReplyStatus::kDone : ReplyStatus::kNotLeader,
-                            fmt::format(":{}\r\n", acks));
+    who.first->on_wait_ended(who.second, leads ? ReplyStatus::kDone : ReplyStatus::kNotLeader,
+                             fmt::format(":{}\r\n", acks));
     next = waits_.upper_bound(who);
   }
   if (!waits_.empty()) timer_->start(kAckPollInterval);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/peer/messages.h"
+#include "common/command/command_table.h"
 
 namespace ringhold {
 
@@ -17,11 +18,9 @@ namespace ringhold {
 class HeldRequestHandler {
  public:
   virtual ~HeldRequestHandler() = default;
-  // A blocking command or a WAIT has ended; called in a callback of its own. With any status but kDone,
-  // nothing was taken, and the command can be sent to another server.
-  virtual void on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) = 0;
-  // A subscription has ended: it was cancelled (kDone), or must be registered at another server.
-  virtual void on_unsubscribed(std::uint64_t request, ReplyStatus status) = 0;
+  // With any status but kDone, nothing was taken, and the request can be sent to another server. Only a
+  // subscription may end during the call that cancels it.
+  virtual void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) = 0;
   virtual void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                           std::string_view text) = 0;
   // Whether the connection has received something recently.
@@ -51,6 +50,17 @@ class HeldRequests {
   virtual void cancel(HeldRequestHandler& handler, std::uint64_t request) = 0;
   // Drops all requests of a connection that has closed. No callbacks follow.
   virtual void forget(HeldRequestHandler& handler) = 0;
+};
+
+struct RequestHolders {
+  HeldRequests& of(const CommandRow& row) const {
+    if (row.id == CommandId::kWaitCopies) return acks;
+    return row.has(kPubSub) ? channels : blocked;
+  }
+
+  HeldRequests& blocked;
+  HeldRequests& channels;
+  HeldRequests& acks;
 };
 
 }  // namespace ringhold

@@ -11,6 +11,8 @@ namespace ringhold {
 
 namespace {
 
+constexpr std::string_view kUnsubscribed = "+OK\r\n";
+
 // Whether the channel or pattern may match a channel of keyspace notifications.
 bool may_match_key_events(ChannelKind kind, std::string_view name) {
   constexpr std::string_view kPrefix = "__key";
@@ -65,7 +67,7 @@ void ChannelRegistry::cancel(HeldRequestHandler& handler, std::uint64_t request)
   const auto found = requests_.find({&handler, request});
   if (found == requests_.end()) return;
   remove(found);
-  handler.on_unsubscribed(request, ReplyStatus::kDone);
+  handler.on_wait_ended(request, ReplyStatus::kDone, kUnsubscribed);
 }
 
 void ChannelRegistry::forget(HeldRequestHandler& handler) {
@@ -243,7 +245,8 @@ void ChannelRegistry::return_unserved() {
     if (leads && is_here) continue;
     const Request who = request->first;
     remove(request);
-    who.first->on_unsubscribed(who.second, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
+    who.first->on_wait_ended(who.second, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader,
+                             kUnsubscribed);
   }
 }
 

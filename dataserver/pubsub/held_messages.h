@@ -1,16 +1,13 @@
-// HeldMessages: the PUBLISH commands of one link that wait until subscribers have found this server
-// (ChannelRegistry::settled_at). They keep their order; sent back, one could be overtaken by the next.
-//
-// Part of a PeerSession.
+// HeldMessages: says when the PUBLISH commands of one link go on, which wait until subscribers have found
+// this server (ChannelRegistry::settled_at). They keep their order; sent back, one could be overtaken by the
+// next.
 #pragma once
 
-#include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <string>
 
-#include "cluster/peer/messages.h"
+#include "common/base/limits.h"
 #include "common/reactor/buffer_memory.h"
 #include "common/reactor/world.h"
 
@@ -18,29 +15,42 @@ namespace ringhold {
 
 class HeldMessages {
  public:
-  using Release = std::function<void(const CommandMessage&)>;
-  HeldMessages(const World& world, Release release);
+  struct Held {
+    std::uint64_t handle;
+    std::size_t bytes;
+    MonoTime until;
+  };
+
+  HeldMessages(const World& world, std::function<void(std::uint64_t handle)> release)
+      : world_(world), release_(std::move(release)) {}
 
   bool empty() const { return held_.empty(); }
-  // Copies the command, and releases it at `until`, after the earlier ones. Beyond
-  // limits::kHeldMessageBytesMax, or if memory is tight, the oldest ones are released before this returns.
-  void add(const CommandMessage& message, MonoTime until);
+  // Beyond limits::kHeldMessageBytesMax, or if memory is tight, the oldest are released before this returns.
+  void add(const Held& message) {
+    bytes_ += held_.emplace_back(message).bytes;
+    release_due();
+  }
 
  private:
-  struct Held {
-    CommandMessage message;  // without its arguments
-    std::string arguments;
-    MonoTime until;
-    std::size_t bytes() const { return sizeof(Held) + arguments.size(); }
-  };
-  void release_due();
+  void release_due() {
+    const MonoTime now = world_.clock.turn_time();
+    while (!empty() && (held_.front().until <= now || bytes_ > limits::kHeldMessageBytesMax ||
+                        !reserved_.try_resize(bytes_))) {
+      const Held first = held_.front();
+      held_.pop_front();
+      bytes_ -= first.bytes;
+      release_(first.handle);
+    }
+    reserved_.resize(bytes_);
+    if (!empty() && !timer_->active()) timer_->start(held_.front().until - now);
+  }
 
-  const Clock& clock_;
-  Release release_;
-  std::unique_ptr<Timer> timer_;
+  World world_;
+  std::function<void(std::uint64_t handle)> release_;
+  std::unique_ptr<Timer> timer_ = world_.scheduler.make_timer([this] { release_due(); });
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
-  BufferMemory::Reservation reserved_;
+  BufferMemory::Reservation reserved_{world_.network.memory()};
 };
 
 }  // namespace ringhold

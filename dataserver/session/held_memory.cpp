@@ -25,40 +25,28 @@ std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_vie
   return bytes + kSubscriptionBytes + (is_pattern ? Glob::bytes_for(args[1]) : 0);
 }
 
-bool HeldMemory::add(Name request, std::uint64_t client, std::size_t bytes) {
-  const Name name{request.first, client};
-  const auto known = clients_.find(name);
+bool HeldMemory::add(Name client, std::uint64_t request, std::size_t bytes) {
+  const auto known = clients_.find(client);
   const std::size_t own = bytes + (known == clients_.end() ? 0 : known->second.bytes);
   while (bytes_ + bytes > bytes_max_) {
     if (by_bytes_.empty() || by_bytes_.rbegin()->first <= own) return false;
     const Name largest = by_bytes_.rbegin()->second;
-    const std::set<std::uint64_t> numbers = clients_.at(largest).requests;
-    for (const std::uint64_t number : numbers) {
-      if (!requests_.contains({largest.first, number})) continue;
-      remove({largest.first, number});
-      evict_({largest.first, number});
-    }
+    Client evicted = std::move(clients_.extract(largest).mapped());
+    set_bytes(largest, evicted, 0);
+    for (const auto& entry : evicted.requests) evict_(largest.first, entry.first);
   }
-  if (!requests_.try_emplace(request, Request{client, bytes}).second) return true;
-  Client& holder = clients_[name];
-  holder.requests.insert(request.second);
-  set_bytes(name, holder, holder.bytes + bytes);
+  Client& holder = clients_[client];
+  if (holder.requests.emplace(request, bytes).second) set_bytes(client, holder, holder.bytes + bytes);
   return true;
 }
 
-void HeldMemory::remove(Name request) {
-  const auto removed = requests_.extract(request);
-  if (!removed) return;
-  const Name name{request.first, removed.mapped().client};
-  Client& client = clients_.at(name);
-  client.requests.erase(request.second);
-  set_bytes(name, client, client.bytes - removed.mapped().bytes);
-  if (client.requests.empty()) clients_.erase(name);
-}
-
-void HeldMemory::remove_link(std::uint64_t link) {
-  for (auto next = requests_.lower_bound({link, 0}); next != requests_.end() && next->first.first == link;)
-    remove((next++)->first);
+void HeldMemory::remove(Name client, std::uint64_t request) {
+  const auto found = clients_.find(client);
+  if (found == clients_.end()) return;
+  Client& holder = found->second;
+  if (const auto removed = holder.requests.extract(request))
+    set_bytes(client, holder, holder.bytes - removed.mapped());
+  if (holder.requests.empty()) clients_.erase(found);
 }
 
 void HeldMemory::set_bytes(Name name, Client& client, std::size_t bytes) {

@@ -22,36 +22,29 @@ std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_vie
 
 class HeldMemory {
  public:
-  // A request, or a client, by the number of its link and its number there.
+  // A client, by the number of its link and its number there.
   using Name = std::pair<std::uint64_t, std::uint64_t>;
   // Ends a request, which does not count any more.
-  using Evict = std::function<void(Name request)>;
+  using Evict = std::function<void(std::uint64_t link, std::uint64_t request)>;
 
   HeldMemory(BufferMemory& memory, Evict evict)
       : bytes_max_(limits::link_share(memory.limit())), reserved_(memory), evict_(std::move(evict)) {}
 
   // False if the request must be refused, because its own client would hold most.
-  bool add(Name request, std::uint64_t client, std::size_t bytes);
+  bool add(Name client, std::uint64_t request, std::size_t bytes);
   // Ignores a request that does not count.
-  void remove(Name request);
-  void remove_link(std::uint64_t link);
-  std::size_t bytes() const { return bytes_; }
+  void remove(Name client, std::uint64_t request);
 
  private:
-  struct Request {
-    std::uint64_t client = 0;
-    std::size_t bytes = 0;
-  };
   struct Client {
     std::size_t bytes = 0;
-    std::set<std::uint64_t> requests;
+    std::map<std::uint64_t, std::size_t> requests;  // the bytes of each
   };
   void set_bytes(Name name, Client& client, std::size_t bytes);
 
   const std::size_t bytes_max_;
   BufferMemory::Reservation reserved_;
   Evict evict_;
-  std::map<Name, Request> requests_;
   std::map<Name, Client> clients_;
   std::set<std::pair<std::size_t, Name>> by_bytes_;  // the clients
   std::size_t bytes_ = 0;

@@ -12,7 +12,8 @@ namespace ringhold {
 LinkMemory::LinkMemory(const World& world)
     : world_(world),
       memory_(world.network.memory()),
-      held_(memory_, [this](HeldMemory::Name request) { links_.at(request.first)->evict(request.second); }),
+      held_(memory_,
+            [this](std::uint64_t link, std::uint64_t request) { links_.at(link)->hooks_.evict(request); }),
       timer_(world.scheduler.make_timer([this] { resume_waiting(); })) {}
 
 void LinkMemory::report_waits(WaitReport& waits) const {
@@ -64,7 +65,6 @@ LinkMemory::Link::~Link() {
 }
 
 void LinkMemory::Link::forget() {
-  all_.held_.remove_link(id_);
   all_.backlogged_.erase(id_);
   std::erase(all_.waiting_, id_);
   gate_.reset();
@@ -119,27 +119,6 @@ std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_chang
   return reply;
 }
 
-bool LinkMemory::Link::hold(const CommandMessage& message, const CommandRow& row,
-                            std::span<const std::string_view> args) {
-  if (all_.held_.add({id_, message.request}, message.client, bytes_to_hold(row, args))) {
-    if (row.has(kBlocking) && row.is_read_only()) held_reads_.insert(message.request);
-    return true;
-  }
-  hooks_.refuse(message, kNoBufferMemory);
-  return false;
-}
-
-bool LinkMemory::Link::release(std::uint64_t request) {
-  all_.held_.remove({id_, request});
-  held_reads_.erase(request);
-  return evicted_.erase(request) > 0;
-}
-
-void LinkMemory::Link::evict(std::uint64_t request) {
-  evicted_.insert(request);
-  hooks_.cancel(request);
-}
-
 bool LinkMemory::Link::send(const EventMessage& event) {
   ByteBuffer head;
   write_event_head(head, event);
@@ -152,10 +131,10 @@ bool LinkMemory::Link::send(const EventMessage& event) {
   if (stream_.unsent() > limits::kOutputHighBytes) watch_progress();
   if (is_sent || event.requests.empty()) return is_sent;
   // Later, because the registry is going through its subscriptions.
-  for (const std::uint64_t request : event.requests) {
-    if (!evicted_.insert(request).second) continue;
-    all_.world_.scheduler.defer(guard_.wrap([this, request] { hooks_.cancel(request); }));
-  }
+  if (to_evict_.empty())
+    all_.world_.scheduler.defer(
+        guard_.wrap([this] { std::ranges::for_each(std::exchange(to_evict_, {}), hooks_.evict); }));
+  to_evict_.insert(event.requests.begin(), event.requests.end());
   return true;
 }
 

@@ -15,7 +15,6 @@
 #include <map>
 #include <memory>
 #include <set>
-#include <span>
 #include <string_view>
 
 #include "cluster/peer/frame_gate.h"
@@ -51,7 +50,7 @@ class LinkMemory::Link {
  public:
   struct Hooks {
     std::function<void()> resume;
-    std::function<void(std::uint64_t request)> cancel;  // see HeldRequests::cancel
+    std::function<void(std::uint64_t request)> evict;  // cancels it for lack of memory
     std::function<void(const CommandMessage& command, std::string_view reply)> refuse;
   };
 
@@ -78,11 +77,11 @@ class LinkMemory::Link {
   std::string_view fitted(std::string_view reply, bool has_changed_nothing, std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
-  // False: it must not be held, and has got its error.
-  bool hold(const CommandMessage& message, const CommandRow& row, std::span<const std::string_view> args);
-  bool is_held_read(std::uint64_t request) const { return held_reads_.contains(request); }
-  // A held request has ended. True if that was for lack of memory.
-  bool release(std::uint64_t request);
+  // See HeldMemory::add and remove.
+  bool hold(const CommandMessage& message, std::size_t bytes) {
+    return all_.held_.add({id_, message.client}, message.request, bytes);
+  }
+  void release(std::uint64_t client, std::uint64_t request) { all_.held_.remove({id_, client}, request); }
   // Sends the message, or ends its subscriptions soon. False if it is neither sent nor has any.
   bool send(const EventMessage& event);
   // The connection has closed.
@@ -92,7 +91,6 @@ class LinkMemory::Link {
   friend class LinkMemory;
 
   bool queue_up();
-  void evict(std::uint64_t request);
   void watch_progress();
   void close_if_stalled();
 
@@ -101,8 +99,7 @@ class LinkMemory::Link {
   Stream& stream_;
   const Hooks hooks_;
   FrameGate gate_;
-  std::set<std::uint64_t> evicted_;  // requests that have not ended yet
-  std::set<std::uint64_t> held_reads_;
+  std::set<std::uint64_t> to_evict_;  // subscriptions that have missed a message
   const std::unique_ptr<Timer> stall_timer_;
   // When that timer was started.
   MonoTime watched_at_{};  // by Clock::listening_time

@@ -5,13 +5,9 @@
 // into the stream's output, and leave in one TLS write per loop turn.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -19,8 +15,7 @@
 #include "cluster/peer/reply_frames.h"
 #include "common/session/command_timer.h"
 #include "dataserver/dispatch/dispatcher.h"
-#include "dataserver/dispatch/held_requests.h"
-#include "dataserver/pubsub/held_messages.h"
+#include "dataserver/session/open_requests.h"
 #include "dataserver/session/peer_control.h"
 #include "dataserver/session/process_state.h"
 #include "dataserver/session/refused_writes.h"
@@ -32,25 +27,27 @@ class BlockedClients;
 class ChannelRegistry;
 class Coordinator;
 
-// The three kinds of HeldRequests.
-struct RequestHolders {
-  std::array<HeldRequests*, 3> all() const;
-
-  BlockedClients& blocked;
-  ChannelRegistry& channels;
-  HeldRequests& acks;
-};
-
 class PeerSession final : private StreamHandler,
                           private BytesOwner,
                           private TurnShare::Waiter,
                           private ReplicaClient,
-                          private HeldRequestHandler {
+                          private OpenRequests::Session {
  public:
+  // The parts of the server that all sessions share.
+  struct Parts {
+    LocalShard& shard;
+    Dispatcher& dispatcher;
+    Backpressure& backpressure;
+    BlockedClients& blocked;
+    ChannelRegistry& channels;
+    HeldRequests& acks;
+    Coordinator& coordinator;
+    PeerControl& control;
+    ProcessState& process;
+  };
+
   // `closed` is called once, from one of the session's callbacks: destroy the session later.
-  PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world, LocalShard& shard,
-              Dispatcher& dispatcher, Backpressure& backpressure, const RequestHolders& holders,
-              Coordinator& coordinator, PeerControl& control, ProcessState& process,
+  PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world, const Parts& parts,
               std::function<void()> closed);
   ~PeerSession() override;
 
@@ -58,24 +55,12 @@ class PeerSession final : private StreamHandler,
   void resume();
   // Answers what has been received, says Goodbye, closes.
   void finish();
-  // Ends the waiting commands and subscriptions of dropped tenants, whose databases others may get.
-  void on_tenants_changed();
+  void on_tenants_changed() { requests_.cancel_dropped(placement_.ownership()); }
   // See KeyTracking::Send.
   void invalidate(std::string_view keys);
 
  private:
-  // A command that is in the log, or whose script runs.
-  struct InFlight {
-    std::uint64_t request = 0;
-    const CommandRow* row = nullptr;
-    MonoTime since{};
-    RespVersion resp = RespVersion::k2;
-    std::string arguments;  // kept if the reply is_merged_by_keys
-    TopologyVersion version;
-    Database database;
-  };
-
-  // --- frames ---
+  // --- peer_session.cpp: frames, messages to subscribers, and the end ---
   void on_input() override;
   void on_drained() override { resume(); }
   void on_closed(const Error& why) override;
@@ -91,68 +76,59 @@ class PeerSession final : private StreamHandler,
   void report_waiting();
   // False if the frame is malformed or unexpected.
   bool handle(const Frame& frame);
-
-  // --- commands ---
-  Call call_of(const CommandMessage& message, const CommandRow* row, std::span<const std::string_view> args,
-               const Stamp& stamp) const;
-  void handle_command(const PeerCommand& command, const CommandRow* row);
-  // `is_late`: it has waited for a lock in vain.
-  void dispatch(const CommandMessage& message, Call& call, bool is_late = false);
-  bool accept(const CommandMessage& message, Call& call);
-  bool has_outdated_users(TopologyVersion version);
-  bool is_meant(std::string_view shard) const;
-  bool serves_keys(const CommandMessage& message, const Call& call);
-  bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
-  void record_in_flight(const CommandMessage& message, const Call& call);
-  std::function<void(std::string_view)> reply_later(std::uint64_t request);
-  void on_end(std::uint64_t request, CommandEnd end, std::string_view text, const Stamp& stamp) override;
-  void answer(std::uint64_t request, const Call& call);
-  void execute(const Call& call, ReplyWriter& reply);
-  void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});
-  // Every command that is refused before the log ends here. `reply` is in RESP, and `error` is its text.
-  void write_refusal(const CommandMessage& message, std::string_view reply);
-  void write_error(const CommandMessage& message, std::string_view error);
-
-  // --- transactions across shards ---
-  // False if the command is to be dispatched now; it may have become the one that an ATOMIC carried.
-  bool meets_transactions(const CommandMessage& message, Call& call);
-  void begin_atomic(const CommandMessage& message, Call& call);
-  void wait_for_locks(const CommandMessage& message, const Call& call);
-  void go_on_after_locks(const CommandMessage& message, bool is_late);
-  bool still_serves(const CommandMessage& message, const Call& call);
-  // Answers a request that is counted in `awaited_`.
-  void end_awaited(std::uint64_t request, ReplyStatus status, std::string_view reply);
-
-  // --- held requests and messages ---
-  void hold(const CommandMessage& message, const Call& call);
-  void publish_when_settled(const CommandMessage& message, const Call& call);
-  void publish(std::uint64_t request, const Call& call);
-  void on_unblocked(std::uint64_t request, ReplyStatus status, std::string_view reply) override;
-  void on_unsubscribed(std::uint64_t request, ReplyStatus status) override;
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                   std::string_view text) override;
   bool is_alive() const override;
   std::size_t unsent() const override { return stream_.unsent(); }
   bool is_data_server() const override { return peer_.client.name == kDataServerCaller; }
-
-  // --- the end ---
   void close_if_done();
   void forget_requests();
-  void cancel(std::uint64_t request);
+
+  // --- peer_routing.cpp ---
+  bool accept(const CommandMessage& message, Call& call);
+  bool has_outdated_users(TopologyVersion version);
+  bool is_meant(std::string_view shard) const;
+  bool serves_keys(const CommandMessage& message, const Call& call);
+  bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
+  bool still_serves(const CommandMessage& message, const Call& call);
+  bool has_keys_of(TopologyVersion version);
+
+  // --- peer_commands.cpp ---
+  Call call_of(const CommandMessage& message, const CommandRow* row, std::span<const std::string_view> args,
+               const Stamp& stamp) const;
+  Origin origin_of(const CommandMessage& message) const {
+    return {message.tenant, message.tracking, message.client, peer_.client.id, peer_.client.address};
+  }
+  void handle_command(const PeerCommand& command, const CommandRow* row);
+  // `is_late`: it has waited for a lock in vain.
+  void dispatch(const CommandMessage& message, Call& call, bool is_late = false);
+  // False if the command is to be dispatched now; it may have become the one that an ATOMIC carried.
+  bool meets_transactions(const CommandMessage& message, Call& call);
+  void begin_atomic(const CommandMessage& message, Call& call);
+  void answer(std::uint64_t request, const Call& call);
+  void execute(const Call& call, ReplyWriter& reply);
+  void publish(std::uint64_t request, const Call& call);
+  void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});
+  // Every command that is refused before the log ends here. `reply` is in RESP, and `error` is its text.
+  void write_refusal(const CommandMessage& message, std::string_view reply);
+  void write_error(const CommandMessage& message, std::string_view error);
+  void hold(const CommandMessage& message, const Call& call);
+  std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
+  void on_end(std::uint64_t handle, CommandEnd end, std::string_view text, const Stamp& stamp) override;
+  void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) override {
+    requests_.finish_held(request, status, reply);
+  }
+  void on_resumed(const OpenRequest& request, bool is_late) override;
+  void on_finished(const OpenRequest& request, ReplyStatus status, std::string_view reply) override;
 
   PeerConnection peer_;
-  Stream& stream_;
+  Stream& stream_ = *peer_.stream;
   World world_;
-  LocalShard& shard_;
-  Placement& placement_;
-  Dispatcher& dispatcher_;
-  Backpressure& backpressure_;
-  RequestHolders holders_;
-  Coordinator& coordinator_;
-  std::size_t awaited_ = 0;  // commands that wait for locks, ATOMICs, and their steps
-  std::map<std::uint64_t, TenantId> held_of_tenants_;  // by request
-  PeerControl& control_;
-  ProcessState& process_;
+  const Parts parts_;
+  LocalShard& shard_ = parts_.shard;
+  Placement& placement_ = shard_.placement();
+  Dispatcher& dispatcher_ = parts_.dispatcher;
+  ProcessState& process_ = parts_.process;
   std::function<void()> closed_;
   FrameParser parser_;
   CommandReader commands_;
@@ -160,7 +136,6 @@ class PeerSession final : private StreamHandler,
   TopologyVersion sent_version_;        // the newest topology by which a command on this link was sent
   std::uint64_t sent_term_ = 0;         // likewise
   std::set<std::uint64_t> bounced_;     // clients with a refused command that was sent by it: see serves_keys
-  std::deque<InFlight> in_flight_;      // in the order in which they came
   std::uint64_t consumed_ = 0;          // bytes of finished commands and other frames
   std::uint64_t last_position_ = 0;     // when finishing: frames from here on are not executed
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
@@ -170,13 +145,14 @@ class PeerSession final : private StreamHandler,
       process_.links,
       peer_.client.id,
       stream_,
-      {[this] { resume(); }, [this](std::uint64_t request) { cancel(request); },
+      {[this] { resume(); },
+       [this](std::uint64_t request) { requests_.cancel(request, /*is_evicted=*/true); },
        [this](const CommandMessage& message, std::string_view reply) { write_refusal(message, reply); }}};
+  OpenRequests requests_;
   RefusedWrites refused_{shard_};
-  ReadGate reads_;
-  CommandTimer timer_;
-  std::unique_ptr<Timer> busy_timer_;            // null: it has never waited for a script
-  std::unique_ptr<HeldMessages> held_messages_;  // null: there has never been one
+  ReadGate reads_{world_.scheduler, [this] { resume(); }};
+  CommandTimer timer_{world_.clock, process_.stats, process_.slowlog};
+  std::unique_ptr<Timer> busy_timer_;  // null: it has never waited for a script
   MonoTime received_at_{};
   bool is_queued_ = false;  // waiting for its share of a later turn (TurnShare)
   bool is_taken_ = false;   // the current frame's memory was handed on

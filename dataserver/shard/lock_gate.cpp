@@ -72,20 +72,19 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
   return waiter;
 }
 
-void LockGate::add(Waiter waiter) {
+LockGate::Ticket LockGate::add(Waiter waiter) {
   ++activity_;
   bytes_ += waiter.bytes + kWaiterBytes;
   if (waiter.sender) ++senders_[*waiter.sender];
   if (waiter.is_for_all) ++wanting_all_;
   for (const Slot slot : waiter.slots) ++wanted_[slot];
-  const bool may_go = is_overdue(waiter);
-  waiters_.push_back({std::move(waiter), world_.clock.turn_time()});
-  if (may_go) release_soon();
+  if (is_overdue(waiter)) release_soon();
+  waiters_[++last_ticket_] = {std::move(waiter), world_.clock.turn_time()};
+  return last_ticket_;
 }
 
-LockGate::Waiter LockGate::take(std::list<Queued>::iterator place) {
-  Waiter waiter = std::move(*place);
-  waiters_.erase(place);
+LockGate::Waiter LockGate::take(Ticket ticket) {
+  Waiter waiter = std::move(waiters_.extract(ticket).mapped());
   --activity_;
   bytes_ -= waiter.bytes + kWaiterBytes;
   if (waiter.sender) count_down(senders_, *waiter.sender);
@@ -94,12 +93,11 @@ LockGate::Waiter LockGate::take(std::list<Queued>::iterator place) {
   return waiter;
 }
 
-// They are removed later, because this may be called while the waiters are being walked.
-void LockGate::forget(const void* owner) {
-  for (Waiter& waiter : waiters_) {
-    if (waiter.owner == owner) waiter.go = nullptr;
-  }
-  release_if_needed();
+// The entry is erased later, because release() may be walking the queue.
+void LockGate::remove(Ticket ticket) {
+  if (!waiters_.contains(ticket)) return;
+  waiters_.at(ticket).go = nullptr;
+  release_soon();
 }
 
 bool LockGate::meets_closed(const Waiter& waiter) const {
@@ -133,20 +131,20 @@ void LockGate::release() {
   std::set<Slot> held_slots;
   bool holds_all = false;
   for (auto next = waiters_.begin(); next != waiters_.end() && !awaits_script_;) {
-    const auto place = next++;
-    const bool follows_own = place->sender && held_senders.contains(*place->sender);
+    const auto& [ticket, queued] = *next++;
+    const bool follows_own = queued.sender && held_senders.contains(*queued.sender);
     const bool follows_other =
-        !place->sender && (holds_all || std::ranges::any_of(place->slots, [&](Slot slot) {
+        !queued.sender && (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
                              return held_slots.contains(slot);
                            }));
-    const bool is_free = !follows_other && !meets_closed(*place);
-    if (place->go && (follows_own || !(is_free || !shard_.leads() || is_overdue(*place)))) {
-      if (place->sender) held_senders.insert(*place->sender);
-      held_slots.insert(place->slots.begin(), place->slots.end());
-      holds_all = holds_all || place->is_for_all;
+    const bool is_free = !follows_other && !meets_closed(queued);
+    if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
+      if (queued.sender) held_senders.insert(*queued.sender);
+      held_slots.insert(queued.slots.begin(), queued.slots.end());
+      holds_all = holds_all || queued.is_for_all;
       continue;
     }
-    if (const Waiter waiter = take(place); waiter.go) waiter.go(!is_free);
+    if (const Waiter waiter = take(ticket); waiter.go) waiter.go(!is_free);
     awaits_script_ = shard_.work().is_busy();
   }
   if (on_clear_ && is_clear()) std::exchange(on_clear_, nullptr)();
@@ -202,7 +200,7 @@ void LockGate::tick() {
 
 void LockGate::report_waits(WaitReport& waits) const {
   if (!waiters_.empty())
-    waits.add(WaitName("locked-slot"), waiters_.front().since,
+    waits.add(WaitName("locked-slot"), waiters_.begin()->second.since,
               "{} commands wait for slots that transactions have locked", waiters_.size());
 }
 

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <functional>
-#include <list>
 #include <map>
 #include <vector>
 
@@ -26,8 +25,8 @@ class LocalShard;
 
 class LockGate final : public ShardObserver {
  public:
+  using Ticket = std::uint64_t;  // ascending from 1
   struct Waiter {
-    const void* owner = nullptr;
     std::optional<std::uint64_t> sender;  // nullopt: it is a LOCK
     std::vector<Slot> slots;
     bool is_for_all = false;
@@ -54,11 +53,11 @@ class LockGate final : public ShardObserver {
 
   // Until when a command can wait that must be answered by this log time.
   MonoTime patience_until(UnixMs deadline) const;
-  // A waiter for the command, without its owner, its size, its time and `go`.
+  // A waiter for the command, without its size, its time and `go`.
   static Waiter waiter_for(const Call& call);
-  void add(Waiter waiter);
-  // Drops the owner's waiters.
-  void forget(const void* owner);
+  Ticket add(Waiter waiter);
+  // Drops the waiter without calling it. Ignores one that has gone.
+  void remove(Ticket ticket);
 
   // A LOCK of these slots is on its way into the log.
   void begin_lock(std::span<const Slot> slots);
@@ -99,14 +98,15 @@ class LockGate final : public ShardObserver {
   bool meets_closed(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
   bool is_clear() const;
-  Waiter take(std::list<Queued>::iterator place);
+  Waiter take(Ticket ticket);
 
   World world_;
   LocalShard& shard_;
   const SlotLocks& locks_;
   std::chrono::milliseconds deadline_;
   std::size_t activity_ = 0;  // waiters, and LOCKs on their way
-  std::list<Queued> waiters_;
+  std::map<Ticket, Queued> waiters_;
+  Ticket last_ticket_ = 0;
   std::size_t bytes_ = 0;
   // Each of these counts.
   std::map<std::uint64_t, std::size_t> senders_;  // waiters

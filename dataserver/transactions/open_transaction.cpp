@@ -5,6 +5,7 @@
 #include "common/base/bug.h"
 #include "common/reactor/draw_id.h"
 #include "dataserver/commands/memory_bound.h"
+#include "dataserver/dispatch/replies.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/transactions/reply_shape.h"
 
@@ -14,12 +15,6 @@ namespace {
 constexpr std::string_view kCopiesBeyondBuffers =
     "ERR a command on keys of several slots copies more than --buffer-memory lets through, and has written "
     "nothing; give its keys one hash tag, or use a database from 1 to 15";
-
-std::string as_error_reply(std::string_view error) {
-  ByteBuffer reply;
-  ReplyWriter(reply, RespVersion::k2).error(error);
-  return std::string(reply.view());
-}
 
 // Whether the shard may have the lock.
 bool may_hold_lock(const StepAnswer& answer) {
@@ -322,7 +317,7 @@ void OpenTransaction::commit_decision() {
 }
 
 void OpenTransaction::refuse(std::string_view error) {
-  conclude(as_error_reply(error), /*is_refusal=*/true);
+  conclude(encode_error(error), /*is_refusal=*/true);
 }
 
 void OpenTransaction::conclude(std::string reply, bool is_refusal) {

@@ -46,18 +46,17 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   };
   const auto wait =
       std::chrono::milliseconds(std::min<std::uint64_t>(own.wait_ms, limits::kPartReplyTime.count()));
-  gate.add({.owner = &place->second,
-            .slots = slots,
-            .bytes = encode_step(own).size(),
-            .until = world_.clock.turn_time() + wait,
-            .go = guard_.wrap(go)});
+  place->second.ticket = gate.add({.slots = slots,
+                                   .bytes = encode_step(own).size(),
+                                   .until = world_.clock.turn_time() + wait,
+                                   .go = guard_.wrap(go)});
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
   for (auto next = open_.begin(); next != open_.end();) {
     const auto& [attempt, lock] = *next++;
     if (lock.is_submitted || lock.request.step.claim.home != home) continue;
-    shard_.locks().forget(&lock);
+    shard_.locks().remove(lock.ticket);
     end_lock(Id128(attempt), {StepVerdict::kTaken});
   }
 }

@@ -34,6 +34,7 @@ class Participant {
     LockRequest request;
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
+    LockGate::Ticket ticket = 0;
     bool is_submitted = false;
   };
 

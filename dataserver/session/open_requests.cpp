@@ -1,0 +1,119 @@
+#include "dataserver/session/open_requests.h"
+
+#include "dataserver/session/merged_replies.h"
+
+namespace ringhold {
+
+namespace {
+
+// The other requests need no reply from a link that closes: Goodbye says that they were not executed.
+bool is_reply_owed(const OpenRequest& request) {
+  return request.stage == OpenRequest::Stage::kRunning || request.stage == OpenRequest::Stage::kAwaitsLocks;
+}
+
+}  // namespace
+
+OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call& call, Stage stage) {
+  const Handle handle = free_.empty() ? table_.size() : free_.back();
+  free_.empty() ? void(table_.emplace_back()) : free_.pop_back();
+  table_[handle] = {message.request, message.client, call.row, world_.clock.turn_time(),
+                    message.version, message.tenant, stage};
+  if (is_reply_owed(table_[handle])) ++owed_;
+  if (stage == Stage::kHeld) waiting_[message.request] = handle;
+  return handle;
+}
+
+// The call may differ from the message: a read has lost its run's stamp, or an ATOMIC was unwrapped.
+OpenRequest::Copy& OpenRequests::keep_copy(Handle handle, const CommandMessage& message, const Call& call) {
+  ByteBuffer encoded;
+  encode_arguments(encoded, call.args);
+  OpenRequest::Copy& copy = *(table_[handle].copy = std::make_unique<OpenRequest::Copy>());
+  copy = {message, std::string(encoded.view())};
+  copy.message.arguments = copy.arguments;
+  copy.message.session = call.stamp->session;
+  return copy;
+}
+
+OpenRequests::Handle OpenRequests::start(const CommandMessage& message, const Call& call) {
+  const Handle handle = add(message, call, Stage::kRunning);
+  if (is_merged_by_keys(*call.row)) keep_copy(handle, message, call);
+  return handle;
+}
+
+HeldRequests* OpenRequests::hold(const CommandMessage& message, const Call& call) {
+  if (!memory_.hold(message, bytes_to_hold(*call.row, call.args))) return nullptr;
+  add(message, call, Stage::kHeld);
+  return &holders_.of(*call.row);
+}
+
+void OpenRequests::await_locks(const CommandMessage& message, const Call& call) {
+  const Handle handle = add(message, call, Stage::kAwaitsLocks);
+  OpenRequest::Copy& copy = keep_copy(handle, message, call);
+  LockGate::Waiter waiter = LockGate::waiter_for(call);
+  waiter.bytes = copy.arguments.size();
+  waiter.until = locks_.patience_until(message.deadline);
+  waiter.go = [this, handle](bool is_late) { resume(handle, is_late); };
+  copy.ticket = locks_.add(std::move(waiter));
+}
+
+bool OpenRequests::await_time(const CommandMessage& message, const Call& call, MonoTime until) {
+  if (until <= world_.clock.turn_time() && (messages_ == nullptr || messages_->empty())) return false;
+  if (messages_ == nullptr)
+    messages_ = std::make_unique<HeldMessages>(world_, [this](Handle due) { resume(due); });
+  const Handle handle = add(message, call, Stage::kAwaitsTime);
+  messages_->add(
+      {handle, keep_copy(handle, message, call).arguments.size() + sizeof(OpenRequest::Copy), until});
+  return true;
+}
+
+OpenRequest OpenRequests::take(Handle handle) {
+  constexpr std::size_t kKeptEntries = 1024;
+  OpenRequest request = std::move(table_[handle]);
+  table_[handle].stage = Stage::kFree;
+  free_.push_back(handle);
+  if (is_reply_owed(request)) --owed_;
+  if (request.stage != Stage::kRunning) {
+    if (request.stage == Stage::kAwaitsLocks) locks_.remove(request.copy->ticket);
+    waiting_.erase(request.number);
+    memory_.release(request.client, request.number);
+  }
+  if (free_.size() > kKeptEntries && free_.size() == table_.size()) {
+    table_ = std::vector<OpenRequest>();
+    free_ = std::vector<Handle>();
+  }
+  return request;
+}
+
+void OpenRequests::finish_held(std::uint64_t number, ReplyStatus status, std::string_view reply) {
+  const auto found = waiting_.find(number);
+  if (found != waiting_.end() && table_[found->second].stage == Stage::kHeld)
+    finish(found->second, status, reply);
+}
+
+void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
+  const auto found = waiting_.find(number);
+  if (found == waiting_.end()) return;
+  OpenRequest& request = table_[found->second];
+  request.is_evicted = request.is_evicted || is_evicted;
+  holders_.of(*request.row).cancel(session_, number);
+}
+
+void OpenRequests::cancel_dropped(const Ownership& ownership) {
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const auto [number, handle] = *next;
+    const TenantId tenant = table_[handle].tenant;
+    if (tenant != kNoTenant && ownership.tenants().find(tenant) == nullptr) cancel(number);
+    next = waiting_.upper_bound(number);
+  }
+}
+
+void OpenRequests::clear() {
+  for (HeldRequests* holder : {&holders_.blocked, &holders_.channels, &holders_.acks})
+    holder->forget(session_);
+  messages_.reset();
+  for (Handle handle = 0; handle < table_.size(); ++handle) {
+    if (table_[handle].stage != Stage::kFree) take(handle);
+  }
+}
+
+}  // namespace ringhold

@@ -1,0 +1,254 @@
+// PeerSession: the way of a command from its frame to its reply.
+#include <fmt/format.h>
+
+#include "cluster/upstream/request.h"
+#include "common/base/check.h"
+#include "common/command/wait_time.h"
+#include "common/resp/memory_errors.h"
+#include "dataserver/blocking/stream_waits.h"
+#include "dataserver/dispatch/replies.h"
+#include "dataserver/pubsub/channel_registry.h"
+#include "dataserver/session/merged_replies.h"
+#include "dataserver/session/peer_session.h"
+#include "dataserver/transactions/coordinator.h"
+
+namespace ringhold {
+
+namespace {
+
+Stamp stamp_of(const CommandMessage& message) {
+  return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
+}
+
+// For a command that was not executed now.
+ReplyStatus status_of(CommandEnd end) {
+  if (end == CommandEnd::kChainBroken) return ReplyStatus::kChainBroken;
+  return end == CommandEnd::kTooLate ? ReplyStatus::kTooLate : ReplyStatus::kNotLeader;
+}
+
+}  // namespace
+
+[[gnu::always_inline]] inline Call PeerSession::call_of(const CommandMessage& message, const CommandRow* row,
+                                                        std::span<const std::string_view> args,
+                                                        const Stamp& stamp) const {
+  return {.row = row,
+          .args = args,
+          .database = message.database,
+          .resp = message.resp,
+          .stamp = &stamp,
+          .sender = peer_.link ^ message.client,
+          .encoded = message.arguments,
+          .noloop_client = message.client | kWithoutNoloop};
+}
+
+// `row` is null if the command is unknown.
+void PeerSession::handle_command(const PeerCommand& command, const CommandRow* row) {
+  const CommandMessage& message = command.message;
+  // A sender with an older topology gets the new one before the refusal.
+  if (message.version < placement_.topology().version()) {
+    peer_.known_version = std::max(peer_.known_version, message.version);
+    parts_.control.show_topology(peer_);
+    if (has_outdated_users(message.version)) return write_reply(message.request, ReplyStatus::kNotOwner);
+  }
+  Stamp stamp = stamp_of(message);
+  if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
+  Call call = call_of(message, row, command.args, stamp);
+  if (!accept(message, call)) return;
+  if ((row->has(kAcrossShards) || shard_.locks().is_active()) && meets_transactions(message, call))
+      [[unlikely]]
+    return;
+  dispatch(message, call);
+}
+
+[[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,
+                                                         bool is_late) {
+  const Verdict verdict = dispatcher_.admit(call, origin_of(message));
+  // The log refuses what meets a lock, unless it has been executed before.
+  if (is_late && verdict.action != Action::kLog && shard_.locks().is_locked(call)) {
+    return verdict.action == Action::kWait ? write_reply(message.request, ReplyStatus::kTooLate)
+                                           : write_error(message, kSlotIsLocked);
+  }
+  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_.empty()) [[unlikely]] {
+    refused_.log_before(call);
+    if (!shard_.leads()) return write_reply(message.request, ReplyStatus::kNotLeader);
+  }
+  switch (verdict.action) {
+    case Action::kRun:
+      if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
+      if (!requests_.await_time(message, call, parts_.channels.settled_at())) publish(message.request, call);
+      return;
+    case Action::kRunScript:
+      return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
+    case Action::kArchive:
+      return dispatcher_.ask_archive(call, reply_later(message, call));
+    case Action::kLog:
+      return dispatcher_.submit(call, *this, requests_.start(message, call));
+    case Action::kWait:
+      return hold(message, call);
+    case Action::kRefuse:
+      return write_error(message, verdict.error);
+  }
+}
+
+bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) {
+  if (call.row->id == CommandId::kTransactStep) {
+    parts_.coordinator.take_step(call, reply_later(message, call));
+    return true;
+  }
+  if (is_atomic(*call.row)) {
+    const KnownCommand inner = parts_.coordinator.transaction_in_place(call);
+    if (inner.row == nullptr) {
+      begin_atomic(message, call);
+      return true;
+    }
+    call = {inner.row, inner.args, call.database, call.resp, call.stamp, call.sender};
+    INVARIANT(dispatcher_.find_keys(call).ok());
+  }
+  if (!shard_.locks().blocks(call)) return false;
+  requests_.await_locks(message, call);
+  return true;
+}
+
+void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
+  if (call.database.is_whole()) return write_error(message, "ERR malformed transaction");
+  const Verdict verdict = dispatcher_.admit(call, origin_of(message));
+  if (verdict.action == Action::kRefuse) return write_error(message, verdict.error);
+  const auto done = [this, handle = requests_.start(message, call)](ReplyStatus status,
+                                                                    std::string_view reply) {
+    if (!peer_.is_gone) requests_.finish(handle, status, reply);
+  };
+  parts_.coordinator.begin(call, {peer_.guard.wrap(done), shard_.locks().patience_until(message.deadline)});
+}
+
+// --- commands that are answered at once ---
+
+// Executes the command, which writes its reply into the frame.
+void PeerSession::answer(std::uint64_t request, const Call& call) {
+  ReplyWriter reply(replies_.begin(request), call.resp);
+  execute(call, reply);
+  const std::int64_t usec = timer_.end(call.row->id);
+  process_.stats.record_reply(call.row->id, replies_.written());
+  if (process_.slowlog.is_slow(usec)) {
+    peer_.client.tenant_id = placement_.ownership().tenants().id_of(call.database);
+    process_.slowlog.record(*call.row, call.args, usec, world_.clock.wall_ms(), peer_.client);
+  }
+  process_.stats.record_output(replies_.end());
+}
+
+void PeerSession::execute(const Call& call, ReplyWriter& reply) {
+  const CommandRow& row = *call.row;
+  if (row.group == CommandGroup::kPubsub) {
+    parts_.channels.answer(call, reply);
+  } else if (!row.is_for_shards() || row.id == CommandId::kSetParameters) {
+    parts_.control.execute(call, reply);
+  } else if (is_merged_by_keys(row)) {
+    execute_for_merge(dispatcher_, shard_.store(), call, reply);
+  } else {
+    dispatcher_.execute(call, reply, {.owner = this, .now = timer_.read_at()});
+  }
+}
+
+// The peer may have subscribers, so the reply follows the message.
+void PeerSession::publish(std::uint64_t request, const Call& call) {
+  const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
+  const std::string reply = fmt::format(
+      ":{}\r\n", parts_.channels.send({kind, call.database, std::string(call.args[1])}, call.args[3]));
+  write_message(stream_.output(), ReplyMessage{request, ReplyStatus::kDone, reply});
+  process_.stats.record_call(CommandId::kPublish, 0, reply);
+}
+
+void PeerSession::write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply) {
+  process_.stats.record_output(replies_.write({request, status, reply}));
+}
+
+void PeerSession::write_refusal(const CommandMessage& message, std::string_view reply) {
+  refused_.add(stamp_of(message), reply);
+  write_reply(message.request, ReplyStatus::kDone, reply);
+}
+
+void PeerSession::write_error(const CommandMessage& message, std::string_view error) {
+  write_refusal(message, encode_error(error));
+}
+
+// --- open requests ---
+
+void PeerSession::hold(const CommandMessage& message, const Call& call) {
+  HeldRequests* holder = requests_.hold(message, call);
+  if (holder == nullptr) return write_refusal(message, kNoBufferMemory);
+  const std::string known =
+      with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time());
+  write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
+  holder->add({call.args, known.empty() ? message.arguments : known, call.resp, call.database, *call.stamp,
+               call.sender, shard_.log_time() - static_cast<UnixMs>(message.waited)},
+              *this, message.request);
+}
+
+std::function<void(std::string_view)> PeerSession::reply_later(const CommandMessage& message,
+                                                               const Call& call) {
+  return peer_.guard.wrap([this, handle = requests_.start(message, call)](std::string_view reply) {
+    if (!peer_.is_gone) requests_.finish(handle, ReplyStatus::kDone, reply);
+  });
+}
+
+void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view text,
+                         const Stamp& /*stamp*/) {
+  const CommandRow& row = *requests_[handle].row;
+  if (end != CommandEnd::kDone) return requests_.finish(handle, status_of(end), {});
+  if (row.routing == Routing::kScatter && row.is_read_only() && !has_keys_of(requests_[handle].version))
+    return requests_.finish(handle, ReplyStatus::kNotOwner, {});
+  // The log has ordered a SCAN after its client's writes, but its reply lacks what a proxy needs for merging.
+  is_merged_by_keys(row) ? requests_.resume(handle) : requests_.finish(handle, ReplyStatus::kDone, text);
+}
+
+// The tenant, the slot or the leadership may have gone meanwhile. A read needs no new confirmation of the
+// leader: it has had one since it came.
+void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
+  if (!peer_.is_open()) return;
+  const CommandMessage& message = request.copy->message;
+  const std::vector<std::string_view> args = sink_arguments(message.arguments);
+  const Stamp stamp = stamp_of(message);
+  Call call = call_of(message, request.row, args, stamp);
+  if (request.stage == OpenRequest::Stage::kAwaitsTime) {
+    if (!shard_.is_open_to(message.tenant, message.database)) {
+      write_error(message, kOtherTenant);
+    } else if (accept(message, call)) {
+      publish(message.request, call);
+    }
+    return stream_.flush();
+  }
+  INVARIANT(dispatcher_.find_keys(call).ok());
+  timer_.begin();
+  if (request.stage == OpenRequest::Stage::kRunning) {
+    answer(message.request, call);
+  } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
+    write_reply(message.request, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
+  } else {
+    dispatch(message, call, is_late);
+  }
+  timer_.settle();
+  stream_.flush();
+  if (is_finishing_) close_if_done();
+}
+
+void PeerSession::on_finished(const OpenRequest& request, ReplyStatus status, std::string_view reply) {
+  if (!peer_.is_open()) return;
+  const CommandRow& row = *request.row;
+  const bool is_done = status == ReplyStatus::kDone;
+  const bool is_subscription = request.stage == OpenRequest::Stage::kHeld && row.has(kPubSub);
+  if (request.is_evicted && is_done && (is_subscription || is_nothing(reply))) reply = kNoBufferMemory;
+  if (is_subscription) {
+    write_message(stream_.output(), ReplyMessage{request.number, status, reply});
+    return stream_.flush();
+  }
+  const bool has_changed_nothing = row.is_read_only() && !row.has(kAcrossShards);
+  write_reply(request.number, status,
+              memory_.fitted(reply, has_changed_nothing, shard_.memory().spare_bytes()));
+  if (is_done && request.stage == OpenRequest::Stage::kRunning && row.id != CommandId::kTransactStep) {
+    const auto usec = (world_.clock.turn_time() - request.since).count();
+    process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), reply);
+  }
+  stream_.flush();
+  if (is_finishing_) close_if_done();
+}
+
+}  // namespace ringhold

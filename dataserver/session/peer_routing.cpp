@@ -1,0 +1,124 @@
+// PeerSession: whether a command has come to the right server at the right time.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/acl/limits.h"
+#include "common/base/bug.h"
+#include "common/command/scatter_traits.h"
+#include "dataserver/session/peer_session.h"
+
+namespace ringhold {
+
+// Finds the call's keys, and checks that its sender has picked the right server at the right time.
+// If not, it writes the reply.
+bool PeerSession::accept(const CommandMessage& message, Call& call) {
+  const auto send_back = [&](ReplyStatus status) {
+    write_reply(message.request, status);
+    return false;
+  };
+  // One client's invalid command must not close the link of all others: it gets an error reply.
+  const auto refuse = [&](std::string_view error) {
+    write_error(message, error);
+    return false;
+  };
+  if (message.version > sent_version_ || message.term > sent_term_) {
+    sent_version_ = std::max(sent_version_, message.version);
+    sent_term_ = message.term;
+    bounced_.clear();
+  }
+  // If the command was sent in an earlier term, another leader may have refused earlier commands of the same
+  // client.
+  if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
+  // Only the log knows what became of a command with a stamp.
+  if ((call.stamp->session == 0 || message.term == 0) && message.deadline < shard_.log_time())
+    return send_back(ReplyStatus::kTooLate);
+  if (call.args.empty()) return refuse("ERR no arguments, or too many");
+  if (call.row == nullptr) return refuse(find_command(call.args).error);
+  const CommandRow& row = *call.row;
+  if (placement_.topology().remembered() != nullptr) return send_back(ReplyStatus::kNotOwner);
+  if (is_in_chain(message.sharing) && (call.stamp->session == 0 || !is_plain_on_keys(row)))
+    return refuse("ERR this command cannot be part of a chain");
+  if (message.role < row.role)
+    return refuse(fmt::format("NOPERM '{}' needs the role {}", row.name, role_name(row.role)));
+  if (const Result<void> keys = dispatcher_.find_keys(call); !keys) return refuse(keys.error().message);
+  if (row.routing == Routing::kScatter)
+    return serves_keyspace(message, row) || send_back(ReplyStatus::kNotOwner);
+  if (row.routing == Routing::kShard) {
+    if (!is_meant(call.args[kShardArgument])) return refuse(kNoSuchShard);
+    if (process_.events != nullptr) process_.events->on_transfer_command(call, message.client);
+    return true;
+  }
+  if (call.keys.empty()) return true;
+  // A sender without a topology assumes that this is the only shard.
+  if (!call.slot && row.routing == Routing::kKeys && message.version.is_none() &&
+      placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
+    return refuse(kCrossSlot);
+  return serves_keys(message, call) || send_back(ReplyStatus::kNotOwner);
+}
+
+// Whether the sender has allowed a command by users that have changed since. It checks the command again with
+// the new topology. The bound only rises, so later commands of the same client are sent back, too.
+bool PeerSession::has_outdated_users(TopologyVersion version) {
+  const MonoTime now = world_.clock.turn_time();
+  if (users_required_ <= version && version < placement_.users_since() && now >= keeps_required_until_) {
+    users_required_ = placement_.users_since();
+    keeps_required_until_ = now + limits::kUsersCheckPause;
+  }
+  return version < users_required_;
+}
+
+// A shard's name may have passed to another shard, and a lone server may have become part of a cluster.
+bool PeerSession::is_meant(std::string_view shard) const {
+  return placement_.topology().current() == nullptr ? shard == kOnlyShard
+                                                    : shard == shard_.served_shard().hex();
+}
+
+// A command over several keys is refused as a whole, although this shard may still own some of their slots:
+// later commands of its client that were sent by the same topology must not overtake it there.
+bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
+  const bool is_bounced = bounced_.contains(message.client);
+  if (!is_bounced && placement_.owned_since(call, message.version)) return true;
+  // If a slot is being handed over, a newer topology will show the outcome.
+  const bool gets_newer_topology =
+      message.version < placement_.topology().version() || placement_.is_handing_over();
+  // The hand-over has ended without one. On a new link, the sender repeats the client's commands in order.
+  if (is_bounced && !gets_newer_topology && !is_finishing_) {
+    world_.scheduler.defer(peer_.guard.wrap([this] {
+      if (peer_.is_open()) finish();
+    }));
+  }
+  // The sender of a held message may have that topology already.
+  if (gets_newer_topology && message.version >= sent_version_) bounced_.insert(message.client);
+  return false;
+}
+
+bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRow& row) {
+  const Ownership& ownership = placement_.ownership();
+  const Slot home{static_cast<std::uint16_t>(first_slot(message.database))};
+  if (is_of_one_shard(row, message.database) && !ownership.owns(home)) return false;
+  const bool is_covered = has_keys_of(message.version) || broken(Bug::kScanOverTwoTopologies);
+  return is_covered && !(changes_what_moves(row) && parts_.backpressure.awaits_hand_over());
+}
+
+// A fence waits for the commands that were accepted before its slots were closed.
+bool PeerSession::still_serves(const CommandMessage& message, const Call& call) {
+  if (call.row->routing == Routing::kScatter) return has_keys_of(message.version);
+  const std::optional<Fence>& fence = shard_.state().moves().fence();
+  return std::ranges::all_of(call.keys, [&](std::uint32_t at) {
+    const Slot slot = slot_of(call.args[at], call.database);
+    const bool is_closing =
+        placement_.closed()[unit_of(slot)] && placement_.ownership().is_awaited(slot) && !fence;
+    return placement_.ownership().owns(slot) || is_closing;
+  });
+}
+
+// Whether the store has exactly the slots that this topology gives the shard. An entry of the log drops or
+// adopts keys a moment before its topology is in use.
+bool PeerSession::has_keys_of(TopologyVersion version) {
+  const TopologyPtr& applied = shard_.state().moves().topology();
+  return version.is_none() || (placement_.ownership().covers(version) &&
+                               (applied == nullptr || applied->version <= placement_.topology().version()));
+}
+
+}  // namespace ringhold
