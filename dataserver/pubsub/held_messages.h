@@ -8,7 +8,6 @@
 #include <memory>
 
 #include "common/base/limits.h"
-#include "common/reactor/buffer_memory.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -25,23 +24,27 @@ class HeldMessages {
       : world_(world), release_(std::move(release)) {}
 
   bool empty() const { return held_.empty(); }
-  // Beyond limits::kHeldMessageBytesMax, or if memory is tight, the oldest are released before this returns.
+  // Beyond limits::kHeldMessageBytesMax, the oldest are released before this returns.
   void add(const Held& message) {
     bytes_ += held_.emplace_back(message).bytes;
     release_due();
+  }
+  // Releases all of them at the next add(), or in a later callback.
+  void expire() {
+    is_expired_ = true;
+    timer_->start(std::chrono::milliseconds(0));
   }
 
  private:
   void release_due() {
     const MonoTime now = world_.clock.turn_time();
-    while (!empty() && (held_.front().until <= now || bytes_ > limits::kHeldMessageBytesMax ||
-                        !reserved_.try_resize(bytes_))) {
+    while (!empty() && (held_.front().until <= now || bytes_ > limits::kHeldMessageBytesMax || is_expired_)) {
       const Held first = held_.front();
       held_.pop_front();
       bytes_ -= first.bytes;
       release_(first.handle);
     }
-    reserved_.resize(bytes_);
+    is_expired_ = false;
     if (!empty() && !timer_->active()) timer_->start(held_.front().until - now);
   }
 
@@ -50,7 +53,7 @@ class HeldMessages {
   std::unique_ptr<Timer> timer_ = world_.scheduler.make_timer([this] { release_due(); });
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
-  BufferMemory::Reservation reserved_{world_.network.memory()};
+  bool is_expired_ = false;
 };
 
 }  // namespace ringhold

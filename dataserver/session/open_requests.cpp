@@ -1,5 +1,6 @@
 #include "dataserver/session/open_requests.h"
 
+#include "dataserver/dispatch/replies.h"
 #include "dataserver/session/merged_replies.h"
 
 namespace ringhold {
@@ -8,7 +9,8 @@ namespace {
 
 // The other requests need no reply from a link that closes: Goodbye says that they were not executed.
 bool is_reply_owed(const OpenRequest& request) {
-  return request.stage == OpenRequest::Stage::kRunning || request.stage == OpenRequest::Stage::kAwaitsLocks;
+  return request.stage == OpenRequest::Stage::kRunning ||
+         (request.stage == OpenRequest::Stage::kAwaitsLocks && !request.row->has(kBlocking));
 }
 
 }  // namespace
@@ -19,7 +21,7 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
   table_[handle] = {message.request, message.client, call.row, world_.clock.turn_time(),
                     message.version, message.tenant, stage};
   if (is_reply_owed(table_[handle])) ++owed_;
-  if (stage == Stage::kHeld) waiting_[message.request] = handle;
+  if (stage != Stage::kRunning) waiting_[message.request] = handle;
   return handle;
 }
 
@@ -50,10 +52,10 @@ void OpenRequests::await_locks(const CommandMessage& message, const Call& call) 
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
   LockGate::Waiter waiter = LockGate::waiter_for(call);
-  waiter.bytes = copy.arguments.size();
   waiter.until = locks_.patience_until(message.deadline);
   waiter.go = [this, handle](bool is_late) { resume(handle, is_late); };
   copy.ticket = locks_.add(std::move(waiter));
+  if (!memory_.hold(message, copy.bytes())) cancel(message.request, /*is_evicted=*/true);
 }
 
 bool OpenRequests::await_time(const CommandMessage& message, const Call& call, MonoTime until) {
@@ -61,8 +63,9 @@ bool OpenRequests::await_time(const CommandMessage& message, const Call& call, M
   if (messages_ == nullptr)
     messages_ = std::make_unique<HeldMessages>(world_, [this](Handle due) { resume(due); });
   const Handle handle = add(message, call, Stage::kAwaitsTime);
-  messages_->add(
-      {handle, keep_copy(handle, message, call).arguments.size() + sizeof(OpenRequest::Copy), until});
+  const std::size_t bytes = keep_copy(handle, message, call).bytes();
+  if (world_.network.memory().is_tight() || !memory_.hold(message, bytes)) messages_->expire();
+  messages_->add({handle, bytes, until});
   return true;
 }
 
@@ -95,7 +98,12 @@ void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
   if (found == waiting_.end()) return;
   OpenRequest& request = table_[found->second];
   request.is_evicted = request.is_evicted || is_evicted;
-  holders_.of(*request.row).cancel(session_, number);
+  if (request.stage == Stage::kHeld) return holders_.of(*request.row).cancel(session_, number);
+  if (request.stage == Stage::kAwaitsTime) return messages_->expire();
+  // A write may be a retry, whose outcome only the log knows. So it resumes, and is refused there.
+  if (!request.row->has(kBlocking)) return locks_.expire(request.copy->ticket);
+  if (!is_evicted) return finish(found->second, ReplyStatus::kTooLate, {});
+  finish(found->second, ReplyStatus::kDone, timeout_reply(request.copy->message.resp));
 }
 
 void OpenRequests::cancel_dropped(const Ownership& ownership) {

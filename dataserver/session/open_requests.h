@@ -27,6 +27,7 @@ struct OpenRequest {
     CommandMessage message;  // has the deadline, and a view of `arguments`
     std::string arguments;
     LockGate::Ticket ticket = 0;
+    std::size_t bytes() const { return arguments.size() + LockGate::kWaiterBytes; }
   };
 
   std::uint64_t number = 0;  // the sender's name for it

@@ -248,7 +248,8 @@ void PeerSession::on_finished(const OpenRequest& request, ReplyStatus status, st
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), reply);
   }
   stream_.flush();
-  if (is_finishing_) close_if_done();
+  // A cancelled waiter may end in the middle of another command, and has not kept the link open.
+  if (is_finishing_ && request.stage != OpenRequest::Stage::kAwaitsLocks) close_if_done();
 }
 
 }  // namespace ringhold

@@ -1,7 +1,6 @@
 #include "dataserver/shard/lock_gate.h"
 
 #include <algorithm>
-#include <set>
 
 #include "common/base/bug.h"
 #include "dataserver/replica/transaction_limits.h"
@@ -9,9 +8,6 @@
 
 namespace ringhold {
 namespace {
-
-// What a waiter counts beside its command.
-constexpr std::size_t kWaiterBytes = 512;
 
 template <typename Key>
 void count_down(std::map<Key, std::size_t>& counts, const Key& key) {
@@ -74,7 +70,6 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
 
 LockGate::Ticket LockGate::add(Waiter waiter) {
   ++activity_;
-  bytes_ += waiter.bytes + kWaiterBytes;
   if (waiter.sender) ++senders_[*waiter.sender];
   if (waiter.is_for_all) ++wanting_all_;
   for (const Slot slot : waiter.slots) ++wanted_[slot];
@@ -86,8 +81,8 @@ LockGate::Ticket LockGate::add(Waiter waiter) {
 LockGate::Waiter LockGate::take(Ticket ticket) {
   Waiter waiter = std::move(waiters_.extract(ticket).mapped());
   --activity_;
-  bytes_ -= waiter.bytes + kWaiterBytes;
   if (waiter.sender) count_down(senders_, *waiter.sender);
+  if (waiter.sender && !senders_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
   if (waiter.is_for_all) --wanting_all_;
   for (const Slot slot : waiter.slots) count_down(wanted_, slot);
   return waiter;
@@ -100,6 +95,11 @@ void LockGate::remove(Ticket ticket) {
   release_soon();
 }
 
+void LockGate::expire(Ticket ticket) {
+  if (const auto sender = waiters_.at(ticket).sender) expired_senders_.insert(*sender);
+  release_soon();
+}
+
 bool LockGate::meets_closed(const Waiter& waiter) const {
   if (waiter.is_for_all) return locks_.any() || !pending_.empty();
   return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_closed(slot); });
@@ -107,7 +107,8 @@ bool LockGate::meets_closed(const Waiter& waiter) const {
 
 // Nobody waits for a lock that has outlasted a whole deadline.
 bool LockGate::is_overdue(const Waiter& waiter) const {
-  if (world_.clock.turn_time() >= waiter.until || bytes_ > limits::kLockQueueBytesMax) return true;
+  if (world_.clock.turn_time() >= waiter.until) return true;
+  if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
   const UnixMs stuck_since = shard_.log_time() - deadline_.count();
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),

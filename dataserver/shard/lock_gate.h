@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "common/base/guard.h"
@@ -25,12 +26,13 @@ class LocalShard;
 
 class LockGate final : public ShardObserver {
  public:
+  // What a waiter counts towards --buffer-memory, in addition to its command.
+  static constexpr std::size_t kWaiterBytes = 512;
   using Ticket = std::uint64_t;  // ascending from 1
   struct Waiter {
     std::optional<std::uint64_t> sender;  // nullopt: it is a LOCK
     std::vector<Slot> slots;
     bool is_for_all = false;
-    std::size_t bytes = 0;
     MonoTime until{};
     // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
     // this server leads no more.
@@ -53,11 +55,13 @@ class LockGate final : public ShardObserver {
 
   // Until when a command can wait that must be answered by this log time.
   MonoTime patience_until(UnixMs deadline) const;
-  // A waiter for the command, without its size, its time and `go`.
+  // A waiter for the command, without its time and `go`.
   static Waiter waiter_for(const Call& call);
   Ticket add(Waiter waiter);
   // Drops the waiter without calling it. Ignores one that has gone.
   void remove(Ticket ticket);
+  // Makes a command late, with all others of its sender, so that they keep their order.
+  void expire(Ticket ticket);
 
   // A LOCK of these slots is on its way into the log.
   void begin_lock(std::span<const Slot> slots);
@@ -107,7 +111,7 @@ class LockGate final : public ShardObserver {
   std::size_t activity_ = 0;  // waiters, and LOCKs on their way
   std::map<Ticket, Queued> waiters_;
   Ticket last_ticket_ = 0;
-  std::size_t bytes_ = 0;
+  std::set<std::uint64_t> expired_senders_;
   // Each of these counts.
   std::map<std::uint64_t, std::size_t> senders_;  // waiters
   std::map<Slot, std::size_t> wanted_;            // waiters

@@ -39,7 +39,11 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   LockGate& gate = shard_.locks();
   if (shard_.state().locks().locks().contains(attempt) || !gate.blocks_lock(slots))
     return submit_lock(attempt);
-  if (own.wait_ms == 0) return end_lock(attempt, {StepVerdict::kTaken});
+  // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their homes try again later.
+  if (own.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
+    return end_lock(attempt, {StepVerdict::kTaken});
+  place->second.counted_bytes = encode_step(own).size() + LockGate::kWaiterBytes;
+  reserved_.resize(counted_bytes_ += place->second.counted_bytes);
   const auto go = [this, attempt](bool is_late) {
     if (!is_late || !shard_.leads()) return submit_lock(attempt);
     end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(kSlotIsLocked)});
@@ -47,7 +51,7 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   const auto wait =
       std::chrono::milliseconds(std::min<std::uint64_t>(own.wait_ms, limits::kPartReplyTime.count()));
   place->second.ticket = gate.add({.slots = slots,
-                                   .bytes = encode_step(own).size(),
+
                                    .until = world_.clock.turn_time() + wait,
                                    .go = guard_.wrap(go)});
 }
@@ -88,6 +92,7 @@ void Participant::submit_lock(const Id128& attempt) {
 }
 
 void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
+  reserved_.resize(counted_bytes_ -= open_.at(attempt).counted_bytes);
   std::vector<StepAnswered> senders = std::move(open_.extract(attempt).mapped().senders);
   // Only the last one is still there.
   log_.answer_later(std::move(senders.back()), std::move(answer));

@@ -7,6 +7,7 @@
 
 #include "common/base/guard.h"
 #include "common/base/server_usage.h"
+#include "common/reactor/buffer_memory.h"
 #include "dataserver/transactions/reserved_room.h"
 #include "dataserver/transactions/step_log.h"
 
@@ -35,6 +36,7 @@ class Participant {
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;
+    std::size_t counted_bytes = 0;  // 0 unless it has had to wait
     bool is_submitted = false;
   };
 
@@ -56,6 +58,8 @@ class Participant {
   const std::set<Id128>& running_;
   std::map<Id128, OpenLock> open_;  // by attempt
   ReservedRoom room_{world_.clock, shard_, log_};
+  std::size_t counted_bytes_ = 0;
+  BufferMemory::Reservation reserved_{world_.network.memory()};
   CopiedKey large_copy_;
   MonoTime large_copy_until_{};
   MonoTime may_warn_at_{};
