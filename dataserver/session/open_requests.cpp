@@ -48,11 +48,17 @@ HeldRequests* OpenRequests::hold(const CommandMessage& message, const Call& call
   return &holders_.of(*call.row);
 }
 
-void OpenRequests::await_locks(const CommandMessage& message, const Call& call) {
+// A blocking command waits in two stages: see "Blocking commands" in transactions/README.md.
+void OpenRequests::await_locks(const CommandMessage& message, const Call& call, bool is_announced) {
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
   LockGate::Waiter waiter = LockGate::waiter_for(call);
   waiter.until = locks_.patience_until(message.deadline);
+  waiter.is_patient = call.row->has(kBlocking) && !call.keys.empty();
+  if (waiter.is_patient && message.deadline == 0) waiter.until = locks_.first_look_until(message.waited);
+  if (is_announced) waiter.until = MonoTime::max();
+  if (is_announced || call.row->id == CommandId::kOffer) waiter.sender.reset();
+  copy.is_announced = is_announced;
   waiter.go = [this, handle](bool is_late) { resume(handle, is_late); };
   copy.ticket = locks_.add(std::move(waiter));
   if (!memory_.hold(message, copy.bytes())) cancel(message.request, /*is_evicted=*/true);
@@ -102,7 +108,7 @@ void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
   if (request.stage == Stage::kAwaitsTime) return messages_->expire();
   // A write may be a retry, whose outcome only the log knows. So it resumes, and is refused there.
   if (!request.row->has(kBlocking)) return locks_.expire(request.copy->ticket);
-  if (!is_evicted) return finish(found->second, ReplyStatus::kTooLate, {});
+  if (!is_evicted && !request.copy->is_announced) return finish(found->second, ReplyStatus::kTooLate, {});
   finish(found->second, ReplyStatus::kDone, timeout_reply(request.copy->message.resp));
 }
 

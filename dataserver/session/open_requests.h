@@ -27,6 +27,7 @@ struct OpenRequest {
     CommandMessage message;  // has the deadline, and a view of `arguments`
     std::string arguments;
     LockGate::Ticket ticket = 0;
+    bool is_announced = false;  // its sender has got kWaits
     std::size_t bytes() const { return arguments.size() + LockGate::kWaiterBytes; }
   };
 
@@ -59,7 +60,7 @@ class OpenRequests {
   Handle start(const CommandMessage& message, const Call& call);
   // Returns the holder that the caller must add the request to, or null if there is no memory for it.
   HeldRequests* hold(const CommandMessage& message, const Call& call);
-  void await_locks(const CommandMessage& message, const Call& call);
+  void await_locks(const CommandMessage& message, const Call& call, bool is_announced = false);
   // False if the PUBLISH need not wait: the time has come, and no earlier one waits.
   bool await_time(const CommandMessage& message, const Call& call, MonoTime until);
 

@@ -3,6 +3,7 @@
 
 #include "cluster/upstream/request.h"
 #include "common/base/check.h"
+#include "common/command/offers.h"
 #include "common/command/wait_time.h"
 #include "common/resp/memory_errors.h"
 #include "dataserver/blocking/stream_waits.h"
@@ -61,7 +62,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
 }
 
 [[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,
-                                                         bool is_late) {
+                                                         bool is_late, bool is_announced) {
   const Verdict verdict = dispatcher_.admit(call, origin_of(message));
   // The log refuses what meets a lock, unless it has been executed before.
   if (is_late && verdict.action != Action::kLog && shard_.locks().is_locked(call)) {
@@ -84,7 +85,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
     case Action::kLog:
       return dispatcher_.submit(call, *this, requests_.start(message, call));
     case Action::kWait:
-      return hold(message, call);
+      return hold(message, call, is_announced);
     case Action::kRefuse:
       return write_error(message, verdict.error);
   }
@@ -172,12 +173,13 @@ void PeerSession::write_error(const CommandMessage& message, std::string_view er
 
 // --- open requests ---
 
-void PeerSession::hold(const CommandMessage& message, const Call& call) {
+void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_announced) {
   HeldRequests* holder = requests_.hold(message, call);
   if (holder == nullptr) return write_refusal(message, kNoBufferMemory);
   const std::string known =
       with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time());
-  write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
+  if (!is_announced)
+    write_message(stream_.output(), ReplyMessage{message.request, ReplyStatus::kWaits, known});
   holder->add({call.args, known.empty() ? message.arguments : known, call.resp, call.database, *call.stamp,
                call.sender, shard_.log_time() - static_cast<UnixMs>(message.waited)},
               *this, message.request);
@@ -200,11 +202,23 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
   is_merged_by_keys(row) ? requests_.resume(handle) : requests_.finish(handle, ReplyStatus::kDone, text);
 }
 
+// Whether the command can block, and end with nil, without having seen its keys. It cannot if it only looks
+// once, if an earlier attempt has taken an element, or if kWaits must say which ID `$` stands for.
+bool PeerSession::may_time_out_unseen(const Call& call) {
+  if (!call.row->has(kBlocking)) return false;
+  const WaitingCommand command = unwrap_waiting(*call.row, call.args);
+  return !command.is_take && command.offer != OfferMode::kLook &&
+         !shard_.state().records().has(*call.stamp) &&
+         with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time()).empty();
+}
+
 // The tenant, the slot or the leadership may have gone meanwhile. A read needs no new confirmation of the
 // leader: it has had one since it came.
 void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   if (!peer_.is_open()) return;
-  const CommandMessage& message = request.copy->message;
+  CommandMessage message = request.copy->message;
+  message.waited +=
+      static_cast<std::uint64_t>((world_.clock.turn_time() - request.since) / std::chrono::milliseconds(1));
   const std::vector<std::string_view> args = sink_arguments(message.arguments);
   const Stamp stamp = stamp_of(message);
   Call call = call_of(message, request.row, args, stamp);
@@ -222,8 +236,12 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
     answer(message.request, call);
   } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
     write_reply(message.request, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
+  } else if (is_late && !request.copy->is_announced && shard_.locks().is_locked(call) &&
+             may_time_out_unseen(call)) {
+    write_reply(message.request, ReplyStatus::kWaits);
+    requests_.await_locks(message, call, /*is_announced=*/true);
   } else {
-    dispatch(message, call, is_late);
+    dispatch(message, call, is_late, request.copy->is_announced);
   }
   timer_.settle();
   stream_.flush();

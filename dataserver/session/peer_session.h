@@ -100,8 +100,8 @@ class PeerSession final : private StreamHandler,
     return {message.tenant, message.tracking, message.client, peer_.client.id, peer_.client.address};
   }
   void handle_command(const PeerCommand& command, const CommandRow* row);
-  // `is_late`: it has waited for a lock in vain.
-  void dispatch(const CommandMessage& message, Call& call, bool is_late = false);
+  // `is_late`: it has waited for a lock in vain. `is_announced`: see OpenRequest::Copy.
+  void dispatch(const CommandMessage& message, Call& call, bool is_late = false, bool is_announced = false);
   // False if the command is to be dispatched now; it may have become the one that an ATOMIC carried.
   bool meets_transactions(const CommandMessage& message, Call& call);
   void begin_atomic(const CommandMessage& message, Call& call);
@@ -112,7 +112,8 @@ class PeerSession final : private StreamHandler,
   // Every command that is refused before the log ends here. `reply` is in RESP, and `error` is its text.
   void write_refusal(const CommandMessage& message, std::string_view reply);
   void write_error(const CommandMessage& message, std::string_view error);
-  void hold(const CommandMessage& message, const Call& call);
+  void hold(const CommandMessage& message, const Call& call, bool is_announced);
+  bool may_time_out_unseen(const Call& call);
   std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
   void on_end(std::uint64_t handle, CommandEnd end, std::string_view text, const Stamp& stamp) override;
   void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) override {

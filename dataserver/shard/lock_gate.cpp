@@ -56,6 +56,12 @@ MonoTime LockGate::patience_until(UnixMs deadline) const {
   return world_.clock.turn_time() + left - margin;
 }
 
+MonoTime LockGate::first_look_until(std::uint64_t waited_ms) const {
+  constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
+  const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
+  return std::min<MonoTime>(world_.clock.turn_time() + left, patience_until(INT64_MAX));
+}
+
 // --- waiters ---
 
 LockGate::Waiter LockGate::waiter_for(const Call& call) {
@@ -105,10 +111,11 @@ bool LockGate::meets_closed(const Waiter& waiter) const {
   return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_closed(slot); });
 }
 
-// Nobody waits for a lock that has outlasted a whole deadline.
 bool LockGate::is_overdue(const Waiter& waiter) const {
   if (world_.clock.turn_time() >= waiter.until) return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
+  if (waiter.is_patient) return false;
+  // A lock is stuck when it has outlasted a whole deadline.
   const UnixMs stuck_since = shard_.log_time() - deadline_.count();
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),

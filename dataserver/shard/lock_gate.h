@@ -30,9 +30,10 @@ class LockGate final : public ShardObserver {
   static constexpr std::size_t kWaiterBytes = 512;
   using Ticket = std::uint64_t;  // ascending from 1
   struct Waiter {
-    std::optional<std::uint64_t> sender;  // nullopt: it is a LOCK
+    std::optional<std::uint64_t> sender;  // nullopt: no client's order binds it, as with a LOCK
     std::vector<Slot> slots;
     bool is_for_all = false;
+    bool is_patient = false;  // it also waits for a lock that is stuck
     MonoTime until{};
     // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
     // this server leads no more.
@@ -55,6 +56,8 @@ class LockGate final : public ShardObserver {
 
   // Until when a command can wait that must be answered by this log time.
   MonoTime patience_until(UnixMs deadline) const;
+  // The same for a blocking command without a deadline, whose client has waited for `waited_ms`.
+  MonoTime first_look_until(std::uint64_t waited_ms) const;
   // A waiter for the command, without its time and `go`.
   static Waiter waiter_for(const Call& call);
   Ticket add(Waiter waiter);

@@ -1,12 +1,14 @@
 """Commands that wait for a slot which a transaction across shards has locked."""
 
 import contextlib
+import itertools
 import time
 
 from harness.case import case
 from harness.cluster import Cluster, keys_of
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
+from harness.wait import eventually
 
 SMALL = ("--deadline", "20s", "--buffer-memory", "32mb")
 
@@ -44,3 +46,22 @@ def waiters_stay_within_buffer_memory(place):
             assert time.monotonic() - began < 10
         assert modest.reply() == 1
         assert [client.reply() for client in greedy[1:]] == ["OK"] * 5
+
+
+@case(slow=True, variants={"caches": lambda: Cluster(2), "logs": lambda: ReplicatedCluster(1, 2)})
+def blocking_commands_do_not_poll(place):
+    with place() as cluster, contextlib.ExitStack() as stack:
+        server = list(cluster.servers.values())[1]
+        proxied, hasty, direct = (stack.enter_context(node.connect()) for node in (cluster.proxy, cluster.proxy, server))
+        monitor = stack.enter_context(server.connect("admin"))
+        assert monitor.command("MONITOR") == "OK"
+        with locked_key(cluster) as (_, key):
+            for client in (proxied, direct):
+                client.send_command("BRPOP", key, 0)
+            assert hasty.command("BRPOP", key, 2.5) is None
+        eventually(lambda: hasty.command("RPUSH", key, "job", "job", "job") == 3, "the slot is open", 20)
+        assert [proxied.reply(), direct.reply()] == [[key.encode(), b"job"]] * 2
+        assert hasty.command("LLEN", key) == 1
+        # A monitor sees each attempt that has reached the shard.
+        seen = itertools.takewhile(lambda line: '"LLEN"' not in line, iter(monitor.reply, None))
+        assert sum('"BRPOP"' in line for line in seen) == 2
