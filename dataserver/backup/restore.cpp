@@ -50,9 +50,9 @@ Result<BackupSummary> read_records(Disk& disk, const std::string& path, const Ta
   Result<std::unique_ptr<ReadableFile>> file = disk.open_file(path);
   if (!file) return file.error();
   Result<BackupSummary> summary = read_backup(std::move(*file), take, progress);
-  if (summary || !with_advice) return summary;
-  return Error{fmt::format("the backup {} cannot be used: {}; {}", path, summary.error().message,
-                           advice_on_backup(disk, path, progress))};
+  if (summary) return summary;
+  return Error{fmt::format("the backup {} cannot be used: {}{}", path, summary.error().message,
+                           with_advice ? "; " + advice_on_backup(disk, path, progress) : "")};
 }
 
 Result<BackupSummary> read_into(Disk& disk, const std::string& path, Restorer restorer,
@@ -120,8 +120,9 @@ Result<BackupSummary> restore_backup_within(const RestoreBound& bound, Disk& dis
   return read();
 }
 
-Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress) {
-  return read_into(disk, path, Restorer(), progress, /*with_advice=*/true);
+Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress,
+                                   bool with_advice) {
+  return read_into(disk, path, Restorer(), progress, with_advice);
 }
 
 std::string advice_on_backup(Disk& disk, const std::string& path, const BackupProgress& progress) {

@@ -56,8 +56,9 @@ struct RestoreBound {
 };
 Result<BackupSummary> restore_backup_within(const RestoreBound& bound, Disk& disk, const std::string& path,
                                             Store& store, UnixMs now, const BackupProgress& progress);
-// Verifies the file like restore_backup, without loading it.
-Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress);
+// Verifies the file like restore_backup, without loading it. The advice in an error suits only caches.
+Result<BackupSummary> check_backup(Disk& disk, const std::string& path, const BackupProgress& progress,
+                                   bool with_advice = true);
 // The end of an error message: what to do when `path` cannot be used. It recommends the previous backup only
 // after reading all of it successfully.
 std::string advice_on_backup(Disk& disk, const std::string& path, const BackupProgress& progress);

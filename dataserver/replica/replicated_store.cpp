@@ -44,11 +44,6 @@ constexpr std::uint8_t kStateHasLocks = 32;
 
 constexpr const char* kNonsense = "its state of the shard is invalid";
 
-// The error about a damaged backup, without the advice, which applies only to caches.
-Error without_advice(const Error& error) {
-  return Error{error.message.substr(0, error.message.find("; to go on"))};
-}
-
 // The keys of a batch's commands. Of nearly all the first argument is a key; of others it does no harm.
 class BatchKeys {
  public:
@@ -553,8 +548,8 @@ BackupState ReplicatedStore::snapshot_figures() const {
 
 Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) {
   if (all) {
-    const auto summary = check_backup(world_.disk, path, {});
-    return summary ? check_state(summary->header) : without_advice(summary.error());
+    const auto summary = check_backup(world_.disk, path, {}, /*with_advice=*/false);
+    return summary ? check_state(summary->header) : summary.error();
   }
   const auto header = read_backup_header(world_.disk, path);
   if (!header) return header.error();

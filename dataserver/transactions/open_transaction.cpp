@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "common/reactor/draw_id.h"
+#include "common/resp/memory_errors.h"
 #include "dataserver/commands/memory_bound.h"
 #include "dataserver/dispatch/replies.h"
 #include "dataserver/replica/client_stamps.h"
@@ -205,7 +206,8 @@ void OpenTransaction::on_lock_answer(std::size_t share, LockGrant answer) {
 // A link's error speaks of the step. That the step was executed says nothing of the client's command.
 void OpenTransaction::on_step_failed(const StepAnswer& answer) {
   if (is_passing_failure(answer)) return begin_later(obstacle_);
-  const bool is_answer_dropped = answer.text.find("reply is too large") != std::string::npos;
+  const bool is_answer_dropped = answer.text == text_of_error(reply_too_large(true)) ||
+                                 answer.text == text_of_error(reply_too_large(false));
   refuse(is_answer_dropped ? kCopiesBeyondBuffers : std::string_view(answer.text));
 }
 
