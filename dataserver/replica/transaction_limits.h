@@ -35,9 +35,6 @@ inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 inline constexpr std::chrono::milliseconds kPartReplyTime = std::chrono::seconds(30);
 inline constexpr std::size_t kPartRepliesBytesMax = 64 * kMiB;
 
-// The commands that wait for locks at one leader. Beyond this, the oldest wait no longer.
-inline constexpr std::size_t kLockQueueBytesMax = 64 * kMiB;
-
 // The shard of a lock of this age asks its home whether it is over. A transaction needs three commits.
 inline constexpr auto kLockAskAfter = std::chrono::milliseconds(250);
 // Before a step is sent again, or an attempt is made again that has met a slot on the move.
