@@ -187,7 +187,7 @@ void OpenTransaction::on_lock_answer(std::size_t share, LockGrant answer) {
       return;
     case StepVerdict::kChanged:
       // It is kept: the change may be that of an earlier copy of this command.
-      return conclude(resp_ == RespVersion::k3 ? "_\r\n" : "*-1\r\n", /*is_refusal=*/false);
+      return conclude(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
     case StepVerdict::kTaken:
       if (std::exchange(waits_for_locks_, true)) return begin_later(obstacle_);
       give_up_attempt();

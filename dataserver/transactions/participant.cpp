@@ -50,10 +50,8 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   };
   const auto wait =
       std::chrono::milliseconds(std::min<std::uint64_t>(own.wait_ms, limits::kPartReplyTime.count()));
-  place->second.ticket = gate.add({.slots = slots,
-
-                                   .until = world_.clock.turn_time() + wait,
-                                   .go = guard_.wrap(go)});
+  place->second.ticket =
+      gate.add({.slots = slots, .until = world_.clock.turn_time() + wait, .go = guard_.wrap(go)});
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
