@@ -49,18 +49,19 @@ HeldRequests* OpenRequests::hold(const CommandMessage& message, const Call& call
 }
 
 // A blocking command waits in two stages: see "Blocking commands" in transactions/README.md.
-void OpenRequests::await_locks(const CommandMessage& message, const Call& call, bool is_announced) {
+void OpenRequests::await_locks(const CommandMessage& message, const Call& call, LockGate::Ticket announced) {
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
   LockGate::Waiter waiter = LockGate::waiter_for(call);
   waiter.until = locks_.patience_until(message.deadline);
+  copy.is_announced = announced != 0;
   waiter.is_patient = call.row->has(kBlocking) && !call.keys.empty();
-  if (waiter.is_patient && message.deadline == 0) waiter.until = locks_.first_look_until(message.waited);
-  if (is_announced) waiter.until = MonoTime::max();
-  if (is_announced || call.row->id == CommandId::kOffer) waiter.sender.reset();
-  copy.is_announced = is_announced;
+  if (waiter.is_patient && message.deadline == 0)
+    waiter.until = locks_.first_look_until(waiter, message.waited);
+  if (copy.is_announced) waiter.until = MonoTime::max();
+  if (copy.is_announced || call.row->id == CommandId::kOffer) waiter.sender.reset();
   waiter.go = [this, handle](bool is_late) { resume(handle, is_late); };
-  copy.ticket = locks_.add(std::move(waiter));
+  copy.ticket = locks_.add(std::move(waiter), announced);
   if (!memory_.hold(message, copy.bytes())) cancel(message.request, /*is_evicted=*/true);
 }
 

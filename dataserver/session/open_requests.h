@@ -60,7 +60,8 @@ class OpenRequests {
   Handle start(const CommandMessage& message, const Call& call);
   // Returns the holder that the caller must add the request to, or null if there is no memory for it.
   HeldRequests* hold(const CommandMessage& message, const Call& call);
-  void await_locks(const CommandMessage& message, const Call& call, bool is_announced = false);
+  // `announced`: the ticket of a command that waits on after kWaits.
+  void await_locks(const CommandMessage& message, const Call& call, LockGate::Ticket announced = 0);
   // False if the PUBLISH need not wait: the time has come, and no earlier one waits.
   bool await_time(const CommandMessage& message, const Call& call, MonoTime until);
 

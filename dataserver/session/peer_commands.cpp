@@ -239,7 +239,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   } else if (is_late && !request.copy->is_announced && shard_.locks().is_locked(call) &&
              may_time_out_unseen(call)) {
     write_reply(message.request, ReplyStatus::kWaits);
-    requests_.await_locks(message, call, /*is_announced=*/true);
+    requests_.await_locks(message, call, request.copy->ticket);
   } else {
     dispatch(message, call, is_late, request.copy->is_announced);
   }

@@ -56,7 +56,9 @@ MonoTime LockGate::patience_until(UnixMs deadline) const {
   return world_.clock.turn_time() + left - margin;
 }
 
-MonoTime LockGate::first_look_until(std::uint64_t waited_ms) const {
+MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const {
+  // Until the next tick, so that a crowd shares one walk of the queue.
+  if (meets_stuck_lock(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
   constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
   const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
   return std::min<MonoTime>(world_.clock.turn_time() + left, patience_until(INT64_MAX));
@@ -74,14 +76,15 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
   return waiter;
 }
 
-LockGate::Ticket LockGate::add(Waiter waiter) {
+LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
+  if (ticket == 0) ticket = ++last_ticket_;
   ++activity_;
   if (waiter.sender) ++senders_[*waiter.sender];
   if (waiter.is_for_all) ++wanting_all_;
   for (const Slot slot : waiter.slots) ++wanted_[slot];
   if (is_overdue(waiter)) release_soon();
-  waiters_[++last_ticket_] = {std::move(waiter), world_.clock.turn_time()};
-  return last_ticket_;
+  waiters_[ticket] = {std::move(waiter), world_.clock.turn_time()};
+  return ticket;
 }
 
 LockGate::Waiter LockGate::take(Ticket ticket) {
@@ -98,7 +101,8 @@ LockGate::Waiter LockGate::take(Ticket ticket) {
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
   waiters_.at(ticket).go = nullptr;
-  release_soon();
+  // A crowd that times out must not cause a walk for each client. The next tick erases them.
+  if (waiters_.at(ticket).until != MonoTime::max()) release_soon();
 }
 
 void LockGate::expire(Ticket ticket) {
@@ -114,8 +118,11 @@ bool LockGate::meets_closed(const Waiter& waiter) const {
 bool LockGate::is_overdue(const Waiter& waiter) const {
   if (world_.clock.turn_time() >= waiter.until) return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
-  if (waiter.is_patient) return false;
-  // A lock is stuck when it has outlasted a whole deadline.
+  return !waiter.is_patient && meets_stuck_lock(waiter);
+}
+
+// A lock is stuck when it has outlasted a whole deadline.
+bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
   const UnixMs stuck_since = shard_.log_time() - deadline_.count();
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),
@@ -141,10 +148,10 @@ void LockGate::release() {
   for (auto next = waiters_.begin(); next != waiters_.end() && !awaits_script_;) {
     const auto& [ticket, queued] = *next++;
     const bool follows_own = queued.sender && held_senders.contains(*queued.sender);
-    const bool follows_other =
-        !queued.sender && (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
-                             return held_slots.contains(slot);
-                           }));
+    const bool follows_other = !queued.sender && queued.until != MonoTime::max() &&
+                               (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
+                                  return held_slots.contains(slot);
+                                }));
     const bool is_free = !follows_other && !meets_closed(queued);
     if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
       if (queued.sender) held_senders.insert(*queued.sender);

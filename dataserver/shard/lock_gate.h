@@ -34,7 +34,7 @@ class LockGate final : public ShardObserver {
     std::vector<Slot> slots;
     bool is_for_all = false;
     bool is_patient = false;  // it also waits for a lock that is stuck
-    MonoTime until{};
+    MonoTime until{};         // max: it has been answered with kWaits, and waits only for its own slots
     // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
     // this server leads no more.
     std::function<void(bool is_late)> go;
@@ -57,10 +57,11 @@ class LockGate final : public ShardObserver {
   // Until when a command can wait that must be answered by this log time.
   MonoTime patience_until(UnixMs deadline) const;
   // The same for a blocking command without a deadline, whose client has waited for `waited_ms`.
-  MonoTime first_look_until(std::uint64_t waited_ms) const;
+  MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
   // A waiter for the command, without its time and `go`.
   static Waiter waiter_for(const Call& call);
-  Ticket add(Waiter waiter);
+  // A waiter that returns with its `ticket` keeps its place.
+  Ticket add(Waiter waiter, Ticket ticket = 0);
   // Drops the waiter without calling it. Ignores one that has gone.
   void remove(Ticket ticket);
   // Makes a command late, with all others of its sender, so that they keep their order.
@@ -104,6 +105,7 @@ class LockGate final : public ShardObserver {
   void release();
   bool meets_closed(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
+  bool meets_stuck_lock(const Waiter& waiter) const;
   bool is_clear() const;
   Waiter take(Ticket ticket);
 

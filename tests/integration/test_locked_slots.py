@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import re
 import time
 
 from harness.case import case
@@ -65,3 +66,56 @@ def blocking_commands_do_not_poll(place):
         # A monitor sees each attempt that has reached the shard.
         seen = itertools.takewhile(lambda line: '"LLEN"' not in line, iter(monitor.reply, None))
         assert sum('"BRPOP"' in line for line in seen) == 2
+
+
+@case(slow=True)
+def the_longest_waiter_is_served_first():
+    with ReplicatedCluster(1, 2, *SMALL[:2], flags=SMALL) as cluster, contextlib.ExitStack() as stack:
+        first, hasty, later = (stack.enter_context(cluster.proxy.connect()) for _ in range(3))
+        with locked_key(cluster) as (_, key):
+            first.send(encode("PING") + encode("BRPOP", key, 10))
+            assert first.reply() == "PONG"
+            assert hasty.command("PING") == "PONG"
+            later.send(encode("RPUSH", key, "job") + encode("RPOP", key))
+            assert hasty.command("BRPOP", key, 1.5) is None
+        assert [later.reply(), later.reply()] == [1, None]
+        assert first.reply() == [key.encode(), b"job"]
+
+
+@case(slow=True)
+def a_proxy_with_a_short_deadline_gets_nil_at_a_stuck_lock():
+    with ReplicatedCluster(1, 2, "--deadline", "700ms", flags=("--deadline", "2s")) as cluster:
+        with cluster.proxy.connect() as client, locked_key(cluster) as (_, key):
+            assert client.command("BRPOP", key, 2.2) is None
+            assert client.command("BRPOP", key, 0.01) is None
+
+
+@case(slow=True)
+def waiting_locks_stay_within_buffer_memory():
+    with Cluster(2, *SMALL[:2], dataserver_flags=SMALL) as cluster, contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(cluster.proxy.connect()) for _ in range(6)]
+        homes = keys_of(cluster.owners(), "b", 7)[1:]
+        with locked_key(cluster) as (server, key), server.connect("admin") as admin:
+            # Each LOCK carries a name of 1 MB, and they may fill 4 MB.
+            for client, home in zip(clients, homes):
+                client.send_command("EVAL", "return 1", 2, home, f"{{{key}}}" + "x" * (1 << 20))
+            wait = eventually(lambda: re.search(rb"(\d+) commands wait for slots", admin.command("INFO", "ringhold")), "LOCKs wait")
+            assert int(wait[1]) == 4
+        assert [client.reply() for client in clients] == [1] * 6
+
+
+@case(slow=True)
+def a_crowd_loses_no_element():
+    with ReplicatedCluster(1, 2, *SMALL[:2], flags=SMALL) as cluster, contextlib.ExitStack() as stack:
+        hasty, *clients = (stack.enter_context(cluster.proxy.connect()) for _ in range(331))
+        workers, writers = clients[:300], clients[300:]
+        with locked_key(cluster) as (_, key):
+            # Time-outs pass before, while and after the slot is unlocked.
+            for number, worker in enumerate(workers):
+                worker.send_command("BRPOP", key, 1 + number / 100)
+            for number, writer in enumerate(writers):
+                writer.send(b"".join(encode("RPUSH", key, 10 * number + step) for step in range(10)))
+            assert hasty.command("BRPOP", key, 1.5) is None
+        assert all(writer.reply() > 0 for writer in writers for _ in range(10))
+        taken = [reply[1] for worker in workers if (reply := worker.reply()) is not None]
+        assert sorted(map(int, taken + hasty.command("LRANGE", key, 0, -1))) == list(range(300))
