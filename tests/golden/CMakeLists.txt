@@ -15,4 +15,8 @@ add_executable(golden-control golden_control.cpp control_members.cpp control_scr
 target_link_libraries(golden-control PRIVATE golden_main rh_control rh_raft)
 add_test(NAME golden-control COMMAND golden-control WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
-ringhold_fast_build(cold golden_main golden-commands golden-control golden-raft)
+add_executable(golden-upstream golden_upstream.cpp upstream_shard.cpp)
+target_link_libraries(golden-upstream PRIVATE golden_main rh_upstream rh_sim_world)
+add_test(NAME golden-upstream COMMAND golden-upstream WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+
+ringhold_fast_build(cold golden_main golden-commands golden-control golden-raft golden-upstream)
