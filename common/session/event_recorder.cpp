@@ -6,6 +6,7 @@
 
 #include "common/process/command_event.h"
 #include "common/resp/reply_parser.h"
+#include "common/session/outcome.h"
 
 namespace ringhold {
 
@@ -18,7 +19,7 @@ constexpr std::chrono::seconds kIntroductionInterval{1};
 
 // ACL DELUSER and the like count what they have changed.
 bool shows_no_effect(std::string_view reply) {
-  return reply.empty() || reply == ":0\r\n" || (reply.front() == '-' && !reply.starts_with(kUncertainReply));
+  return reply.empty() || reply == ":0\r\n" || classify_reply(reply).outcome == CommandOutcome::kNotExecuted;
 }
 
 }  // namespace
@@ -96,7 +97,7 @@ void EventRecorder::report(std::vector<Draft> drafts, std::string_view reply) {
     std::string_view own = reply;
     if (place && !reply.starts_with('-')) own = *place < elements.size() ? elements[*place] : "";
     if (shows_no_effect(own)) continue;
-    event.is_uncertain = own.starts_with(kUncertainReply);
+    event.is_uncertain = classify_reply(own).outcome == CommandOutcome::kUnknown;
     if (event.is_uncertain) event.text += " (its outcome is unknown)";
     sink_.report(std::move(event));
   }

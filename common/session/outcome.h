@@ -1,0 +1,54 @@
+// What a reply says about its command. Replies are classified once, when they arrive, and failures become
+// text only when they are written, so no other code has to search an error's text.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace ringhold {
+
+enum class CommandOutcome : std::uint8_t { kExecuted, kNotExecuted, kUnknown };
+
+// The errors that some code treats specially.
+enum class ErrorKind : std::uint8_t {
+  kNone,
+  kOther,
+  kMemoryFull,
+  kBuffersFull,
+  kRequestTooLarge,
+  kScriptRunning,
+  kDirectoryLost,
+  kUnknownCommand,  // the server is of an older release
+  kScriptMissing,
+  kScriptInvalid,
+  kLibraryMissing,
+  kOutOfRange,
+  kOutdatedPart,  // never from a shard: see Scatter::outdated
+};
+
+struct TypedReply {
+  std::string_view bytes;  // one complete RESP reply
+  CommandOutcome outcome = CommandOutcome::kExecuted;
+  ErrorKind error = ErrorKind::kNone;
+
+  bool is_error() const { return error != ErrorKind::kNone; }
+};
+
+// `command` is the name of the command that was sent.
+TypedReply classify_error(std::string_view bytes, std::string_view command);
+inline TypedReply classify_reply(std::string_view bytes, std::string_view command = {}) {
+  return bytes.starts_with('-') ? classify_error(bytes, command) : TypedReply{bytes};
+}
+
+// The end of a command that has no reply from its shard.
+struct CommandFailure {
+  CommandOutcome outcome;
+  std::string reason;
+  std::string_view advice = "; the command was not executed";  // left out if the outcome is unknown
+
+  // CLUSTERDOWN, which client libraries retry, or UNCERTAIN, which they do not.
+  std::string text() const;
+};
+
+}  // namespace ringhold
