@@ -1,0 +1,35 @@
+// Delivery: what is known about a request's attempts, and how much time it has. See next_step.h.
+#pragma once
+
+#include <cstdint>
+
+#include "cluster/upstream/script_attempts.h"
+#include "common/reactor/clock.h"
+
+namespace ringhold {
+
+// Where a request is. A request that is routing, parked or in flight is called outstanding.
+enum class RequestPlace : std::uint8_t {
+  kNew,
+  kHeld,      // in its sender's queue, behind an earlier command
+  kRetry,     // in that queue, after it has come back
+  kRouting,   // being assigned to a link during the current call
+  kParked,    // waiting for its link, or for the first topology
+  kInFlight,  // written to a link
+  kBlocked,   // accepted by its shard, which answers when there is an element
+};
+
+struct Delivery {
+  MonoTime began_at{};
+  MonoTime deadline{};
+  MonoTime retry_until{};  // a blocking command outlasts a failure of its shard until then
+  MonoTime looks_until{};  // a blocking command is sent until then even if it has timed out
+  ScriptAttempts script = {};
+  int retries = 0;
+  bool may_have_run = false;  // some attempt may have been executed
+  bool is_paused = false;     // it only waits for its turn, so its deadline does not run
+  bool is_ending = false;     // its client has stopped blocking
+  bool was_late = false;      // the last attempt reached its shard after the deadline
+};
+
+}  // namespace ringhold
