@@ -557,10 +557,23 @@ std::optional<HandOver> decode_hand_over(std::string_view encoded) {
   return in.ok() ? std::optional(hand_over) : std::nullopt;
 }
 
+// It takes the room at once: a buffer that grows step by step could take twice what is counted for it.
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args) {
-  WireWriter writer(out);
-  writer.varint(args.size());
-  for (const std::string_view arg : args) writer.bytes(arg);
+  constexpr std::size_t kLengthBytesMax = 5;
+  std::size_t bytes = kLengthBytesMax;
+  for (const std::string_view arg : args) bytes += arg.size() + (arg.size() < 0x80U ? 1 : kLengthBytesMax);
+  char* const start = out.prepare(bytes);
+  char* at = start;
+  const auto put_varint = [&at](std::size_t value) {
+    for (; value >= 0x80U; value >>= 7U) *at++ = static_cast<char>(value | 0x80U);
+    *at++ = static_cast<char>(value);
+  };
+  put_varint(args.size());
+  for (const std::string_view arg : args) {
+    put_varint(arg.size());
+    at = std::copy(arg.begin(), arg.end(), at);
+  }
+  out.commit(static_cast<std::size_t>(at - start));
 }
 
 bool read_arguments(WireReader& in, std::vector<std::string_view>& args) {

@@ -10,18 +10,18 @@ namespace ringhold {
 
 class AbandonedWaits::Abandoned final : public ReplySink {
  public:
-  Abandoned(AbandonedWaits& all, std::unique_ptr<ClientPipeline> pipeline, Database database,
+  Abandoned(AbandonedWaits& all, std::unique_ptr<Sender> sender, Database database,
             std::function<void()> done = nullptr)
-      : all_(all), pipeline_(std::move(pipeline)), database_(database), done_(std::move(done)) {}
+      : all_(all), sender_(std::move(sender)), database_(database), done_(std::move(done)) {}
 
   // False if nothing waits, or other commands are in flight, too.
   bool take_waits() {
-    if (pipeline_ != nullptr) waits_ = pipeline_->leave_waits_to(*this);
+    if (sender_ != nullptr) waits_ = sender_->leave_waits_to(*this);
     open_ = waits_.size();
     return open_ > 0;
   }
   void end_waits() {
-    for (const std::uint64_t tag : waits_) pipeline_->end_wait(tag);
+    for (const std::uint64_t tag : waits_) sender_->end_wait(tag);
   }
   bool put_back(std::span<const std::string_view> popped_by, std::string_view reply) {
     const Result<ReplyValue> value = decode_reply(reply);
@@ -30,15 +30,15 @@ class AbandonedWaits::Abandoned final : public ReplySink {
     if (command.empty()) return false;
     const std::vector<std::string_view> args(command.begin(), command.end());
     ++open_;
-    pipeline_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
-                      kPutsBack);
+    sender_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
+                    kPutsBack);
     return true;
   }
 
  private:
   // To a command that waited, or to the one that has put its element back.
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override {
-    if (tag != kPutsBack && !arguments.empty()) put_back(sink_arguments(arguments), reply);
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override {
+    if (tag != kPutsBack && !arguments.empty()) put_back(sink_arguments(arguments), reply.bytes);
     if (--open_ > 0) return;
     if (done_) done_();
     all_.destroy(*this);
@@ -47,7 +47,7 @@ class AbandonedWaits::Abandoned final : public ReplySink {
   static constexpr std::uint64_t kPutsBack = UINT64_MAX;
 
   AbandonedWaits& all_;
-  std::unique_ptr<ClientPipeline> pipeline_;
+  std::unique_ptr<Sender> sender_;
   Database database_;
   std::function<void()> done_;
   std::vector<std::uint64_t> waits_;
@@ -56,17 +56,17 @@ class AbandonedWaits::Abandoned final : public ReplySink {
 
 AbandonedWaits::~AbandonedWaits() = default;
 
-void AbandonedWaits::take(std::unique_ptr<ClientPipeline> pipeline, Database database) {
-  const auto taken = std::make_shared<Abandoned>(*this, std::move(pipeline), database);
+void AbandonedWaits::take(std::unique_ptr<Sender> sender, Database database) {
+  const auto taken = std::make_shared<Abandoned>(*this, std::move(sender), database);
   if (!taken->take_waits()) return;
   abandoned_.emplace(taken.get(), taken);
   taken->end_waits();
 }
 
-bool AbandonedWaits::put_back(std::unique_ptr<ClientPipeline> pipeline, Database database,
+bool AbandonedWaits::put_back(std::unique_ptr<Sender> sender, Database database,
                               std::span<const std::string_view> command, std::string_view reply,
                               const std::function<void()>& done) {
-  const auto taken = std::make_shared<Abandoned>(*this, std::move(pipeline), database, done);
+  const auto taken = std::make_shared<Abandoned>(*this, std::move(sender), database, done);
   abandoned_.emplace(taken.get(), taken);
   if (taken->put_back(command, reply)) return true;
   destroy(*taken);

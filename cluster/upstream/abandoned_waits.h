@@ -12,7 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/sender.h"
 #include "common/reactor/scheduler.h"
 
 namespace ringhold {
@@ -25,13 +25,12 @@ class AbandonedWaits {
   explicit AbandonedWaits(Scheduler& scheduler) : scheduler_(scheduler) {}
   ~AbandonedWaits();
 
-  // Ends what waits in the pipeline of a client that is gone, and destroys the pipeline, now or later.
+  // Ends what waits in the sender of a client that is gone, and destroys the sender, now or later.
   // `database`: the one that the client had selected.
-  void take(std::unique_ptr<ClientPipeline> pipeline, Database database);
-  // Upstream::put_back, through a new `pipeline`.
-  bool put_back(std::unique_ptr<ClientPipeline> pipeline, Database database,
-                std::span<const std::string_view> command, std::string_view reply,
-                const std::function<void()>& done);
+  void take(std::unique_ptr<Sender> sender, Database database);
+  // Upstream::put_back, through a new `sender`.
+  bool put_back(std::unique_ptr<Sender> sender, Database database, std::span<const std::string_view> command,
+                std::string_view reply, const std::function<void()>& done);
 
  private:
   class Abandoned;

@@ -105,10 +105,7 @@ bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
 }
 
 void ClusterClient::begin_spread(const ClientCommand& command, Ticket ticket) {
-  if (offers_ == nullptr) {
-    offers_ = std::make_unique<ClientPipeline>(router_, client_.id);
-    offers_->ignore_order();
-  }
+  if (offers_ == nullptr) offers_ = std::make_unique<Sender>(router_, client_.id);
   offers_->set_tenant(client_.tenant_id);
   const auto done = [this, ticket](std::string_view reply) {
     if (client_.tracking != 0) invalidate_reads(router_.tracked_keys(), spread_->row(), spread_->args());
@@ -136,18 +133,19 @@ void ClusterClient::submit_admin(const CommandRow& row, Args args, std::optional
   slot ? pipeline().submit_to_slot(command, *slot, *this, ticket) : pipeline().submit(command, *this, ticket);
 }
 
-void ClusterClient::on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) {
+void ClusterClient::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) {
   if (replies_.was_slow(tag)) replies_.record_slow(tag, sink_arguments(arguments));
   if (scripts_ != nullptr) {
     if (has_run_scripts(arguments)) forget_unused_scripts(reply, arguments);
-    if (const auto text = loaded_script(reply, arguments)) scripts_->keep_loaded(client_.tenant_id, *text);
+    if (const auto text = loaded_script(reply.bytes, arguments))
+      scripts_->keep_loaded(client_.tenant_id, *text);
   }
   if (client_.tracking != 0 && name_in(arguments).starts_with("atomic")) {
     const std::vector<std::string_view> args = sink_arguments(arguments);
     invalidate_reads(router_.tracked_keys(), *find_command_row(args), args);
   }
   if (spread_ != nullptr) spread_->proceed();
-  replies_.complete(tag, reply);
+  replies_.complete(tag, reply.bytes);
 }
 
 void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t first,
@@ -171,11 +169,9 @@ void ClusterClient::remember_scripts(const CommandRow& row, Args args) {
 }
 
 // Forgets scripts that the shard has refused, or whose transaction was not executed.
-void ClusterClient::forget_unused_scripts(std::string_view reply, std::string_view arguments) {
-  const bool is_refused = reply.starts_with("-ERR Error compiling") ||
-                          (reply.starts_with('-') && reply.find("script shebang") != std::string_view::npos);
-  const bool is_nil = reply == "*-1\r\n" || reply == "_\r\n";
-  if (!is_refused && !is_nil) return;
+void ClusterClient::forget_unused_scripts(const TypedReply& reply, std::string_view arguments) {
+  const bool is_nil = reply.bytes == "*-1\r\n" || reply.bytes == "_\r\n";
+  if (reply.error != ErrorKind::kScriptInvalid && !is_nil) return;
   const std::vector<std::string_view> args = sink_arguments(arguments);
   const CommandRow& row = *find_command(args).row;
   if (is_nil && row.id != CommandId::kTransactScripts) return;
@@ -286,7 +282,7 @@ void ClusterClient::on_rights_lost() {
   if (pipeline_ == nullptr) return;
   pipeline_->check_again([client = client_](const UpstreamRequest& request) {
     return why_no_longer_allowed(client, *request.row, sink_arguments(request.arguments.view()),
-                                 request.database);
+                                 request.context.database);
   });
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "cluster/upstream/abandoned_waits.h"
+#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/spread_wait.h"
 #include "cluster/upstream/wait_command.h"
@@ -90,8 +91,8 @@ class ClusterClient : public Upstream, private ReplySink {
   // Called before WAIT or a feed uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
-  void forget_unused_scripts(std::string_view reply, std::string_view arguments);
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void forget_unused_scripts(const TypedReply& reply, std::string_view arguments);
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_run_replies(const UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override;
   void on_waiting(std::uint64_t tag) override { replies_.on_waiting(tag); }
@@ -103,7 +104,7 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies_;
   ScriptTexts* scripts_;
   std::unique_ptr<ClientPipeline> pipeline_;
-  std::unique_ptr<ClientPipeline> offers_;              // of all its SpreadWaits; null until the first
+  std::unique_ptr<Sender> offers_;                      // of all its SpreadWaits; null until the first
   std::unique_ptr<SpreadWait> spread_;                  // the current one
   std::unique_ptr<WaitCommand> wait_;                   // the current WAIT
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription

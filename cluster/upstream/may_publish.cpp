@@ -26,7 +26,7 @@ bool may_publish(const UpstreamRequest& request, ScriptTexts* scripts) {
     if (row.id == CommandId::kFcall || row.id == CommandId::kFcallRo) return true;
     if (std::any_of(args.begin(), args.end(), mentions_publish)) return true;
     if (row.id == CommandId::kEval || row.id == CommandId::kEvalRo) return false;
-    const auto text = scripts == nullptr ? nullptr : scripts->find(request.tenant, to_lower(args[1]));
+    const auto text = scripts == nullptr ? nullptr : scripts->find(request.origin.tenant, to_lower(args[1]));
     return text == nullptr || mentions_publish(*text);
   };
   bool may = false;

@@ -243,7 +243,7 @@ std::string why_half_done(std::span<const GatherPart> parts) {
   std::size_t failures = 0;
   for (const GatherPart& part : parts) {
     if (!is_error(part.reply)) continue;
-    if (part.reply.starts_with("-UNCERTAIN")) return part.reply.substr(1, part.reply.size() - 3);
+    if (part.outcome == CommandOutcome::kUnknown) return part.reply.substr(1, part.reply.size() - 3);
     if (failures++ == 0) failed = &part;
   }
   if (failures == 0 || failures == parts.size()) return {};

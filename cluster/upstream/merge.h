@@ -9,6 +9,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_writer.h"
+#include "common/session/outcome.h"
 
 namespace ringhold {
 
@@ -17,6 +18,8 @@ struct GatherPart {
   std::vector<std::uint32_t>
       elements;       // Gather::kInOrder: where each of this part's elements stands in the whole
   std::string reply;  // one complete RESP reply
+  CommandOutcome outcome = CommandOutcome::kExecuted;
+  ErrorKind error = ErrorKind::kNone;
 };
 
 // Writes the one reply that the client gets. An error among the replies is the reply (the first, in the order

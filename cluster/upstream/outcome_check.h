@@ -14,26 +14,18 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/stand_in.h"
 
 namespace ringhold {
 
 class OutcomeCheck final : public StandIn {
  public:
   // Replaces `request`, which is freed. Preconditions: one of the router's Stamps has stamped it for `shard`;
-  // it is outstanding in its pipeline, and not with any ShardUpstream.
+  // it is outstanding, and not with any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
-  OutcomeCheck(Router& router, const UpstreamRequest& request)
-      : StandIn(router, request), tracking_(request.tracking) {}
-
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
-
- private:
-  void ask(UpstreamRequest& request, const std::string& shard, std::string_view key);
-  void send_again();
-
-  std::uint8_t tracking_;
+  using StandIn::StandIn;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 };
 
 }  // namespace ringhold

@@ -9,9 +9,9 @@
 
 namespace ringhold {
 
-PatternOrder::PatternOrder(Router& router, ClientPipeline& pipeline, SubscriptionHandler& handler)
+PatternOrder::PatternOrder(Router& router, Sender& sender, SubscriptionHandler& handler)
     : router_(router),
-      pipeline_(pipeline),
+      sender_(sender),
       handler_(handler),
       drained_(router.topology()),
       reserved_(router.world().network.memory()) {}
@@ -43,13 +43,13 @@ void PatternOrder::ask_shards() {
     if (topology->find_shard(shard.name) == nullptr) unanswered_.insert(shard.name);
   }
   for (std::size_t i = 0; i < topology->shards.size(); ++i)
-    pipeline_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question},
-                              topology->shards[i].name, *this, i);
+    sender_.submit_to_shard({command_row(CommandId::kClusterCountkeysinslot), question},
+                            topology->shards[i].name, *this, i);
 }
 
-void PatternOrder::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+void PatternOrder::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   const std::string& shard = asked_->shards[tag].name;
-  if (reply.starts_with('-')) {
+  if (reply.is_error()) {
     unanswered_.insert(shard);
   } else {
     unanswered_.erase(shard);

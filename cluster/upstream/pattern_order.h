@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/sender.h"
 #include "common/reactor/buffer_memory.h"
 
 namespace ringhold {
@@ -24,8 +24,8 @@ class SubscriptionHandler;
 
 class PatternOrder final : private ReplySink {
  public:
-  // `pipeline` is that of the subscriptions. All three outlive it.
-  PatternOrder(Router& router, ClientPipeline& pipeline, SubscriptionHandler& handler);
+  // `sender` is that of the subscriptions. All three outlive it.
+  PatternOrder(Router& router, Sender& sender, SubscriptionHandler& handler);
 
   // False: nothing has moved, and messages need not come by way of take().
   bool is_needed() const;
@@ -44,11 +44,11 @@ class PatternOrder final : private ReplySink {
     std::size_t bytes() const { return sizeof(Held) + channel.size() + text.size(); }
   };
   void ask_shards();
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void release(TopologyVersion up_to);
 
   Router& router_;
-  ClientPipeline& pipeline_;
+  Sender& sender_;
   SubscriptionHandler& handler_;
   TopologyPtr drained_;  // no message of an earlier owner than this one's is on its way
   TopologyPtr asked_;    // the same, once the missing answers have come

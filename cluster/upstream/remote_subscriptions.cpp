@@ -6,7 +6,6 @@
 
 #include "cluster/upstream/router.h"
 #include "common/command/command_table.h"
-#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -20,14 +19,14 @@ auto find_tag(const std::map<std::string, std::uint64_t>& tags, std::uint64_t ta
 
 void RemoteSubscriptions::begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant,
                                 Database home) {
-  pipeline_.set_tenant(tenant);
+  sender_.set_tenant(tenant);
   home_ = home;
   Subscription& subscription = all_[id];
   subscription.name = name;
   subscription.kind = kind;
   subscription.is_everywhere = is_everywhere(kind, name);
   if (kind == ChannelKind::kPattern && pattern_order_ == nullptr && router_.topology() != nullptr)
-    pattern_order_ = std::make_unique<PatternOrder>(router_, pipeline_, handler_);
+    pattern_order_ = std::make_unique<PatternOrder>(router_, sender_, handler_);
   if (subscription.is_everywhere && router_.topology() != nullptr) return ask_everywhere(id, subscription);
   subscription.is_everywhere
       ? handler_.on_subscription_changed(id, "-CLUSTERDOWN no topology is known yet\r\n")
@@ -61,8 +60,8 @@ void RemoteSubscriptions::ask(std::uint64_t id, Subscription& subscription, cons
   ClientCommand command{row, args};
   command.database = home_;
   command.keeps_retrying = keeps_retrying;
-  subscription.is_everywhere ? pipeline_.submit_to_shard(command, shard, *this, tag)
-                             : pipeline_.submit(command, *this, tag);
+  subscription.is_everywhere ? sender_.submit_to_shard(command, shard, *this, tag)
+                             : sender_.submit(command, *this, tag);
 }
 
 void RemoteSubscriptions::end(std::uint64_t id) {
@@ -78,7 +77,7 @@ void RemoteSubscriptions::end(std::uint64_t id) {
   ends_missing_[id] = asked.size();
   for (const std::uint64_t tag : asked) {
     ending_[tag] = id;
-    pipeline_.end_wait(tag);
+    sender_.end_wait(tag);
   }
 }
 
@@ -127,7 +126,7 @@ void RemoteSubscriptions::on_interrupted(std::uint64_t tag) {
 }
 
 // The shard has gone, or is away.
-void RemoteSubscriptions::on_reply(std::uint64_t tag, std::string_view reply,
+void RemoteSubscriptions::on_reply(std::uint64_t tag, const TypedReply& reply,
                                    std::string_view /*arguments*/) {
   const auto found = by_tag_.find(tag);
   if (found == by_tag_.end()) return record_end(tag);
@@ -137,8 +136,9 @@ void RemoteSubscriptions::on_reply(std::uint64_t tag, std::string_view reply,
   const auto part = find_tag(subscription.tags, tag);
   const std::string shard = part->first;
   subscription.tags.erase(part);
-  if (reply == kNoBufferMemory || reply == kRequestBeyondBufferMemory) return handler_.on_subscription_lost();
-  record_answer(id, subscription, tag, reply);
+  if (reply.error == ErrorKind::kBuffersFull || reply.error == ErrorKind::kRequestTooLarge)
+    return handler_.on_subscription_lost();
+  record_answer(id, subscription, tag, reply.bytes);
   const auto still = all_.find(id);
   // Keep retrying until the shard is back, however long that takes.
   if (still != all_.end() && still->second.is_everywhere && router_.topology()->find_shard(shard) != nullptr)

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/pattern_order.h"
+#include "cluster/upstream/sender.h"
 #include "common/session/backend.h"
 
 namespace ringhold {
@@ -23,9 +23,7 @@ class RemoteSubscriptions final : private ReplySink {
  public:
   // `router` and `handler` outlive this object.
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
-      : router_(router), pipeline_(router, client), handler_(handler) {
-    pipeline_.ignore_order();
-  }
+      : router_(router), sender_(router, client), handler_(handler) {}
 
   // `home`: see ChannelName. It is the same for all subscriptions that exist at one time.
   void begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant, Database home);
@@ -43,7 +41,9 @@ class RemoteSubscriptions final : private ReplySink {
     return registrations * (limits::kUpstreamRequestBytes + limits::kKiB / 2) +
            name_bytes * limits::kKeptCommandCopies;
   }
-  std::size_t held_bytes() const { return bytes_for(pipeline_.requests(), pipeline_.argument_bytes()); }
+  std::size_t held_bytes() const {
+    return bytes_for(sender_.backlog().requests, sender_.backlog().argument_bytes);
+  }
 
  private:
   struct Subscription {
@@ -59,15 +59,15 @@ class RemoteSubscriptions final : private ReplySink {
   void ask_everywhere(std::uint64_t id, Subscription& subscription);
   void record_answer(std::uint64_t id, Subscription& subscription, std::uint64_t tag, std::string_view error);
   void record_end(std::uint64_t tag);
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_waiting(std::uint64_t tag) override;
   void on_interrupted(std::uint64_t tag) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
   void on_event_skipped(std::uint64_t tag) override;
 
   Router& router_;
-  // A separate pipeline, so that the client's commands do not wait for a shard that is down.
-  ClientPipeline pipeline_;
+  // A separate sender, so that the client's commands do not wait for a shard that is down.
+  Sender sender_;
   SubscriptionHandler& handler_;
   Database home_;
   std::unique_ptr<PatternOrder> pattern_order_;  // null until the first pattern

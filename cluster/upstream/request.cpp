@@ -1,8 +1,10 @@
 #include "cluster/upstream/request.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "cluster/peer/messages.h"
+#include "cluster/upstream/stamps.h"
 #include "common/base/check.h"
 #include "common/base/slot.h"
 
@@ -14,46 +16,42 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   return args;
 }
 
-std::span<const Slot> UpstreamRequest::slots() const {
-  if (row->routing == Routing::kScatter || (many_slots && row->keys.patterns)) return {};
-  if (!many_slots) return {&slot, 1};
+SlotSpan UpstreamRequest::slots() const {
+  if (row->routing == Routing::kScatter || (target.many_slots && row->keys.patterns)) return {};
+  if (!target.many_slots) return {&target.slot, 1};
   if (several_slots.empty() && is_atomic(*row))
     several_slots = named_slots(*row, sink_arguments(arguments.view()));
   if (several_slots.empty()) {
     const std::vector<std::string_view> args = sink_arguments(arguments.view());
     std::vector<std::uint32_t> positions;
     INVARIANT(key_positions(*row, args, positions).ok());
-    for (const std::uint32_t at : positions) several_slots.push_back(slot_of(args[at], database));
+    for (const std::uint32_t at : positions) several_slots.push_back(slot_of(args[at], context.database));
     std::sort(several_slots.begin(), several_slots.end());
     several_slots.erase(std::unique(several_slots.begin(), several_slots.end()), several_slots.end());
   }
   return several_slots;
 }
 
-bool UpstreamRequest::uses_any_of(std::span<const Slot> others) const {
+bool UpstreamRequest::uses_any_of(SlotSpan others, bool only_reads) const {
   const auto is_used = [others](Slot one) {
-    return others.empty() || std::binary_search(others.begin(), others.end(), one);
-  };
-  if (!is_run()) return slots().empty() || std::ranges::any_of(slots(), is_used);
-  return std::ranges::any_of(run.commands(),
-                             [&](const RunCommand& one) { return !one.is_answered && is_used(one.slot); });
-}
-
-bool UpstreamRequest::reads_any_of(std::span<const Slot> written) const {
-  if (!has_reads()) return false;
-  const auto is_written = [written](Slot one) {
-    return written.empty() || std::binary_search(written.begin(), written.end(), one);
+    return others.size() == 1 ? one == others.front()
+                              : others.empty() || std::binary_search(others.begin(), others.end(), one);
   };
   if (is_run()) {
-    return std::any_of(run.commands().begin(), run.commands().end(), [&](const RunCommand& command) {
-      return (written.size() == 1 ? command.slot == written.front() : is_written(command.slot)) &&
-             !command.is_answered && command.row->is_read_only();
+    return std::any_of(run.commands().begin(), run.commands().end(), [&](const RunCommand& one) {
+      return is_used(one.slot) && !one.is_answered && (!only_reads || one.row->is_read_only());
     });
   }
-  const std::span<const Slot> read = slots();
-  if (written.size() == 1 && !read.empty())
-    return std::binary_search(read.begin(), read.end(), written.front());
-  return read.empty() || std::any_of(read.begin(), read.end(), is_written);
+  if (only_reads && !row->is_read_only()) return false;
+  const SlotSpan own = slots();
+  if (own.empty()) return true;
+  return others.size() == 1 ? std::binary_search(own.begin(), own.end(), others.front())
+                            : std::ranges::any_of(own, is_used);
+}
+
+void UpstreamRequest::forget_stamp() {
+  if (stamp.sharing == StampSharing::kNumbered) stamp.deadline = 0;
+  if (stamps != nullptr) std::exchange(stamps, nullptr)->finish(std::exchange(stamp, {}).sequence);
 }
 
 }  // namespace ringhold

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
+#include "cluster/upstream/delivery.h"
 #include "cluster/upstream/run.h"
-#include "cluster/upstream/script_attempts.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
 #include "common/base/stamp.h"
@@ -17,12 +17,12 @@
 #include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
 #include "common/command/scatter_traits.h"
-#include "common/reactor/clock.h"
 #include "common/resp/reply_writer.h"
+#include "common/session/outcome.h"
 
 namespace ringhold {
 
-class ClientPipeline;
+class Sender;
 class ShardUpstream;
 class Stamps;
 struct UpstreamRequest;
@@ -39,8 +39,7 @@ inline bool is_plain_on_keys(const CommandRow& row) {
          (row.flags & (kBlocking | kPubSub | kAcrossShards)) == 0;
 }
 
-// Whether the command is not executed in the order of one link, so that its client's pipeline has to keep its
-// place: it is for all shards, or its keys are locked by messages between them.
+// Whether the command uses more than one link: it is for all shards, or a transaction across them.
 inline bool is_barrier(const CommandRow& row) {
   return row.routing == Routing::kScatter || row.has(kAcrossShards);
 }
@@ -50,26 +49,21 @@ inline bool needs_atomic(const CommandRow& row, std::span<const std::string_view
   if (!is_one_slot) return row.routing == Routing::kKeys && is_plain_on_keys(row);
   return row.has(kInternal) && runs_scripts(row) && named_slots(row, args).size() > 1;
 }
-// Whether the command waits for all earlier writes of its client. A client that gets a message can then read
-// all that was written before it, on any shard; and XREAD … $ does not return its own client's entries.
-inline bool follows_writes(const CommandRow& row) {
-  return row.id == CommandId::kSendMessage || row.id == CommandId::kXreadWait;
-}
 
 // Receives a reply, exactly once for each command that was submitted, unless it was cancelled, then never.
 class ReplySink {
  public:
   virtual ~ReplySink() = default;
-  // `reply` is one complete RESP reply; `arguments` are the command's, as encode_arguments() wrote them, or
-  // empty if it was too large to be kept until now. Both are valid during the call only.
-  virtual void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) = 0;
+  // `arguments` are the command's, as encode_arguments() wrote them, or empty if it was too large to be kept
+  // until now. They and the reply are valid during the call only.
+  virtual void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) = 0;
   // Replaces on_reply for the commands of a run, from the one at `first` on: see ClientCommand::may_join_run.
   virtual void on_run_replies(const UpstreamRequest& /*request*/, std::size_t /*first*/,
                               std::span<const std::string_view> /*replies*/) {}
   // The shard has accepted a waiting command, for the first time or after a change of leader. The command
   // sees all events from now on.
   virtual void on_waiting(std::uint64_t /*tag*/) {}
-  // It has lost its place there, and will be sent again. This must not use the pipeline.
+  // It has lost its place there, and will be sent again. This must not use the sender.
   virtual void on_interrupted(std::uint64_t /*tag*/) {}
   // A waiting command has an event, and keeps waiting.
   virtual void on_event(std::uint64_t /*tag*/, std::string_view /*channel*/, std::string_view /*text*/) {}
@@ -80,68 +74,62 @@ class ReplySink {
 // Decodes the arguments that a ReplySink was given, into views.
 std::vector<std::string_view> sink_arguments(std::string_view arguments);
 
-// All of a request that can be copied: a command that leaves a run inherits it.
-struct RequestState {
-  enum class State : std::uint8_t {
-    kFree,
-    kRouting,   // being assigned to a link during the current call
-    kHeld,      // behind an earlier command of the same client, in its pipeline
-    kParked,    // waits for its shard's link, or for a topology
-    kInFlight,  // written to a link, not answered yet
-    kWaiting,   // its server has accepted it, and will answer when there is an element
-    kRetry,     // was not executed; will be sent again when the client's other commands are settled
-  };
+// Slots in ascending order. Empty stands for all slots.
+using SlotSpan = std::span<const Slot>;
 
-  std::uint64_t id = 0;  // unique within the router; changes with each reuse
-  State state = State::kFree;
-  std::uint64_t client = 0;       // the client's number, for the server
-  std::uint32_t lane = 0;         // the client's link, in every pool
-  std::uint64_t link_number = 0;  // while in flight: its number on the link
-  const CommandRow* row = nullptr;
+// The client's settings that a shard needs for a command. The commands of a run share them.
+struct ClientContext {
   RespVersion resp = RespVersion::k2;
   Role role = Role::kClient;
   Database database;
   std::uint8_t tracking = 0;  // TrackingFlags
-  TenantId tenant = kNoTenant;
-  // The destination: the owner of `slot` or, if it concerns all keys of one shard, `shard`.
-  Slot slot;
-  std::string shard;
-  bool is_part = false;     // of a scattered command
-  TopologyVersion version;  // of a part that names a shard: the topology that says which slots it covers
-  std::uint16_t shard_index = 0;      // of the shard that it was routed to, in the topology of that time
-  bool many_slots = false;            // it has keys of several slots
-  bool is_queued = false;             // it is held only for its place in the order, and its time does not run
-  ShardUpstream* upstream = nullptr;  // the pool that has it while it is parked or in flight
-  MonoTime deadline{};
-  MonoTime began_at{};
-  // A waiting command whose time-out passes before this is still sent to its shard: see kFirstLookTime.
-  MonoTime looks_until{};
-  // For waiting commands: until this time the request is sent again if its shard is unreachable.
-  MonoTime retry_until{};
-  bool is_ending = false;  // it should be answered now, even with nothing
-  MonoTime sent_at{};      // when it was last written to a link
-  // A write to a durable shard gets a stamp when it is first written to a link, and one deadline in that
-  // shard's log time. So it can be sent again and still takes effect only once.
-  Stamp stamp;                // set by the client, its pipeline or `stamps`
-  Stamps* stamps = nullptr;   // where the stamp comes from; null: from elsewhere, or there is none yet
-  bool was_late = false;      // its shard did not execute it for that reason, and it is to be sent again
-  bool may_have_run = false;  // an earlier attempt may have been executed
-  ClientPipeline* pipeline = nullptr;  // null: the client is gone, the reply is dropped
-  ReplySink* sink = nullptr;
-  std::uint64_t tag = 0;
-  std::uint64_t order = 0;              // within the pipeline
-  UpstreamRequest* previous = nullptr;  // of the same pipeline
-  UpstreamRequest* next = nullptr;
-  int retries = 0;
-  ScriptAttempts script;              // only if runs_scripts(*row)
-  bool may_begin_run = false;         // until it is first written to a link
-  bool names_unknown_script = false;  // when it was held; a later command of its client may bring the text
-  bool joins_chain = false;           // between its Wave's decision and its arrival at a pool
-  StampSharing chain = StampSharing::kNone;  // its place in a chain when it was last sent
+  bool operator==(const ClientContext&) const = default;
 };
 
-// Owned by the Router, which reuses it. Its ClientPipeline refers to it until it is done.
+// All of a request that can be copied: a command that leaves a run inherits it.
+struct RequestState {
+  struct Origin {
+    Sender* sender = nullptr;
+    ReplySink* sink = nullptr;
+    std::uint64_t tag = 0;
+    std::uint64_t order = 0;  // among its sender's commands
+    TenantId tenant = kNoTenant;
+  };
+  struct Target {
+    Slot slot = {};  // of its first key
+    bool many_slots = false;
+    bool is_part = false;          // of a command for all shards
+    TopologyVersion version = {};  // says which slots such a part covers; none if that does not matter
+  };
+  // Where it was last sent.
+  struct Attempt {
+    ShardUpstream* upstream = nullptr;  // null unless it is parked, in flight or blocked there
+    std::uint64_t number = 0;           // on the link
+    MonoTime sent_at{};
+    std::uint32_t lane = 0;
+    std::uint16_t shard_index = 0;  // in the topology of that time
+    StampSharing chain = StampSharing::kNone;
+  };
+
+  const CommandRow* row = nullptr;
+  ClientContext context;
+  RequestPlace place = RequestPlace::kNew;
+  bool may_begin_run = false;         // until it is first written to a link
+  bool names_unknown_script = false;  // when it was held; a later command of its client may bring the text
+  Origin origin;
+  Target target;
+  Attempt attempt;
+  Delivery delivery;
+  Stamp stamp;               // a durable write without one gets it when it is first written to a link
+  Stamps* stamps = nullptr;  // the source of a stamp that the router has given
+};
+
+// Owned by the Router, which reuses it. It is in its sender's Backlog until it ends.
 struct UpstreamRequest : RequestState {
+  std::uint64_t id = 0;  // changes with each reuse; 0 while it is free
+  UpstreamRequest* previous = nullptr;
+  UpstreamRequest* next = nullptr;
+  std::string shard;                        // if not empty, it goes there instead of to its slot's owner
   ByteBuffer arguments;                     // encode_arguments, for each command
   Run run;                                  // if there is one, the state is that of its first command
   mutable std::vector<Slot> several_slots;  // computed by slots(), when that is first needed
@@ -158,15 +146,23 @@ struct UpstreamRequest : RequestState {
   bool has_reads() const { return row->is_read_only() || run.has_reads(); }
   bool has_writes() const { return row->is_write() || run.has_writes(); }
   bool is_message() const { return row->id == CommandId::kSendMessage; }
-  // Whether it was sent to its shard or is about to be, and is not answered yet.
-  bool is_in_flight() const { return state == State::kInFlight || state == State::kParked; }
-  // The slots of its keys, ascending; empty if it may concern any. Not for runs.
-  std::span<const Slot> slots() const;
-  // Whether one of its commands may concern one of these slots, given as by slots().
-  bool uses_any_of(std::span<const Slot> others) const;
-  // Whether a write to these slots, given as by slots(), could change a reply that it is waiting for.
-  bool reads_any_of(std::span<const Slot> written) const;
+  bool is_plain() const { return is_plain_on_keys(*row) && shard.empty(); }
+  bool is_queued() const { return place == RequestPlace::kHeld || place == RequestPlace::kRetry; }
+  bool has_left() const { return place == RequestPlace::kParked || place == RequestPlace::kInFlight; }
+  bool is_outstanding() const { return place == RequestPlace::kRouting || has_left(); }
+  // The slots of its keys. Not for runs.
+  SlotSpan slots() const;
+  // Whether one of its unanswered commands, or reads, concerns one of these slots.
+  bool uses_any_of(SlotSpan others, bool only_reads) const;
+  // The time that the slowest supported network needs for it.
+  std::chrono::milliseconds transfer_time() const {
+    return std::chrono::milliseconds(arguments.size() / (limits::kTransferBytesPerSecondMin / 1000));
+  }
   bool is_stamped() const { return stamp.session != 0; }
+  // Whether it may have been executed under a stamp that the router has given.
+  bool is_in_doubt() const { return stamps != nullptr && delivery.may_have_run; }
+  // Lets the next attempt get a stamp with a later deadline. Precondition: it was not executed.
+  void forget_stamp();
   // Whether its client waits for nothing else.
   bool is_alone() const { return previous == nullptr && next == nullptr; }
   bool may_wait() const { return row->has(kBlocking); }

@@ -29,7 +29,7 @@ Router::Router(World world, RouterOptions options, TopologyHolder& topology)
       topology_(topology),
       free_max_(limits::spare_requests_max(world.network.memory().limit())),
       deadline_timer_(world.scheduler.make_timer([this] { expire_requests(); })),
-      release_timer_(world.scheduler.make_timer([this] { release_pipelines(); })),
+      release_timer_(world.scheduler.make_timer([this] { release_retries(); })),
       lanes_(options_.conns) {
   tracked_keys_.count_in(world.network.memory(), options_.tracking_tables);
   sync_upstreams();
@@ -71,15 +71,15 @@ void Router::invalidate_moved_keys() {
 
 void Router::on_topology_changed() {
   invalidate_moved_keys();
-  ++route_changes_;
+  ++route_.changes;
   for (const auto& [key, upstream] : upstreams_) upstream->return_parked();
   for (const auto& upstream : retired_) upstream->return_parked();
   sync_upstreams();
   for (UpstreamRequest* request : std::exchange(unrouted_, {})) {
     on_request_unparked(*request);
-    if (!request->pipeline->fail_if_forbidden(*request)) route(*request);
+    if (!request->origin.sender->fail_if_forbidden(*request)) route(*request);
   }
-  release_pipelines();
+  release_retries();
 }
 
 // One pool for each shard of the topology; pools of shards that left stay until their last reply.
@@ -178,8 +178,8 @@ UpstreamReport Router::report() const {
 
 const UpstreamRequest* Router::longest_held() const {
   const UpstreamRequest* request = longest_held_.request;
-  const bool is_held = request != nullptr && request->id == longest_held_.id &&
-                       request->state == UpstreamRequest::State::kHeld;
+  const bool is_held =
+      request != nullptr && request->id == longest_held_.id && request->place == RequestPlace::kHeld;
   return is_held ? request : nullptr;
 }
 
@@ -188,7 +188,7 @@ void Router::report_waits(WaitReport& waits) const {
   for (const auto& upstream : retired_) upstream->report_waits(waits);
   if (const UpstreamRequest* held = longest_held()) {
     waits.add(WaitName("client-order"), longest_held_.at, "a command of client {} waits for its earlier ones",
-              held->client);
+              held->origin.sender->client());
   }
 }
 
@@ -219,64 +219,41 @@ UpstreamRequest& Router::take_free() {
   free_.pop_back();
   if (!free_.empty()) free_.back()->prefetch();
   request.id = next_id_++;
-  request.state = UpstreamRequest::State::kRouting;
-  request.database = {};
-  request.slot = {};
+  static_cast<RequestState&>(request) = {};
   request.shard.clear();
-  request.is_part = false;
-  request.version = {};
-  request.many_slots = false;
-  request.is_queued = false;
-  request.stamps = nullptr;
-  request.was_late = request.may_have_run = false;
-  request.retries = 0;
-  request.script = {};
-  request.is_ending = request.may_begin_run = request.joins_chain = request.names_unknown_script = false;
-  request.chain = StampSharing::kNone;
   return request;
 }
 
 UpstreamRequest& Router::allocate() {
   UpstreamRequest& request = take_free();
   count_request();
-  request.began_at = world_.clock.turn_time();
-  request.retry_until = request.began_at + limits::kWaitPatience;
-  request.deadline = request.began_at + options_.deadline;
+  request.delivery.began_at = world_.clock.turn_time();
+  request.delivery.deadline = request.delivery.began_at + options_.deadline;
   while (!deadlines_.empty() && deadlines_.front().request->id != deadlines_.front().id)
     deadlines_.pop_front();
-  add_deadline(request);
-  if (!deadline_timer_->active() || request.deadline < looks_at_deadlines_at_) arm_deadline_timer();
+  watch_deadline(request);
   return request;
 }
 
-void Router::advance_deadline(UpstreamRequest& request, MonoTime deadline) {
-  if (deadline >= request.deadline) return;
-  request.deadline = deadline;
+void Router::inherit(UpstreamRequest& request, const Delivery& whole) {
+  request.delivery.retries = whole.retries;
+  request.delivery.may_have_run = whole.may_have_run;
+  if (whole.deadline >= request.delivery.deadline) return;
+  request.delivery.deadline = whole.deadline;
   add_deadline(request);
   arm_deadline_timer();
 }
 
-void Router::leave_queue(UpstreamRequest& request) {
-  if (!std::exchange(request.is_queued, false)) return;
-  const MonoTime now = world_.clock.turn_time();
-  if (!request.may_wait()) request.began_at = now;
-  // expire_requests() finds it under its old deadline, and enters the new one.
-  request.deadline = now + options_.deadline;
-  allow_for_transfer(request);
-}
-
-void Router::allow_for_transfer(UpstreamRequest& request) {
-  const auto ms = request.arguments.size() / (limits::kTransferBytesPerSecondMin / 1000);
-  request.deadline += std::chrono::milliseconds(ms);
+void Router::watch_deadline(UpstreamRequest& request) {
+  add_deadline(request);
+  if (!deadline_timer_->active() || request.delivery.deadline < looks_at_deadlines_at_) arm_deadline_timer();
 }
 
 // Nearly always at the end: deadlines ascend as requests come, but for those that were given more time.
 void Router::add_deadline(UpstreamRequest& request) {
-  if (deadlines_.empty() || deadlines_.back().at <= request.deadline) {
-    deadlines_.push_back({request.deadline, &request, request.id});
-    return;
-  }
-  deadlines_.insert(first_deadline_after(request.deadline), {request.deadline, &request, request.id});
+  const Deadline entry{request.delivery.deadline, &request, request.id};
+  if (deadlines_.empty() || deadlines_.back().at <= entry.at) return deadlines_.push_back(entry);
+  deadlines_.insert(first_deadline_after(entry.at), entry);
 }
 
 std::deque<Router::Deadline>::iterator Router::first_deadline_after(MonoTime at) {
@@ -284,21 +261,21 @@ std::deque<Router::Deadline>::iterator Router::first_deadline_after(MonoTime at)
                               [at](const Deadline& entry) { return entry.at <= at; });
 }
 
-void Router::give_way_to_parts(UpstreamRequest& request) {
+void Router::replace(UpstreamRequest& request, ByteBuffer* arguments) {
+  request.origin.sender->remove(request);
+  if (arguments != nullptr) *arguments = std::move(request.arguments);
   --figures_.requests;
   free_request(request);
 }
 
 void Router::free_request(UpstreamRequest& request) {
   constexpr std::size_t kKeptArgumentBytes = 512;
-  INVARIANT(request.state != UpstreamRequest::State::kFree);
+  INVARIANT(request.id != 0);
   if (request.stamps != nullptr)
     std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence, request.commands());
   if (request.is_run()) request.run.clear();
-  if (request.many_slots) request.several_slots = std::vector<Slot>();
+  if (request.target.many_slots) request.several_slots = std::vector<Slot>();
   request.id = 0;
-  request.state = UpstreamRequest::State::kFree;
-  request.pipeline = nullptr;
   request.arguments.clear();
   if (request.arguments.capacity() > kKeptArgumentBytes) request.arguments.release_if_empty();
   free_.push_back(&request);
@@ -312,7 +289,7 @@ void Router::drop_spare_requests() {
   if (longest_held() == nullptr) longest_held_ = {};
   free_ = std::vector<UpstreamRequest*>();
   std::erase_if(memory_, [this](const std::unique_ptr<UpstreamRequest>& request) {
-    if (request->state != UpstreamRequest::State::kFree) return false;
+    if (request->id != 0) return false;
     if (free_.size() >= free_max_ / 2) return true;
     free_.push_back(request.get());
     return false;
@@ -332,20 +309,23 @@ bool has_several_slots(std::span<const std::string_view> args, const CommandRow&
 }  // namespace
 
 void Router::route(UpstreamRequest& request) {
-  if (std::exchange(request.was_late, false) && request.pipeline->was_overtaken(request))
-    return fail_as_late(request);
-  if (topology() == nullptr) {
-    request.state = UpstreamRequest::State::kParked;
-    unrouted_.push_back(&request);
-    on_request_parked(request);
-    return;
+  if (std::exchange(request.delivery.is_paused, false)) {
+    const MonoTime now = world_.clock.turn_time();
+    if (!request.may_wait()) request.delivery.began_at = now;
+    // expire_requests() finds it under its old deadline, and enters the new one.
+    request.delivery.deadline = now + options_.deadline + request.transfer_time();
   }
-  const Database database = request.database;
-  if (!topology()->has_owner(request.slot) ||
+  if (request.delivery.was_late && handle(request, DeliveryEvent::kRetryDue) != NextStep::kContinue) return;
+  if (topology() == nullptr) {
+    unrouted_.push_back(&request);
+    return on_request_parked(request);
+  }
+  const Database database = request.context.database;
+  if (!topology()->has_owner(request.target.slot) ||
       !topology()->has_owner(Slot{static_cast<std::uint16_t>(first_slot(database))}))
     return fail(request, kNoPlace);
-  const bool scattered = request.row->routing == Routing::kScatter && !request.is_part;
-  if (scattered || (request.many_slots && !database.is_whole() && !is_atomic(*request.row))) {
+  const bool scattered = request.row->routing == Routing::kScatter && !request.target.is_part;
+  if (scattered || (request.target.many_slots && !database.is_whole() && !is_atomic(*request.row))) {
     // Its own vector: routing the parts may come back here.
     std::vector<std::string_view> args = std::exchange(args_, {});
     INVARIANT(decode_arguments(request.arguments.view(), args));
@@ -354,12 +334,12 @@ void Router::route(UpstreamRequest& request) {
     } else if (request.row->routing != Routing::kSplit && !is_alone() &&
                has_several_slots(args, *request.row)) {
       fail(request, kCrossSlot);
-    } else if (has_several_owners(request)) {
-      const bool is_in_doubt = request.may_have_run && request.stamps != nullptr;
-      is_in_doubt ? OutcomeCheck::settle(*this, request, shard_of(*request.stamps))
-                  : Scatter::split(*this, request, args);
-    } else {
+    } else if (!has_several_owners(request)) {
       route_to_owner(request);
+    } else if (handle(request, DeliveryEvent::kSeveralOwners) == NextStep::kAskOutcome) {
+      OutcomeCheck::settle(*this, request, shard_of(*request.stamps));
+    } else {
+      Scatter::split(*this, request, args);
     }
     if (args.capacity() <= limits::kCountedStepBytes / sizeof(std::string_view)) args_ = std::move(args);
     return;
@@ -369,22 +349,21 @@ void Router::route(UpstreamRequest& request) {
 
 void Router::route_to_owner(UpstreamRequest& request) {
   if (request.shard.empty()) {
-    request.shard_index = static_cast<std::uint16_t>(topology()->owner_index(request.slot));
+    request.attempt.shard_index = static_cast<std::uint16_t>(topology()->owner_index(request.target.slot));
   } else {
     const Shard* shard = topology()->find_shard(request.shard);
-    if (!request.version.is_none() && request.version != topology()->version)
+    if (!request.target.version.is_none() && request.target.version != topology()->version)
       return complete(request, Scatter::outdated(request));
     if (shard == nullptr) return fail_without_shard(request);
-    request.shard_index = static_cast<std::uint16_t>(shard - topology()->shards.data());
+    request.attempt.shard_index = static_cast<std::uint16_t>(shard - topology()->shards.data());
   }
-  ShardUpstream& upstream = upstream_at(request.shard_index);
-  if (std::exchange(request.joins_chain, false) && !request.pipeline->join_chain(request, upstream)) return;
-  upstream.send(request);
+  ShardUpstream& upstream = upstream_at(request.attempt.shard_index);
+  if (request.origin.sender->on_routed(request, upstream)) upstream.send(request);
 }
 
 bool Router::has_several_owners(const UpstreamRequest& request) const {
   const std::span<const Slot> slots = request.slots();
-  if (slots.size() < 2 || request.database.is_whole()) return false;
+  if (slots.size() < 2 || request.context.database.is_whole()) return false;
   const auto owner = [this](Slot slot) { return topology()->slots[slot.value]; };
   return std::any_of(slots.begin(), slots.end(),
                      [&](Slot slot) { return owner(slot) != owner(slots.front()); });
@@ -396,102 +375,48 @@ bool Router::keeps_reads(const UpstreamRequest& request) const {
     return upstream != nullptr && upstream->keeps_reads();
   };
   const std::span<const Slot> slots = request.slots();
-  return keeps(request.slot) && std::all_of(slots.begin(), slots.end(), keeps);
+  return keeps(request.target.slot) && std::all_of(slots.begin(), slots.end(), keeps);
 }
 
 void Router::fail_without_shard(UpstreamRequest& request) {
-  if (request.is_part && changes_functions(*request.row))
+  if (request.target.is_part && changes_functions(*request.row))
     return complete(request, Scatter::outdated(request));
-  const std::string why = fmt::format("shard '{}' has just left the cluster", request.shard);
-  fail(request, request.may_have_run ? not_executed(request, why) : "CLUSTERDOWN " + why + "; try again");
+  handle(request, DeliveryEvent::kShardGone,
+         fmt::format("shard '{}' has just left the cluster", request.shard));
 }
 
 void Router::on_request_parked(UpstreamRequest& request) {
-  lanes_.add_parked(request.lane);
-  if (request.pipeline != nullptr) request.pipeline->on_parked();
+  lanes_.add_parked(request.attempt.lane);
+  request.origin.sender->move(request, RequestPlace::kParked);
 }
 
 void Router::on_request_unparked(UpstreamRequest& request) {
-  request.state = UpstreamRequest::State::kRouting;
-  lanes_.remove_parked(request.lane);
-  if (request.pipeline != nullptr) request.pipeline->on_unparked();
+  lanes_.remove_parked(request.attempt.lane);
+  request.origin.sender->move(request, RequestPlace::kRouting);
 }
 
-void Router::complete(UpstreamRequest& request, std::string_view reply) {
-  ClientPipeline* pipeline = request.pipeline;
-  ReplySink* sink = request.sink;
-  const std::uint64_t tag = request.tag;
-  pipeline->on_done(request);
-  sink->on_reply(tag, reply, request.arguments.view());
-  free_request(request);
-  pipeline->release_if_clear();
-}
-
-void Router::fail(UpstreamRequest& request, std::string_view error) {
-  request.pipeline->keep_lane();
-  // PUBLISH answers how many clients have heard the message. Where that is not known, 0 is no error.
-  if (request.row->id == CommandId::kSendMessage && error.starts_with("UNCERTAIN"))
-    return complete(request, ":0\r\n");
-  ByteBuffer reply;
-  ReplyWriter(reply, request.resp).error(error);
-  complete(request, reply.view());
-}
-
-// Precondition: sending it again cannot make it take effect twice.
-void Router::retry(UpstreamRequest& request, std::string_view reason) {
-  if (++request.retries > limits::kRetriesMax && !keeps_retrying(request)) {
-    fail(request,
-         not_executed(request, fmt::format("{}; given up after {} attempts", reason, limits::kRetriesMax)));
-    return;
-  }
-  ++figures_.retries;
-  ClientPipeline& pipeline = *request.pipeline;
-  if (request.state == UpstreamRequest::State::kWaiting) resume_deadline(request);
-  pipeline.on_retry(request);
-  release_later(pipeline);
-  pipeline.release_if_clear();
-}
-
-void Router::release_later(ClientPipeline& pipeline) {
-  if (std::find(to_release_.begin(), to_release_.end(), &pipeline) == to_release_.end()) {
-    to_release_.push_back(&pipeline);
-  }
-  if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
-}
-
-void Router::release_pipelines() {
-  for (ClientPipeline* pipeline : std::exchange(to_release_, {})) {
-    pipeline->allow_retry();
-    pipeline->release_if_clear();
+void Router::release_retries() {
+  for (Sender* sender : std::exchange(to_release_, {})) {
+    sender->allow_retry();
+    sender->release_if_clear();
   }
 }
 
-void Router::forget_pipeline(ClientPipeline& pipeline) {
-  std::erase(to_release_, &pipeline);
-  std::replace(to_release_soon_.begin(), to_release_soon_.end(), &pipeline,
-               static_cast<ClientPipeline*>(nullptr));
+void Router::forget_sender(Sender& sender) {
+  std::erase(to_release_, &sender);
+  std::replace(to_release_soon_.begin(), to_release_soon_.end(), &sender, static_cast<Sender*>(nullptr));
 }
 
-void Router::release_soon(ClientPipeline& pipeline) {
-  to_release_soon_.push_back(&pipeline);
+void Router::release_soon(Sender& sender) {
+  to_release_soon_.push_back(&sender);
   if (to_release_soon_.size() > 1) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    // A release may add further pipelines.
+    // A release may add further senders.
     for (std::size_t next = 0; next < to_release_soon_.size();) {
-      if (ClientPipeline* one = to_release_soon_[next++]) one->release();
+      if (Sender* one = to_release_soon_[next++]) one->release();
     }
     to_release_soon_.clear();
   }));
-}
-
-void Router::cancel(UpstreamRequest& request) {
-  if (request.upstream != nullptr) {
-    request.upstream->forget(request);
-  } else if (request.state == UpstreamRequest::State::kParked) {
-    std::erase(unrouted_, &request);
-    on_request_unparked(request);
-  }
-  free_request(request);
 }
 
 }  // namespace ringhold

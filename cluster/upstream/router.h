@@ -1,9 +1,7 @@
 // Router: sends the commands of one loop to the shards. It knows the topology, owns the connection pools, and
 // ensures that each request is answered exactly once, by its deadline at the latest.
 //
-// It owns the requests and reuses them. A request is retried only if it cannot take effect twice: it was not
-// executed (the server did not own the slot), it only reads, or it has a stamp, by which a durable shard
-// recognises it. A write to a cache whose link broke ends with -UNCERTAIN.
+// It owns the requests and reuses them. What becomes of one is decided in next_step.h, and carried out here.
 #pragma once
 
 #include <cstdint>
@@ -70,7 +68,7 @@ class Router final : private ShardUpstreamHandler {
   TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
 
-  // --- for ClientPipeline and its parts, Wave, Scatter and OutcomeCheck ---
+  // --- for senders and their stand-ins ---
 
   LaneLoads& lanes() { return lanes_; }
   ScriptTexts* scripts() const { return options_.scripts; }
@@ -81,61 +79,40 @@ class Router final : private ShardUpstreamHandler {
     const Topology* known = topology().get();
     return known != nullptr && known->has_owner(slot) ? by_index_[known->owner_index(slot)] : nullptr;
   }
-  // Extends the deadline of a large command by the time that the slowest supported network needs for it.
-  void allow_for_transfer(UpstreamRequest& request);
-  // Starts the time of a request that has been queued (UpstreamRequest::is_queued).
-  void leave_queue(UpstreamRequest& request);
-  // Gives a part of a command the deadline of the whole command.
-  void advance_deadline(UpstreamRequest& request, MonoTime deadline);
-  void give_way_to_parts(UpstreamRequest& request);  // which are counted in its place
+  // Gives a new request the attempts and the deadline of the one that it replaces.
+  void inherit(UpstreamRequest& request, const Delivery& whole);
+  // Frees a request whose parts, or whose run, are counted in its place. `arguments` gets its own.
+  void replace(UpstreamRequest& request, ByteBuffer* arguments = nullptr);
   void route(UpstreamRequest& request);
-  void retry(UpstreamRequest& request, std::string_view reason);
-  void fail(UpstreamRequest& request, std::string_view error);
-  // An error saying that the command was not executed for this reason or, if an earlier attempt may have been
-  // executed, that this is unknown.
-  static std::string not_executed(const UpstreamRequest& request, const std::string& reason);
+  // Asks next_step(), and carries the step out; kPassError, kSplit and kAskOutcome are left to the caller.
+  // `reason` is for the client, if the request fails.
+  NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {}) override;
+  // Ends a request with an error that is not its shard's.
+  void fail(UpstreamRequest& request, std::string_view error,
+            CommandOutcome outcome = CommandOutcome::kNotExecuted);
   // Fails a request to a shard that is no longer in the topology.
   void fail_without_shard(UpstreamRequest& request);
-  // See ClientPipeline.
-  void end_wait(UpstreamRequest& request);
-  // The client has gone: drops the reply, and frees the request when it is safe.
+  // Frees the request, and drops its reply.
   void cancel(UpstreamRequest& request);
-  void forget_pipeline(ClientPipeline& pipeline);
+  void forget_sender(Sender& sender);
   // Calls its release() when the present callback has returned.
-  void release_soon(ClientPipeline& pipeline);
+  void release_soon(Sender& sender);
   // Whether all shards that the read would go to can keep its reply.
   bool keeps_reads(const UpstreamRequest& request) const;
   // Precondition: there is a topology.
   bool has_several_owners(const UpstreamRequest& request) const;
-  // Drops the number that a command has for its shard, so that it gets a new one with a later deadline. Only
-  // if it was not executed. False: the client has given the number.
-  static bool forget_stamp(UpstreamRequest& request);
-  std::uint64_t route_changes() const { return route_changes_; }
-  // Whether writes may be sent again after their link broke. Then a write must not be sent while an earlier
-  // read of its slot is unanswered and not kept: if the read were sent again, it could see the write, which
-  // its client sent later.
-  bool retries_writes() const { return retries_writes_; }
+  const RouteState& route_state() const { return route_; }
   std::uint64_t random_session() { return world_.rng.next() | 1U; }
 
  private:
-  void complete(UpstreamRequest& request, std::string_view reply);
-  // Lets a pipeline retry a little later, when nothing has changed that would allow it now.
-  void release_later(ClientPipeline& pipeline);
-
-  void on_request_replied(UpstreamRequest& request, const ReplyMessage& message) override;
+  void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) override;
   void on_run_replied(UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override;
   std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) override;
-  void on_requests_returned(std::span<UpstreamRequest* const> requests) override;
+  void requeue(UpstreamRequest& request) override;
   void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
                         bool unexecuted, const std::string& reason) override;
-  void on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
-                          const std::string& reason) override;
-  void on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
-                           std::string_view reason) override;
-  void on_request_waits(UpstreamRequest& request, std::string_view arguments) override;
-  void on_leader_changed() override;
-
+  void on_leader_changed() override { route_ = {route_.changes + 1, /*retries_writes=*/true}; }
   void on_request_parked(UpstreamRequest& request) override;
   void on_request_unparked(UpstreamRequest& request) override;
 
@@ -144,10 +121,8 @@ class Router final : private ShardUpstreamHandler {
   UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);
   void route_to_owner(UpstreamRequest& request);
   void add_deadline(UpstreamRequest& request);
-  // Gives a waiting request a new deadline, because it must be sent again or answered soon.
-  void resume_deadline(UpstreamRequest& request);
-  // Whether the request is a waiting command that outlasts a temporary failure of its shard.
-  bool keeps_retrying(const UpstreamRequest& request) const;
+  // Also makes sure that the timer fires by then.
+  void watch_deadline(UpstreamRequest& request);
   void free_request(UpstreamRequest& request);
   void drop_spare_requests();
   ShardUpstream& upstream_at(std::size_t index);
@@ -156,17 +131,19 @@ class Router final : private ShardUpstreamHandler {
   void drop_idle_retired();
   void arm_deadline_timer();
   void expire_requests();
-  void acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply);
-  void on_chain_broken(UpstreamRequest& request);
-  void on_too_late(UpstreamRequest& request);
-  void fail_as_late(UpstreamRequest& request);
-  bool is_being_served(const UpstreamRequest& request) const;
-  bool postpone(UpstreamRequest& request);
   void expire(UpstreamRequest& request);
-  std::string expiry_error(const UpstreamRequest& request) const;
+  void acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply);
+  void on_answer(UpstreamRequest& request, const TypedReply& reply);
+  Circumstances circumstances_of(const UpstreamRequest& request) const;
+  NextStep decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances);
+  void carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep step, std::string_view reason);
+  CommandFailure explain(const UpstreamRequest& request, DeliveryEvent event, CommandFailure failure) const;
+  // Takes the request from the pool, or the queue for a topology, that has it.
+  void withdraw(UpstreamRequest& request);
+  void complete(UpstreamRequest& request, const TypedReply& reply);
   Stamps& stamps_for(const std::string& shard);
   const std::string& shard_of(const Stamps& stamps) const;
-  void release_pipelines();
+  void release_retries();
   void on_invalidations(std::string_view encoded) override { tracked_keys_.on_invalidations(encoded); }
   void on_tracking_lost(const ShardUpstream& upstream) override;
   void invalidate_moved_keys();
@@ -202,13 +179,12 @@ class Router final : private ShardUpstreamHandler {
   std::unique_ptr<Timer> deadline_timer_;
   MonoTime looks_at_deadlines_at_;  // when the timer is due
   std::unique_ptr<Timer> release_timer_;
-  std::vector<ClientPipeline*> to_release_;
-  std::vector<ClientPipeline*> to_release_soon_;  // null: it is gone
+  std::vector<Sender*> to_release_;
+  std::vector<Sender*> to_release_soon_;  // null: it is gone
   LaneLoads lanes_;
   std::vector<std::string_view> args_;  // scratch
   std::uint64_t next_id_ = 1;
-  std::uint64_t route_changes_ = 0;
-  bool retries_writes_ = false;
+  RouteState route_;
   TrackedKeys tracked_keys_;
   TopologyPtr tracked_by_ = topology();  // says which pool each of those was read through
   RouterFigures figures_;

@@ -1,8 +1,8 @@
-// The end of a router's requests: replies, retries, errors and deadlines.
+// Router: turns replies, lost links and deadlines into events, and carries out what next_step() says.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
+#include <map>
 
 #include "cluster/peer/messages.h"
 #include "cluster/upstream/router.h"
@@ -10,74 +10,206 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/command/lookup_error.h"
-#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
 namespace {
 
-// The reply of a waiting command whose time is over.
-std::string_view nothing(RespVersion resp) {
-  return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+StampOwner stamp_owner(const UpstreamRequest& request) {
+  if (!request.is_stamped()) return StampOwner::kNobody;
+  if (request.stamps != nullptr) return StampOwner::kRouter;
+  return request.stamp.sharing == StampSharing::kNumbered ? StampOwner::kFlush : StampOwner::kClient;
 }
 
-bool is_unknown_to_server(const CommandRow& row, std::string_view reply) {
-  return reply.starts_with('-') && reply.starts_with(fmt::format("-ERR unknown command '{}'", row.name));
-}
-
-// Whether the shard has no memory to hold a command that cannot have taken an element.
-bool was_only_waiting(const UpstreamRequest& request, std::string_view reply) {
-  if (reply != kNoBufferMemory || !request.may_wait()) return false;
-  return request.state == UpstreamRequest::State::kWaiting || request.row->has(kPubSub);
+// The reason for an error that a shard may give before it looks at the stamp; else null.
+const char* refusal_reason(ErrorKind error) {
+  if (error == ErrorKind::kMemoryFull || error == ErrorKind::kBuffersFull ||
+      error == ErrorKind::kRequestTooLarge)
+    return "the shard's memory is full";
+  if (error == ErrorKind::kScriptRunning) return "the shard is busy with a script";
+  return error == ErrorKind::kDirectoryLost ? "the shard has lost its data directory" : nullptr;
 }
 
 }  // namespace
 
+// --- steps ---
+
+NextStep Router::handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) {
+  const NextStep step = decide(request, event, circumstances_of(request));
+  carry_out(request, event, step, reason);
+  return step;
+}
+
+Circumstances Router::circumstances_of(const UpstreamRequest& request) const {
+  Sender& sender = *request.origin.sender;
+  return {.row = *request.row,
+          .place = request.place,
+          .stamp = stamp_owner(request),
+          .now = world_.clock.turn_time(),
+          .timeout = options_.deadline,
+          .client_deadline = sender.extended_deadline(),
+          .was_overtaken = sender.last_effect(request) > request.origin.order};
+}
+
+NextStep Router::decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances) {
+  const MonoTime before = request.delivery.deadline;
+  const NextStep step = next_step(request.delivery, event, circumstances);
+  // A late request keeps its place among the deadlines. expire_requests() arms the timer itself.
+  if (request.delivery.deadline != before && step != NextStep::kRetryWithNewStamp)
+    event == DeliveryEvent::kDeadline ? add_deadline(request) : watch_deadline(request);
+  if (step == NextStep::kRetry || step == NextStep::kRetryWithNewStamp || step == NextStep::kStartOver)
+    ++figures_.retries;
+  return step;
+}
+
+void Router::carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep step,
+                       std::string_view reason) {
+  Sender& sender = *request.origin.sender;
+  switch (step) {
+    case NextStep::kExtendClient:
+      return sender.extend_deadline(request.delivery.deadline);
+    case NextStep::kEndWait:
+      return request.attempt.upstream->end_wait(request);
+    case NextStep::kRetryWithNewStamp:
+      request.forget_stamp();
+      if (sender.extended_deadline() > world_.clock.turn_time())
+        sender.extend_deadline(request.delivery.deadline);
+      [[fallthrough]];
+    case NextStep::kRetry:
+      requeue(request);
+      return sender.release_if_clear();
+    case NextStep::kStartOver:
+      request.forget_stamp();
+      sender.move(request, RequestPlace::kHeld);
+      sender.on_chain_broken();
+      return sender.release_if_clear();
+    case NextStep::kReplyNil:
+      if (event != DeliveryEvent::kTooLate) sender.keep_lane();
+      withdraw(request);
+      return complete(request, {request.context.resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n"});
+    case NextStep::kFailNotExecuted:
+    case NextStep::kFailUnknown: {
+      if (event == DeliveryEvent::kDeadline) ++figures_.expired;
+      const auto outcome =
+          step == NextStep::kFailUnknown ? CommandOutcome::kUnknown : CommandOutcome::kNotExecuted;
+      return fail(request, explain(request, event, {outcome, std::string(reason)}).text(), outcome);
+    }
+    default:
+      return;
+  }
+}
+
+// Completes the words of a failure.
+CommandFailure Router::explain(const UpstreamRequest& request, DeliveryEvent event,
+                               CommandFailure failure) const {
+  const auto ms = options_.deadline.count();
+  const ShardUpstream* upstream = request.attempt.upstream;
+  if (event == DeliveryEvent::kDeadline) {
+    if (topology() == nullptr)
+      return {failure.outcome, "no topology is known yet, so no data server could be asked", ""};
+    if (upstream == nullptr)
+      return {failure.outcome, fmt::format("the slot was still moving after {} ms", ms)};
+    if (request.place == RequestPlace::kInFlight)
+      return {failure.outcome, fmt::format("{} did not answer within {} ms", upstream->describe(), ms), ""};
+    const std::string why = upstream->why_parked(request);
+    failure.reason = fmt::format("{} could not be reached within {} ms{}", upstream->describe(), ms,
+                                 why.empty() ? "" : " (" + why + ")");
+  } else if (request.delivery.retries > limits::kRetriesMax && event != DeliveryEvent::kRetryDue) {
+    failure.reason += fmt::format("; given up after {} attempts", limits::kRetriesMax);
+  } else if (event == DeliveryEvent::kTooLate || event == DeliveryEvent::kRetryDue) {
+    failure.reason = "the command reached its shard after its deadline";
+  } else if (event == DeliveryEvent::kLinkLost || event == DeliveryEvent::kShardGone) {
+    failure.advice = "; try again";
+  }
+  return failure;
+}
+
+void Router::requeue(UpstreamRequest& request) {
+  Sender& sender = *request.origin.sender;
+  if (request.delivery.may_have_run) sender.record_effect(request, request.origin.order);
+  if (request.place == RequestPlace::kBlocked) request.origin.sink->on_interrupted(request.origin.tag);
+  sender.move(request, RequestPlace::kRetry);
+  if (std::ranges::find(to_release_, &sender) == to_release_.end()) to_release_.push_back(&sender);
+  if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
+}
+
+void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
+  Sender& sender = *request.origin.sender;
+  sender.remove(request);
+  request.origin.sink->on_reply(request.origin.tag, reply, request.arguments.view());
+  free_request(request);
+  sender.release_if_clear();
+}
+
+void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutcome outcome) {
+  request.origin.sender->keep_lane();
+  withdraw(request);
+  if (outcome == CommandOutcome::kUnknown) ++figures_.uncertain;
+  // PUBLISH returns the number of receivers. Where that is unknown, 0 is no error.
+  if (outcome == CommandOutcome::kUnknown && request.is_message())
+    return complete(request, {":0\r\n", outcome});
+  ByteBuffer reply;
+  ReplyWriter(reply, request.context.resp).error(error);
+  complete(request, {reply.view(), outcome, ErrorKind::kOther});
+}
+
+void Router::cancel(UpstreamRequest& request) {
+  withdraw(request);
+  request.origin.sender->remove(request);
+  free_request(request);
+}
+
+void Router::withdraw(UpstreamRequest& request) {
+  if (request.attempt.upstream != nullptr) return request.attempt.upstream->forget(request);
+  if (request.place != RequestPlace::kParked) return;
+  std::erase(unrouted_, &request);
+  on_request_unparked(request);
+}
+
 // --- what the pools report ---
 
-void Router::on_request_replied(UpstreamRequest& request, const ReplyMessage& message) {
-  switch (message.status) {
+void Router::on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) {
+  Sender& sender = *request.origin.sender;
+  switch (status) {
     case ReplyStatus::kDone:
-      // A shard may report a lack of memory before it checks whether the write was executed already.
-      if (request.may_have_run &&
-          (message.reply.starts_with("-OOM") || message.reply.starts_with("-EXECABORT") ||
-           message.reply == kRequestBeyondBufferMemory) &&
-          !was_only_waiting(request, message.reply)) {
-        fail(request, not_executed(request, "the shard's memory is full"));
-      } else if (request.may_have_run && message.reply.starts_with("-BUSY ")) {
-        fail(request, not_executed(request, "the shard is busy with a script"));
-      } else if (request.may_have_run && message.reply.starts_with("-MISCONF ")) {
-        fail(request, not_executed(request, "the shard has lost its data directory"));
-      } else if (request.row->has(kAcrossShards) && is_unknown_to_server(*request.row, message.reply)) {
-        fail(request, kCrossSlotUntilUpgrade);
-      } else {
-        if (request.may_wait()) acknowledge_wakeup(request, message.reply);
-        complete(request, message.reply);
-      }
-      return;
+      return on_answer(request, reply);
     case ReplyStatus::kTooLate:
-      on_too_late(request);
+      handle(request, DeliveryEvent::kTooLate,
+             request.delivery.is_ending ? "its slot stays locked" : "its shard is slow");
       return;
     case ReplyStatus::kNotOwner:
-      request.script = {};  // likewise, and the terms of another shard say nothing about this one's
-      request.version.is_none() ? retry(request, "the slot keeps moving to other shards")
-                                : complete(request, Scatter::outdated(request));
+      if (!request.target.version.is_none()) return complete(request, Scatter::outdated(request));
+      handle(request, DeliveryEvent::kNotOwner, "the slot keeps moving to other shards");
       return;
     case ReplyStatus::kNotLeader:
-      request.may_have_run = request.may_have_run || request.is_stamped();
-      retry(request, "the shard keeps changing its leader");
+      handle(request, DeliveryEvent::kNotLeader, "the shard keeps changing its leader");
       return;
     case ReplyStatus::kChainBroken:
-      on_chain_broken(request);
+      handle(request, DeliveryEvent::kChainBroken);
       return;
     case ReplyStatus::kWaits:
-      return;  // see on_request_waits
+      sender.on_blocked(request, reply.bytes);
+      request.origin.sink->on_waiting(request.origin.tag);
+      handle(request, DeliveryEvent::kBlocks);
+      return sender.release_if_clear();
   }
+}
+
+void Router::on_answer(UpstreamRequest& request, const TypedReply& reply) {
+  if (const char* reason = refusal_reason(reply.error)) {
+    const auto event =
+        reply.error == ErrorKind::kBuffersFull ? DeliveryEvent::kNoBuffer : DeliveryEvent::kRefused;
+    if (handle(request, event, reason) != NextStep::kPassError) return;
+  }
+  if (reply.error == ErrorKind::kUnknownCommand && request.row->has(kAcrossShards))
+    return fail(request, kCrossSlotUntilUpgrade);
+  if (request.may_wait()) acknowledge_wakeup(request, reply.bytes);
+  complete(request, reply);
 }
 
 // A small reply takes less room at its shard than its session does, which stays anyway.
 void Router::acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply) {
-  const ShardUpstream* upstream = upstream_of(request.slot);
+  const ShardUpstream* upstream = upstream_of(request.target.slot);
   if (reply.size() <= limits::kSmallReplyBytes || !request.row->is_write() || upstream == nullptr ||
       !upstream->is_durable())
     return;
@@ -85,129 +217,39 @@ void Router::acknowledge_wakeup(const UpstreamRequest& request, std::string_view
   receipts_->add(request, reply.size());
 }
 
-// No attempt was executed, so the command begins anew.
-void Router::on_chain_broken(UpstreamRequest& request) {
-  ++figures_.retries;
-  forget_stamp(request);
-  request.may_have_run = false;
-  request.script = {};
-  ClientPipeline& pipeline = *request.pipeline;
-  pipeline.on_chain_broken(request);
-  pipeline.release_if_clear();
-}
-
-// The shard has not executed it this time. If it was given more time here, because the shard was busy, it is
-// sent again, unless a later command of its client takes effect meanwhile: see route().
-void Router::on_too_late(UpstreamRequest& request) {
-  request.script = {};  // it has only waited
-  if (keeps_retrying(request)) return retry(request, "its shard is slow");
-  const MonoTime now = world_.clock.turn_time();
-  if (request.may_have_run) return fail_as_late(request);
-  if (request.is_ending) {
-    // A durable shard sends a waiting command back while its slot is locked, before it has seen its keys.
-    const bool looks_again = now < request.looks_until && !broken(Bug::kTimeoutBeforeLook);
-    return looks_again ? retry(request, "its slot stays locked") : complete(request, nothing(request.resp));
-  }
-  if (request.deadline <= now || (!request.may_wait() && !forget_stamp(request)))
-    return fail_as_late(request);
-  if (request.pipeline->postponed_until() > now) {
-    request.deadline = std::max(request.pipeline->postponed_until(), now + options_.deadline);
-    request.pipeline->postpone(request.deadline);
-  }
-  request.was_late = true;
-  retry(request, "its shard is slow");
-}
-
-void Router::fail_as_late(UpstreamRequest& request) {
-  fail(request, not_executed(request, "the command reached its shard after its deadline"));
-}
-
-// For a durable shard, everything is sent again (but see ScriptAttempts). For a cache, only reads are, and
-// only if the same client had no later write on the same link: the write may have taken effect already, and
-// the read must not see it.
 void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
                               bool unexecuted, const std::string& reason) {
-  std::set<const ClientPipeline*> wrote;
-  std::vector<bool> may_retry(requests.size());
-  for (std::size_t i = requests.size(); i-- > 0;) {
-    const UpstreamRequest& request = *requests[i];
-    // A cache may have taken an element for one that waits, which is lost then. A take may stand for a
-    // command that does not wait.
-    const bool waits = request.may_wait() && request.row->id != CommandId::kTakeTurn;
-    const bool reads = request.row->is_read_only() || waits || broken(Bug::kRetryNonIdempotent);
-    // A message may have been heard already, and must not be heard twice.
-    const bool is_sent = request.row->id == CommandId::kSendMessage && !broken(Bug::kMessageTwice);
-    may_retry[i] = unexecuted || (reads && !wrote.contains(request.pipeline)) ||
-                   (upstream.is_durable() && !is_sent && (reads || request.is_stamped()));
-    if (request.state == UpstreamRequest::State::kWaiting &&
-        broken(request.row->has(kPubSub) ? Bug::kEarsNotRenewed : Bug::kWaiterLostAtFailover))
-      may_retry[i] = false;
-    if (!reads) wrote.insert(request.pipeline);
-  }
-  // First what is to be sent again, so that commands which replies to the others bring in are held behind it.
-  // Replying cannot touch the requests that are left: they belong to no pool now.
+  const DeliveryEvent event = unexecuted ? DeliveryEvent::kGoodbye : DeliveryEvent::kLinkLost;
+  std::map<const Sender*, std::size_t> last_write;
   for (std::size_t i = 0; i < requests.size(); ++i) {
-    if (!may_retry[i]) continue;
-    ++figures_.retries;
-    ++requests[i]->retries;
-    requests[i]->may_have_run = requests[i]->may_have_run || (!unexecuted && requests[i]->is_stamped());
-    if (requests[i]->state == UpstreamRequest::State::kWaiting) resume_deadline(*requests[i]);
-    requests[i]->pipeline->on_retry(*requests[i]);
-    release_later(*requests[i]->pipeline);
+    if (!is_repeatable(*requests[i]->row)) last_write[requests[i]->origin.sender] = i;
   }
+  // All retries are queued first: a failure may bring new commands, which must be held behind them.
+  std::vector<std::pair<UpstreamRequest*, NextStep>> failed;
   for (std::size_t i = 0; i < requests.size(); ++i) {
-    if (may_retry[i]) continue;
-    UpstreamRequest& request = *requests[i];
-    if (request.row->is_read_only()) {
-      fail(request, fmt::format("CLUSTERDOWN the connection to {} was lost ({}); try again",
-                                upstream.describe(), reason));
-    } else {
-      ++figures_.uncertain;
-      fail(request, fmt::format("UNCERTAIN the connection to {} was lost ({}); "
-                                "whether the command took effect is unknown",
-                                upstream.describe(), reason));
-    }
+    Circumstances circumstances = circumstances_of(*requests[i]);
+    circumstances.is_durable = upstream.is_durable();
+    circumstances.has_later_write = last_write[requests[i]->origin.sender] > i;
+    const NextStep step = decide(*requests[i], event, circumstances);
+    step == NextStep::kRetry ? requeue(*requests[i]) : void(failed.emplace_back(requests[i], step));
   }
-}
-
-void Router::on_requests_returned(std::span<UpstreamRequest* const> requests) {
-  for (UpstreamRequest* request : requests) {
-    request->pipeline->on_retry(*request);
-    release_later(*request->pipeline);
-  }
-}
-
-void Router::on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
-                                const std::string& reason) {
-  fail(request, not_executed(request, fmt::format("{} is unreachable ({})", upstream.describe(), reason)));
-}
-
-// Also for a script that only reads: clients would answer CLUSTERDOWN by sending it to the next leader
-// themselves.
-void Router::on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
-                                 std::string_view reason) {
-  ++figures_.uncertain;
-  fail(request,
-       fmt::format("UNCERTAIN the script is not sent to shard '{}' again, since it may stop the next "
-                   "leader too: {}; whether the command took effect is unknown",
-                   upstream.shard(), reason));
+  for (const auto& [request, step] : failed)
+    carry_out(*request, event, step,
+              fmt::format("the connection to {} was lost ({})", upstream.describe(), reason));
 }
 
 // --- runs ---
 
 void Router::on_run_replied(UpstreamRequest& request, std::size_t first,
                             std::span<const std::string_view> replies) {
-  ClientPipeline& pipeline = *request.pipeline;
+  Sender& sender = *request.origin.sender;
   request.run.mark_answered(first, replies.size());
-  pipeline.on_passed(request.shard_index, request.run.commands()[first + replies.size() - 1].order);
+  sender.record_effect(request, request.run.commands()[first + replies.size() - 1].order);
   const bool is_done = request.run.unanswered() == 0;
-  if (is_done) pipeline.on_done(request);
-  request.sink->on_run_replies(request, first, replies);
-  if (is_done) {
-    request.upstream = nullptr;
-    free_request(request);
-  }
-  pipeline.release_if_clear();
+  if (is_done) sender.remove(request);
+  request.origin.sink->on_run_replies(request, first, replies);
+  if (is_done) free_request(request);
+  sender.release_if_clear();
 }
 
 std::vector<UpstreamRequest*> Router::split_run(UpstreamRequest& request) {
@@ -219,18 +261,17 @@ std::vector<UpstreamRequest*> Router::split_run(UpstreamRequest& request) {
     if (request.stamps != nullptr && !keeps_number) request.stamps->finish(request.stamp.sequence + index);
     if (part == nullptr) continue;
     parts.push_back(part);
-    deadlines.push_back({part->deadline, part, part->id});
+    deadlines.push_back({part->delivery.deadline, part, part->id});
   }
   // They take the run's place among equal deadlines: a command that is held behind them must not expire
   // first.
-  auto place = first_deadline_after(request.deadline);
-  while (place != deadlines_.begin() && std::prev(place)->at == request.deadline &&
+  auto place = first_deadline_after(request.delivery.deadline);
+  while (place != deadlines_.begin() && std::prev(place)->at == request.delivery.deadline &&
          std::prev(place)->id != request.id)
     --place;
   deadlines_.insert(place, deadlines.begin(), deadlines.end());
-  request.pipeline->on_done(request);
+  request.origin.sender->remove(request);
   request.stamps = nullptr;
-  request.upstream = nullptr;
   free_request(request);
   return parts;
 }
@@ -238,14 +279,14 @@ std::vector<UpstreamRequest*> Router::split_run(UpstreamRequest& request) {
 UpstreamRequest& Router::split_off(const UpstreamRequest& request, std::size_t index) {
   const RunCommand& command = request.run.commands()[index];
   UpstreamRequest& part = take_free();
-  const std::uint64_t id = part.id;
   static_cast<RequestState&>(part) = request;
-  part.id = id;
+  part.place = RequestPlace::kNew;
   part.row = command.row;
-  part.slot = command.slot;
-  part.tag = command.tag;
-  part.order = broken(Bug::kRunSplitOutOfOrder) ? request.run.commands().back().order - index : command.order;
-  part.link_number += index;
+  part.target.slot = command.slot;
+  part.origin.tag = command.tag;
+  part.origin.order =
+      broken(Bug::kRunSplitOutOfOrder) ? request.run.commands().back().order - index : command.order;
+  part.attempt.number += index;
   part.stamp.sequence += index;
   if (request.stamps == nullptr || command.row->is_read_only()) {
     part.stamps = nullptr;
@@ -254,67 +295,9 @@ UpstreamRequest& Router::split_off(const UpstreamRequest& request, std::size_t i
     part.stamps->finish(std::exchange(part.stamp.sequence, part.stamps->next()));
   }
   part.arguments.append(request.run.arguments_of(index, request.arguments.view()));
-  part.pipeline->on_split_off(part);
+  part.origin.sender->add(part);
+  part.origin.sender->move(part, RequestPlace::kInFlight);
   return part;
-}
-
-// --- commands that wait ---
-
-void Router::on_request_waits(UpstreamRequest& request, std::string_view arguments) {
-  request.retries = 0;
-  request.may_have_run = true;
-  ClientPipeline& pipeline = *request.pipeline;
-  pipeline.on_waits(request, broken(Bug::kEndAskedAnew) ? std::string_view() : arguments);
-  request.sink->on_waiting(request.tag);
-  if (request.is_ending) request.upstream->end_wait(request);
-  pipeline.release_if_clear();
-}
-
-bool Router::keeps_retrying(const UpstreamRequest& request) const {
-  return request.may_wait() && !request.is_ending && world_.clock.turn_time() < request.retry_until;
-}
-
-void Router::resume_deadline(UpstreamRequest& request) {
-  const MonoTime now = world_.clock.turn_time();
-  request.retry_until = request.row->has(kPubSub) ? MonoTime::max() : now + limits::kWaitPatience;
-  request.deadline = now + options_.deadline;
-  add_deadline(request);
-  if (!deadline_timer_->active() || request.deadline < looks_at_deadlines_at_) arm_deadline_timer();
-}
-
-void Router::end_wait(UpstreamRequest& request) {
-  if (std::exchange(request.is_ending, true)) return;
-  resume_deadline(request);
-  if (request.state == UpstreamRequest::State::kWaiting) return request.upstream->end_wait(request);
-  // A subscription that is with no server has nothing to end.
-  if (request.row->has(kPubSub)) request.may_have_run = false;
-  if (world_.clock.turn_time() < request.looks_until && !broken(Bug::kTimeoutBeforeLook)) return;
-  // Nothing can have been taken for it.
-  if (request.state != UpstreamRequest::State::kInFlight && !request.may_have_run) expire(request);
-}
-
-// It was not executed, and gets another number with a later deadline. Not if its client has numbered it.
-bool Router::forget_stamp(UpstreamRequest& request) {
-  if (!request.is_stamped()) return true;
-  if (request.stamp.sharing == StampSharing::kNumbered) {
-    request.stamp.deadline = 0;
-    return true;
-  }
-  if (request.stamps == nullptr) return false;
-  std::exchange(request.stamps, nullptr)->finish(request.stamp.sequence);
-  request.stamp = {};
-  return true;
-}
-
-void Router::on_leader_changed() {
-  ++route_changes_;
-  retries_writes_ = true;
-}
-
-std::string Router::not_executed(const UpstreamRequest& request, const std::string& reason) {
-  if (!request.may_have_run || request.row->is_read_only())
-    return fmt::format("CLUSTERDOWN {}; the command was not executed", reason);
-  return fmt::format("UNCERTAIN {}; whether the command took effect is unknown", reason);
 }
 
 // --- deadlines ---
@@ -334,12 +317,11 @@ void Router::expire_requests() {
     const bool done = next.request->id != next.id;
     if (!done && next.at > now) break;
     deadlines_.pop_front();
-    const bool waits = next.request->state == UpstreamRequest::State::kWaiting && !next.request->is_ending;
-    if (done || waits) continue;
-    if (next.request->deadline > now) {
+    if (done || !has_deadline(next.request->delivery, next.request->place)) continue;
+    if (next.request->delivery.deadline > now) {
       add_deadline(*next.request);  // it was given more time
     } else if (next.request->is_run()) {
-      next.request->upstream->take_apart(*next.request);
+      next.request->attempt.upstream->take_apart(*next.request);
     } else {
       expire(*next.request);
     }
@@ -348,74 +330,14 @@ void Router::expire_requests() {
   if (!deadlines_.empty() || !retired_.empty()) arm_deadline_timer();
 }
 
-// Whether its shard says that it is busy, or is sending a large reply that makes progress.
-bool Router::is_being_served(const UpstreamRequest& request) const {
-  const ShardUpstream* upstream = request.upstream;
-  if (request.state == UpstreamRequest::State::kInFlight &&
-      (upstream->receiving(request) || upstream->may_be_running(request)))
-    return true;
-  if (upstream == nullptr) upstream = upstream_of(request.slot);
-  return upstream != nullptr && upstream->is_busy();
-}
-
-// Gives more time to a request that is being served, and to one that waits behind such a request.
-bool Router::postpone(UpstreamRequest& request) {
-  const MonoTime now = world_.clock.turn_time();
-  ClientPipeline& pipeline = *request.pipeline;
-  if (is_being_served(request)) {
-    request.deadline = now + limits::kTransferPatience;
-    pipeline.postpone(request.deadline);
-  } else if (request.upstream == nullptr && pipeline.postponed_until() > now) {
-    // Just after the other one, whose fate decides its own.
-    request.deadline = pipeline.postponed_until() + std::chrono::microseconds(1);
-  } else {
-    return false;
-  }
-  add_deadline(request);
-  return true;
-}
-
 void Router::expire(UpstreamRequest& request) {
-  if (request.state == UpstreamRequest::State::kHeld && !request.may_wait() && longest_held() == nullptr)
-    longest_held_ = {request.began_at, &request, request.id};
-  const bool may_have_taken = request.state == UpstreamRequest::State::kInFlight && request.row->is_write();
-  const bool has_nothing = request.is_ending && !request.may_have_run && !may_have_taken;
-  if ((!has_nothing || request.state == UpstreamRequest::State::kInFlight) && postpone(request)) return;
-  if (keeps_retrying(request) || (request.is_queued && !request.is_ending)) {
-    request.deadline = world_.clock.turn_time() + options_.deadline;
-    add_deadline(request);
-    return;
-  }
-  if (!has_nothing) ++figures_.expired;
-  request.pipeline->keep_lane();
-  const std::string error = expiry_error(request);
-  if (request.upstream != nullptr) {
-    request.upstream->forget(request);
-  } else if (request.state == UpstreamRequest::State::kParked) {
-    std::erase(unrouted_, &request);
-    on_request_unparked(request);
-  }
-  if (has_nothing) return complete(request, nothing(request.resp));
-  if (error.starts_with("UNCERTAIN")) ++figures_.uncertain;
-  fail(request, error);
-}
-
-std::string Router::expiry_error(const UpstreamRequest& request) const {
-  const auto ms = options_.deadline.count();
-  if (request.upstream == nullptr) {
-    if (topology() == nullptr)
-      return "CLUSTERDOWN no topology is known yet, so no data server could be asked";
-    return not_executed(request, fmt::format("the slot was still moving after {} ms", ms));
-  }
-  const std::string who = request.upstream->describe();
-  if (request.state != UpstreamRequest::State::kInFlight) {
-    const std::string why = request.upstream->why_parked(request);
-    return not_executed(request, fmt::format("{} could not be reached within {} ms{}", who, ms,
-                                             why.empty() ? "" : " (" + why + ")"));
-  }
-  if (request.row->is_read_only()) return fmt::format("CLUSTERDOWN {} did not answer within {} ms", who, ms);
-  return fmt::format("UNCERTAIN {} did not answer within {} ms; whether the command took effect is unknown",
-                     who, ms);
+  if (request.place == RequestPlace::kHeld && !request.may_wait() && longest_held() == nullptr)
+    longest_held_ = {request.delivery.began_at, &request, request.id};
+  const ShardUpstream* upstream =
+      request.attempt.upstream != nullptr ? request.attempt.upstream : upstream_of(request.target.slot);
+  Circumstances circumstances = circumstances_of(request);
+  circumstances.is_being_served = upstream != nullptr && upstream->is_serving(request);
+  carry_out(request, DeliveryEvent::kDeadline, decide(request, DeliveryEvent::kDeadline, circumstances), {});
 }
 
 }  // namespace ringhold

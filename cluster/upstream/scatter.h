@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/merge.h"
+#include "cluster/upstream/stand_in.h"
 
 namespace ringhold {
 
@@ -23,41 +23,35 @@ class Scatter final : public StandIn {
   // that has its database.
   static void by_shard(Router& router, UpstreamRequest& request, std::span<const std::string_view> args);
 
-  Scatter(Router& router, const UpstreamRequest& request);
+  Scatter(Router& router, const UpstreamRequest& request) : StandIn(router, request), shard_(request.shard) {}
   ~Scatter() override { hold(0); }
 
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 
   // The reply to a part whose shard has other slots by now. The whole command is then sent again by the new
   // topology, so that it covers each slot; a flush keeps its stamp, and clears no slot twice.
   //
   // A change of functions is about shards, not slots. Its parts are outdated only when their shard has left,
   // and it goes on to shards that have come meanwhile.
-  static std::string_view outdated(const UpstreamRequest& part);
+  static TypedReply outdated(const UpstreamRequest& part);
 
  private:
-  UpstreamRequest& make_whole(std::span<const std::string_view> args);
-  void send_to(UpstreamRequest& request, std::span<const std::string_view> args,
-               std::vector<std::string> shards);
+  std::vector<UpstreamRequest*> make_parts(std::span<const std::string_view> args,
+                                           std::vector<std::string> shards);
   Stamp stamp_of_part(const std::string& shard);
   bool is_by_shard() const;
   void send_again();
   // Makes the pipeline count so many bytes for this command.
   void hold(std::size_t bytes);
   // The reply itself if there is room to keep it, else an error.
-  std::string_view fitted(std::string_view reply);
+  TypedReply fitted(const TypedReply& reply);
   // False: all shards have been asked.
   bool ask_new_shards();
   void settle_functions();
-  void replace_libraries(std::vector<std::string_view>& args) const;
+  std::vector<std::string_view> arguments_to_repeat() const;
   void start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests);
 
-  // More of the whole command, in case it has to be sent again.
-  Stamp stamp_;
-  Database database_;
-  std::string shard_;
-  bool is_outdated_ = false;
-  bool may_have_run_;               // on some shard
+  std::string shard_;               // if the whole command names one
   std::vector<std::string> asked_;  // shards
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/upstream/script_texts.h"
+#include "cluster/upstream/sender.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -18,10 +19,18 @@ namespace ringhold {
 
 namespace {
 
-const char* why_too_old(const UpstreamRequest& request) {
-  if (request.chain != StampSharing::kNone) return "it cannot tell what this command has read before";
-  return request.tracking != 0 ? "its release does not support CLIENT TRACKING: upgrade it"
-                               : "its release supports only database 0: upgrade it";
+// Returns null if the server understands the request. A chain may be retried after its slots have moved to a
+// cache, or to an older release.
+const char* why_too_old(const PeerLink& link, const UpstreamRequest& request) {
+  const ReleaseLevel level = link.peer_level();
+  if (request.attempt.chain != StampSharing::kNone &&
+      (level < kLevelOfKeptReads || link.leadership().term == 0))
+    return "it cannot tell what this command has read before";
+  if (request.context.tracking != 0 && level < kLevelOfTracking)
+    return "its release does not support CLIENT TRACKING: upgrade it";
+  if (request.context.database.is_whole() && level < kLevelOfDatabases)
+    return "its release supports only database 0: upgrade it";
+  return nullptr;
 }
 
 // To an older release, a shared stamp is a plain one. Caches take only those of flushes, to clear a slot
@@ -124,18 +133,18 @@ void ShardUpstream::report_waits(WaitReport& waits) const {
     const auto oldest = std::find_if(lane.in_flight.begin(), lane.in_flight.end(),
                                      [](const UpstreamRequest* request) { return request != nullptr; });
     if (oldest != lane.in_flight.end())
-      waits.add(WaitName("shard-reply"), (*oldest)->sent_at, "shard '{}' has not answered a command",
+      waits.add(WaitName("shard-reply"), (*oldest)->attempt.sent_at, "shard '{}' has not answered a command",
                 shard_.name);
     if (lane.parked.empty()) continue;
     // A command that waits for an element may have begun long before it was parked.
     const UpstreamRequest& parked = *lane.parked.front();
     if (!is_open(lane)) {
-      waits.add(WaitName("shard-link"), std::max(parked.began_at, lane.closed_since),
+      waits.add(WaitName("shard-link"), std::max(parked.delivery.began_at, lane.closed_since),
                 "commands wait for shard '{}', which cannot be reached: {}", shard_.name,
                 closed_reason(lane));
     } else if (!parked.may_wait()) {
-      waits.add(WaitName("shard-link"), parked.began_at, "commands wait for shard '{}' to take earlier ones",
-                shard_.name);
+      waits.add(WaitName("shard-link"), parked.delivery.began_at,
+                "commands wait for shard '{}' to take earlier ones", shard_.name);
     }
   }
 }
@@ -162,7 +171,7 @@ bool ShardUpstream::congested(const Lane& lane) const {
 // What was sent now would wait at the server, and overtake earlier requests that come back as too late.
 bool ShardUpstream::is_held_up(const Lane& lane) const {
   if (lane.link->refuses_keys() || lane.in_flight.empty() || lane.in_flight.front() == nullptr) return false;
-  return world_.clock.turn_time() - lane.in_flight.front()->sent_at >= limits::kBusyHoldsBackAfter;
+  return world_.clock.turn_time() - lane.in_flight.front()->attempt.sent_at >= limits::kBusyHoldsBackAfter;
 }
 
 bool ShardUpstream::is_busy() const {
@@ -181,19 +190,42 @@ Refusals ShardUpstream::refusals() const {
   return all;
 }
 
-// Where no topology says yet that everybody knows databases; and for a chain that is sent again after its
-// slots have moved to a cache, or to a shard of an older release.
-bool ShardUpstream::understands(const Lane& lane, const UpstreamRequest& request) {
-  if (request.chain != StampSharing::kNone)
-    return !lane.link->up() ||
-           (lane.link->peer_level() >= kLevelOfKeptReads && lane.link->leadership().term > 0);
-  if (request.tracking != 0) return !lane.link->up() || lane.link->peer_level() >= kLevelOfTracking;
-  return !request.database.is_whole() || !lane.link->up() || lane.link->peer_level() >= kLevelOfDatabases;
+// Scripts have no time limit while their server answers pings, and neither have the commands behind them.
+bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
+  const PeerLink& link = *lanes_[request.attempt.lane].link;
+  const bool may_be_running = (runs_scripts(*request.row) || link.is_busy()) &&
+                              world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
+  return is_busy() || (request.place == RequestPlace::kInFlight && (link.receiving() || may_be_running));
 }
 
-const char* ShardUpstream::why_held_back(const Lane& lane, const UpstreamRequest& request) {
-  if (!runs_scripts(*request.row) || !is_open(lane)) return nullptr;
-  return request.script.why_held_back(lane.link->leadership().term);
+bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) {
+  if (const char* why = lane.link->up() ? why_too_old(*lane.link, request) : nullptr) {
+    refuse(request, why);
+    return true;
+  }
+  if (!runs_scripts(*request.row) || !is_open(lane)) return false;
+  const char* why = request.delivery.script.why_held_back(lane.link->leadership().term);
+  if (why == nullptr) return false;
+  handler_.handle(
+      request, DeliveryEvent::kSuspectScript,
+      fmt::format("the script is not sent to shard '{}' again, since it may stop the next leader too: {}",
+                  shard_.name, why));
+  return true;
+}
+
+void ShardUpstream::refuse(UpstreamRequest& request, std::string_view why) {
+  handler_.handle(request, DeliveryEvent::kUnreachable,
+                  fmt::format("{} is unreachable ({})", describe(), why));
+}
+
+void ShardUpstream::attach(UpstreamRequest& request) {
+  ++pending_;
+  request.attempt.upstream = this;
+}
+
+void ShardUpstream::detach(UpstreamRequest& request) {
+  pending_ -= request.is_run() ? request.run.unanswered() : 1;
+  request.attempt.upstream = nullptr;
 }
 
 // The leader is busy with a script, and does not say with which.
@@ -201,26 +233,19 @@ void ShardUpstream::note_long_scripts(const Lane& lane) const {
   const MonoTime sent_by = world_.clock.turn_time() - limits::kScriptLongAfter;
   for (UpstreamRequest* request : lane.in_flight) {
     if (request == nullptr) continue;
-    if (request->sent_at > sent_by) return;
-    if (runs_scripts(*request->row)) request->script.on_long();
+    if (request->attempt.sent_at > sent_by) return;
+    if (runs_scripts(*request->row)) request->delivery.script.on_long();
   }
 }
 
 void ShardUpstream::send(UpstreamRequest& request) {
-  Lane& lane = lanes_[request.lane];
+  Lane& lane = lanes_[request.attempt.lane];
   if (!lane.is_used) note_use(lane);
-  if (!understands(lane, request)) return handler_.on_request_refused(*this, request, why_too_old(request));
-  if (const char* why = why_held_back(lane, request))
-    return handler_.on_script_held_back(*this, request, why);
-  ++pending_;
-  request.upstream = this;
+  if (refuse_if_unfit(lane, request)) return;
   // SCRIPT KILL must not wait for the script.
   const bool goes_first = request.row->passes_scripts() && request.is_alone();
-  if (is_open(lane) && (goes_first || (lane.parked.empty() && !congested(lane)))) {
-    write(lane, request);
-    return;
-  }
-  request.state = UpstreamRequest::State::kParked;
+  if (is_open(lane) && (goes_first || (lane.parked.empty() && !congested(lane)))) return write(lane, request);
+  attach(request);
   lane.parked.push_back(&request);
   handler_.on_request_parked(request);
   refuse_if_long_closed(lane);
@@ -249,6 +274,8 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
   UpstreamRequest& request = **place;
   lane.parked.erase(place);
   lane.patient = std::min(lane.patient, index);
+  detach(request);
+  handler_.on_request_unparked(request);
   return request;
 }
 
@@ -261,19 +288,15 @@ void ShardUpstream::refuse_if_long_closed(Lane& lane) {
   while (lane.patient < lane.parked.size()) {
     if (lane.parked[lane.patient]->may_wait()) {
       ++lane.patient;
-      continue;
+    } else {
+      refuse(take_parked(lane, lane.patient), closed_reason(lane));
     }
-    UpstreamRequest& request = take_parked(lane, lane.patient);
-    --pending_;
-    request.upstream = nullptr;
-    handler_.on_request_unparked(request);
-    handler_.on_request_refused(*this, request, closed_reason(lane));
   }
   lane.refusing = false;
 }
 
 std::string ShardUpstream::why_parked(const UpstreamRequest& request) const {
-  const Lane& lane = lanes_[request.lane];
+  const Lane& lane = lanes_[request.attempt.lane];
   return is_open(lane) ? std::string() : closed_reason(lane);
 }
 
@@ -284,27 +307,28 @@ std::string ShardUpstream::closed_reason(const Lane& lane) const {
 }
 
 void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
-  request.state = UpstreamRequest::State::kInFlight;
-  request.sent_at = world_.clock.turn_time();
-  request.link_number = lane.first_number + lane.in_flight.size();
+  attach(request);
+  request.place = RequestPlace::kInFlight;
+  request.attempt.sent_at = world_.clock.turn_time();
+  request.attempt.number = lane.first_number + lane.in_flight.size();
   lane.in_flight.push_back(&request);
-  const auto left =
-      std::chrono::duration_cast<std::chrono::milliseconds>(request.deadline - world_.clock.turn_time());
+  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(request.delivery.deadline -
+                                                                          world_.clock.turn_time());
   CommandMessage message;
-  message.request = request.link_number;
-  message.resp = request.resp;
-  message.role = request.role;
-  message.client = request.client;
-  message.tracking = request.tracking;
-  lane.tracking |= request.tracking;
+  message.request = request.attempt.number;
+  message.resp = request.context.resp;
+  message.role = request.context.role;
+  message.client = request.origin.sender->client();
+  message.tracking = request.context.tracking;
+  lane.tracking |= request.context.tracking;
   message.deadline = lane.link->log_time() + left.count();
   message.version = topology_.version();
   message.term = lane.link->leadership().term;
-  if (message.term > 0 && (!request.row->is_read_only() || request.chain != StampSharing::kNone)) {
+  if (message.term > 0 && (!request.row->is_read_only() || request.attempt.chain != StampSharing::kNone)) {
     if (!request.is_stamped()) give_stamp(request);
     const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
     if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
-    message.sharing = request.chain;
+    message.sharing = request.attempt.chain;
     if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
     message.session = broken(Bug::kForwardedWithoutStamp) ? 0 : request.stamp.session;
     message.sequence = request.stamp.sequence;
@@ -317,15 +341,17 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
     share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
-  message.database = broken(Bug::kDatabaseLostOnRetry) && request.retries > 0 ? Database() : request.database;
-  message.tenant = request.tenant;
+  message.database = broken(Bug::kDatabaseLostOnRetry) && request.delivery.retries > 0
+                         ? Database()
+                         : request.context.database;
+  message.tenant = request.origin.tenant;
   if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
-    const auto waited = world_.clock.turn_time() - request.began_at;
+    const auto waited = world_.clock.turn_time() - request.delivery.began_at;
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
   }
   if (runs_scripts(*request.row)) {
-    request.script.on_sent(message.term);
+    request.delivery.script.on_sent(message.term);
     tell_scripts(lane, request);
   }
   // Most servers have heard of it on another link by then, and said so in a pong.
@@ -336,7 +362,8 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   write_command_head(out, message);
   lane.link->send(message.arguments);
   // Commands that join it get its deadline, so it must be as new as they are.
-  const bool may_grow = std::exchange(request.may_begin_run, false) && request.began_at == request.sent_at &&
+  const bool may_grow = std::exchange(request.may_begin_run, false) &&
+                        request.delivery.began_at == request.attempt.sent_at &&
                         lane.link->peer_level() >= kLevelOfRuns && out.generation() == generation;
   lane.last_frame = may_grow ? OpenFrame(out, start) : OpenFrame();
   lane.needs_stamps = message.term > 0;
@@ -353,12 +380,14 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
   INVARIANT(decode_arguments(request.arguments.view(), args));
   for_each_script_name(*request.row, args, [&](std::string_view given) {
     const std::string name = to_lower(given);
-    const std::string told = request.tenant == kNoTenant ? name : fmt::format("{} {}", name, request.tenant);
+    const std::string told =
+        request.origin.tenant == kNoTenant ? name : fmt::format("{} {}", name, request.origin.tenant);
     if (lane.scripts.contains(told)) return;
-    const auto text = options_.scripts->find(request.tenant, name);
+    const auto text = options_.scripts->find(request.origin.tenant, name);
     if (text == nullptr || !lane.link->reserve(text->size())) return;
     write_message(lane.link->output(),
-                  ScriptMessage{*text, options_.scripts->is_loaded(request.tenant, name), request.tenant});
+                  ScriptMessage{*text, options_.scripts->is_loaded(request.origin.tenant, name),
+                                request.origin.tenant});
     if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
     lane.scripts.insert(told);
   });
@@ -367,16 +396,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
 void ShardUpstream::send_parked(Lane& lane) {
   while (!lane.parked.empty() && is_open(lane) && !congested(lane)) {
     UpstreamRequest& request = take_parked(lane);
-    handler_.on_request_unparked(request);
-    const char* why = why_held_back(lane, request);
-    if (why == nullptr && understands(lane, request)) {
-      write(lane, request);
-      continue;
-    }
-    --pending_;
-    request.upstream = nullptr;
-    why != nullptr ? handler_.on_script_held_back(*this, request, why)
-                   : handler_.on_request_refused(*this, request, why_too_old(request));
+    if (!refuse_if_unfit(lane, request)) write(lane, request);
   }
 }
 
@@ -385,42 +405,28 @@ void ShardUpstream::return_parked() {
 }
 
 void ShardUpstream::return_parked(Lane& lane) {
-  if (lane.parked.empty()) return;
-  const std::vector<UpstreamRequest*> returned(lane.parked.begin(), lane.parked.end());
-  lane.parked.clear();
-  lane.patient = 0;
-  pending_ -= returned.size();
-  for (UpstreamRequest* request : returned) {
-    request->upstream = nullptr;
-    handler_.on_request_unparked(*request);
-  }
-  handler_.on_requests_returned(returned);
+  while (!lane.parked.empty()) handler_.requeue(take_parked(lane));
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
-  if (request.is_run()) return forget_run(request);
-  Lane& lane = lanes_[request.lane];
-  --pending_;
-  request.upstream = nullptr;
-  if (request.state == UpstreamRequest::State::kInFlight) {
-    lane.in_flight[request.link_number - lane.first_number] = nullptr;
-    // Its server may have just taken it up.
-    if (request.may_wait()) end_wait(request);
+  Lane& lane = lanes_[request.attempt.lane];
+  if (request.place == RequestPlace::kParked) {
+    const auto found = std::find(lane.parked.begin(), lane.parked.end(), &request);
+    INVARIANT(found != lane.parked.end());
+    take_parked(lane, static_cast<std::size_t>(found - lane.parked.begin()));
     return;
   }
-  if (request.state == UpstreamRequest::State::kWaiting) {
-    lane.waiting.erase(request.link_number);
-    end_wait(request);
-    return;
-  }
-  const auto found = std::find(lane.parked.begin(), lane.parked.end(), &request);
-  INVARIANT(found != lane.parked.end());
-  take_parked(lane, static_cast<std::size_t>(found - lane.parked.begin()));
-  handler_.on_request_unparked(request);
+  detach(request);
+  lane.waiting.erase(request.attempt.number);
+  const std::uint64_t end = request.attempt.number + request.commands();
+  for (auto number = std::max(request.attempt.number, lane.first_number); number < end; ++number)
+    lane.in_flight[number - lane.first_number] = nullptr;
+  // Even a command in flight may have begun to block.
+  if (request.may_wait()) end_wait(request);
 }
 
 void ShardUpstream::end_wait(const UpstreamRequest& request) {
-  end_wait(lanes_[request.lane], request.link_number);
+  end_wait(lanes_[request.attempt.lane], request.attempt.number);
 }
 
 void ShardUpstream::end_wait(const Lane& lane, std::uint64_t number) {
@@ -461,13 +467,9 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
     if (request != nullptr && request->is_run()) take_apart(*request);  // which replaces it
     if (request != nullptr) lost.push_back(request);
   }
-  for (UpstreamRequest* request : lost) {
-    request->upstream = nullptr;
-    if (!unexecuted && runs_scripts(*request->row)) request->script.on_lost();
-  }
+  for (UpstreamRequest* request : lost) detach(*request);
   lane.first_number += lane.in_flight.size();
   lane.in_flight.clear();
-  pending_ -= lost.size();
   if (lost.empty()) return;
   return_parked(lane);
   handler_.on_requests_lost(*this, lost, unexecuted, reason);
@@ -493,11 +495,10 @@ void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
     if (message.status == ReplyStatus::kWaits) end_wait(lane, message.request);
     return;
   }
-  UpstreamRequest& request = *found->second;
-  lane.waiting.erase(found);
-  --pending_;
-  request.upstream = nullptr;
-  handler_.on_request_replied(request, message);
+  if (message.status == ReplyStatus::kWaits) return;
+  UpstreamRequest& request = *lane.waiting.extract(found).mapped();
+  detach(request);
+  handler_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
 }
 
 void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
@@ -506,7 +507,7 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
   for (const std::uint64_t number : event.requests) {
     // Clients may go meanwhile.
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
-      found->second->sink->on_event(found->second->tag, event.channel, event.text);
+      found->second->origin.sink->on_event(found->second->origin.tag, event.channel, event.text);
   }
 }
 
@@ -515,7 +516,7 @@ void ShardUpstream::on_link_event_skipped(PeerLink& link, std::span<const std::u
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : requests) {
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
-      found->second->sink->on_event_skipped(found->second->tag);
+      found->second->origin.sink->on_event_skipped(found->second->origin.tag);
   }
 }
 
@@ -527,7 +528,7 @@ void ShardUpstream::on_link_reply_skipped(PeerLink& link, std::uint64_t number) 
   if (const auto found = lane.waiting.find(number); found != lane.waiting.end()) request = found->second;
   if (request == nullptr) return;
   const CommandRow* row =
-      request->is_run() ? request->run.commands()[number - request->link_number].row : request->row;
+      request->is_run() ? request->run.commands()[number - request->attempt.number].row : request->row;
   on_link_reply(link, {number, ReplyStatus::kDone, reply_too_large(row->is_read_only())});
 }
 
@@ -543,18 +544,17 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   request = std::exchange(lane.in_flight[message.request - lane.first_number], nullptr);
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
-    lane.waiting.emplace(request->link_number, request);
-    return handler_.on_request_waits(*request, message.reply);
+    lane.waiting.emplace(request->attempt.number, request);
+    return handler_.on_request_replied(*request, message.status, {message.reply});
   }
-  --pending_;
-  request->upstream = nullptr;
-  // It has forgotten some.
-  if (runs_scripts(*request->row) && message.reply.starts_with("-NOSCRIPT")) lane.scripts.clear();
-  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->sent_at).count()));
+  detach(*request);
+  const TypedReply reply = classify_reply(message.reply, request->row->name);
+  if (reply.error == ErrorKind::kScriptMissing) lane.scripts.clear();
+  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || message.status == ReplyStatus::kTooLate)
     return_parked(lane);
-  handler_.on_request_replied(*request, message);
+  handler_.on_request_replied(*request, message.status, reply);
 }
 
 }  // namespace ringhold

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "cluster/topology/shard_health.h"
+#include "cluster/upstream/next_step.h"
 #include "cluster/upstream/peer_link.h"
 #include "cluster/upstream/request.h"
 #include "cluster/upstream/stamps.h"
@@ -46,17 +47,15 @@ struct Refusals {
 class ShardUpstreamHandler {
  public:
   virtual ~ShardUpstreamHandler() = default;
-  virtual void on_request_replied(UpstreamRequest& request, const ReplyMessage& message) = 0;
+  // After ReplyStatus::kWaits, the request stays with this pool.
+  virtual void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) = 0;
   // The commands of a run from the one at `first` on were executed.
   virtual void on_run_replied(UpstreamRequest& request, std::size_t first,
                               std::span<const std::string_view> replies) = 0;
   // Frees the run, and returns a request in flight for each of its unanswered commands. Calls no client.
   virtual std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) = 0;
-  // The shard answers later (ReplyStatus::kWaits): the request stays with this pool, in the state kWaiting
-  // from now on.
-  virtual void on_request_waits(UpstreamRequest& request, std::string_view arguments) = 0;
-  // Parked requests are returned, because an earlier one must be sent again first.
-  virtual void on_requests_returned(std::span<UpstreamRequest* const> requests) = 0;
+  // Returns a parked request, because an earlier one must be retried first. Calls no client.
+  virtual void requeue(UpstreamRequest& request) = 0;
   // The link broke under these requests, in the order in which they were sent. `unexecuted`: none of them has
   // taken effect or will; else each may or may not have.
   virtual void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
@@ -65,13 +64,8 @@ class ShardUpstreamHandler {
   // forgotten.
   virtual void on_request_parked(UpstreamRequest& request) = 0;
   virtual void on_request_unparked(UpstreamRequest& request) = 0;
-  // The shard has been unreachable for longer than a deadline: `request`, parked or new, is not going to be
-  // sent.
-  virtual void on_request_refused(const ShardUpstream& upstream, UpstreamRequest& request,
-                                  const std::string& reason) = 0;
-  // `request` is a script that may have stopped a leader, and is not sent to the next: see ScriptAttempts.
-  virtual void on_script_held_back(const ShardUpstream& upstream, UpstreamRequest& request,
-                                   std::string_view reason) = 0;
+  // Reports why a request is not going to be sent.
+  virtual NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) = 0;
   // The leader or its term has changed: new requests must not overtake those that were sent before.
   virtual void on_leader_changed() = 0;
   // See TrackedKeys. The second: a connection that had tracked reads is gone.
@@ -138,7 +132,7 @@ class ShardUpstream final : private PeerLinkHandler {
   }
   Stamp upcoming_stamp() const { return {stamps_.session(), stamps_.upcoming()}; }
 
-  // Sends the request or parks it; may call on_request_refused or on_script_held_back at once.
+  // Sends the request, parks it, or refuses it at once.
   void send(UpstreamRequest& request);
   // The lane's last request, if a command of that row can still be added to its frame; else null.
   UpstreamRequest* open_run(std::uint32_t lane_number, const CommandRow& row);
@@ -150,17 +144,10 @@ class ShardUpstream final : private PeerLinkHandler {
   void forget(UpstreamRequest& request);
   // Tells the server to answer the request now. If it is waiting, a reply follows.
   void end_wait(const UpstreamRequest& request);
-  // Returns all parked requests (on_requests_returned), to be routed by the new topology.
+  // Returns all parked requests, to be routed by the new topology.
   void return_parked();
-  // Whether the reply to this request may be arriving right now.
-  bool receiving(const UpstreamRequest& request) const { return lanes_[request.lane].link->receiving(); }
-  // Whether the request may be a script that is still running, or wait for one: scripts have no time limit
-  // while their server answers pings.
-  bool may_be_running(const UpstreamRequest& request) const {
-    const PeerLink& link = *lanes_[request.lane].link;
-    return (runs_scripts(*request.row) || link.is_busy()) &&
-           world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
-  }
+  // Whether the shard is alive, and the request only takes long.
+  bool is_serving(const UpstreamRequest& request) const;
   // Whether its leader has just said, on any link, that it is alive and busy.
   bool is_busy() const;
   // As far as its leader has said so.
@@ -211,24 +198,26 @@ class ShardUpstream final : private PeerLinkHandler {
   void note_silence(MonoTime since);
   bool congested(const Lane& lane) const;
   bool is_held_up(const Lane& lane) const;
-  static bool understands(const Lane& lane, const UpstreamRequest& request);
-  // Null: it may be written, or that is not known before the lane is open.
-  static const char* why_held_back(const Lane& lane, const UpstreamRequest& request);
+  // Refuses a request that the server of this lane must not get. Returns false if it may.
+  bool refuse_if_unfit(const Lane& lane, UpstreamRequest& request);
+  void refuse(UpstreamRequest& request, std::string_view why);
   void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
   void send_parked(Lane& lane);
   void refuse_if_long_closed(Lane& lane);
-  static UpstreamRequest& take_parked(Lane& lane, std::size_t index = 0);
+  // Takes a parked request out of this pool.
+  UpstreamRequest& take_parked(Lane& lane, std::size_t index = 0);
   // Null if that command waits, or was answered or forgotten.
   static UpstreamRequest* in_flight_at(const Lane& lane, std::uint64_t number);
   static void drop_answered(Lane& lane);
   // Takes those of `replies`, to the commands from `number` on, that belong to the run. Returns how many.
   std::size_t take_run_replies(UpstreamRequest& request, std::uint64_t number,
                                std::span<const std::string_view> replies);
-  void forget_run(UpstreamRequest& request);
   static void end_wait(const Lane& lane, std::uint64_t number);
   void take_late_reply(Lane& lane, const ReplyMessage& message);
+  void attach(UpstreamRequest& request);
+  void detach(UpstreamRequest& request);
   std::string closed_reason(const Lane& lane) const;
   void return_parked(Lane& lane);
   // Returns all requests in flight as lost.

@@ -81,7 +81,7 @@ void ShardUpstream::connect_lanes(std::optional<Address> via, const std::string&
   for (Lane& lane : lanes_) {
     // A leader that hangs keeps its links.
     if (!lane.in_flight.empty() && lane.in_flight.front() != nullptr)
-      note_silence(lane.in_flight.front()->sent_at);
+      note_silence(lane.in_flight.front()->attempt.sent_at);
     retire(std::exchange(lane.link, make_link(lane)));
     note_open(lane);
   }

@@ -13,7 +13,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   UpstreamRequest* request = lane.in_flight.back();
   // A frame stays in the output for longer than its turn if the server does not read.
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
-      request->sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
+      request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
     return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
   // Other lanes draw from the same numbers.
@@ -22,7 +22,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
 
 // In a large batch, GCC reaches its limit of growth before it inlines the deque here.
 [[gnu::flatten]] void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
-  Lane& lane = lanes_[request.lane];
+  Lane& lane = lanes_[request.attempt.lane];
   ++pending_;
   lane.in_flight.push_back(&request);
   if (request.stamps != nullptr) request.stamps->next();
@@ -32,32 +32,24 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
 }
 
 void ShardUpstream::take_apart(UpstreamRequest& request) {
-  Lane& lane = lanes_[request.lane];
+  Lane& lane = lanes_[request.attempt.lane];
   lane.last_frame = {};
   for (UpstreamRequest* part : handler_.split_run(request))
-    lane.in_flight[part->link_number - lane.first_number] = part;
-}
-
-void ShardUpstream::forget_run(UpstreamRequest& request) {
-  Lane& lane = lanes_[request.lane];
-  pending_ -= request.run.unanswered();
-  request.upstream = nullptr;
-  const std::uint64_t end = request.link_number + request.commands();
-  for (auto number = std::max(request.link_number, lane.first_number); number < end; ++number)
-    lane.in_flight[number - lane.first_number] = nullptr;
+    lane.in_flight[part->attempt.number - lane.first_number] = part;
 }
 
 std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint64_t number,
                                             std::span<const std::string_view> replies) {
-  Lane& lane = lanes_[request.lane];
+  Lane& lane = lanes_[request.attempt.lane];
   auto place = lane.in_flight.begin() + static_cast<std::ptrdiff_t>(number - lane.first_number);
   std::size_t count = 0;
   for (; count < replies.size() && place != lane.in_flight.end() && *place == &request; ++count)
     *place++ = nullptr;
   drop_answered(lane);
   pending_ -= count;
-  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.sent_at).count()), count);
-  handler_.on_run_replied(request, number - request.link_number, replies.first(count));
+  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),
+                  count);
+  handler_.on_run_replied(request, number - request.attempt.number, replies.first(count));
   return count;
 }
 

@@ -17,9 +17,9 @@
 
 namespace ringhold {
 
-SpreadWait::SpreadWait(Router& router, ClientPipeline& pipeline, const ClientCommand& command, Hooks hooks)
+SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& command, Hooks hooks)
     : router_(router),
-      pipeline_(pipeline),
+      sender_(sender),
       hooks_(std::move(hooks)),
       row_(command.row),
       resp_(command.resp),
@@ -51,7 +51,7 @@ void SpreadWait::proceed() {
 
 void SpreadWait::end() {
   is_ending_ = true;
-  if (taking_) pipeline_.end_wait(take_tag(*taking_));
+  if (taking_) sender_.end_wait(take_tag(*taking_));
   proceed();
 }
 
@@ -68,7 +68,7 @@ void SpreadWait::refuse(std::string_view error) {
 void SpreadWait::withdraw() {
   guard_.end();
   if (timer_ != nullptr) timer_->stop();
-  for (std::size_t index = 0; index < keys_.size(); ++index) pipeline_.cancel_wait(index);
+  for (std::size_t index = 0; index < keys_.size(); ++index) sender_.cancel_wait(index);
 }
 
 // --- what the shards say ---
@@ -80,14 +80,14 @@ void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::stri
   proceed();
 }
 
-void SpreadWait::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   const bool is_of_take = tag >= keys_.size();
   Key& key = keys_[tag % keys_.size()];
   if (!is_of_take && key.state > State::kEmpty) return;
-  if (is_nothing(reply)) {
+  if (is_nothing(reply.bytes)) {
     key.state = State::kSpent;
   } else {
-    has_taken_ = has_taken_ || (is_of_take && !reply.starts_with('-'));
+    has_taken_ = has_taken_ || (is_of_take && !reply.is_error());
     const bool was_empty = key.state == State::kEmpty;
     keep_reply(key, reply);
     key.was_woken = was_empty;
@@ -96,14 +96,16 @@ void SpreadWait::on_reply(std::uint64_t tag, std::string_view reply, std::string
 }
 
 // What has been taken exists nowhere else, so it is kept at any size.
-void SpreadWait::keep_reply(Key& key, std::string_view reply) {
+void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
+  std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
   const std::size_t bytes_max =
       std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
   if (is_counted && (reply_bytes_ + reply.size() > bytes_max || !hooks_.reserve(reply.size())))
     row_.is_write() ? void(refusal_ = kNoBufferMemory) : void(reply = reply_too_large(true));
-  const bool is_unknown = reply.starts_with("-ERR unknown command");
-  key = {State::kAnswered, is_unknown ? fmt::format("-{}\r\n", kCrossSlotUntilUpgrade) : std::string(reply)};
+  const bool is_unknown = answer.error == ErrorKind::kUnknownCommand;
+  key = {State::kAnswered, is_unknown ? fmt::format("-{}\r\n", kCrossSlotUntilUpgrade) : std::string(reply),
+         answer.outcome};
   reply_bytes_ += key.reply.size();
 }
 
@@ -160,7 +162,7 @@ void SpreadWait::await_namesakes() {
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_namesakes();
   const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
-  if (taken && keys_[*taken].reply.starts_with("-UNCERTAIN")) {
+  if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
     // Without NOACK the entries that it has are pending, and the client learns that there may be more.
     const bool would_lose = has_taken_ && parse_stream_read(args_, ReadingAs::kAny)->acknowledges;
     return finish(would_lose ? merged_streams() : keys_[*taken].reply);
@@ -205,11 +207,11 @@ void SpreadWait::ask(std::size_t index, OfferMode mode, std::string_view shown) 
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
   command.is_impatient = !blocks();
-  pipeline_.submit(command, *this, index);
+  sender_.submit(command, *this, index);
 }
 
 void SpreadWait::ask_again(std::size_t index) {
-  pipeline_.cancel_wait(index);
+  sender_.cancel_wait(index);
   ask(index, OfferMode::kAgain);
   proceed();
 }
@@ -223,10 +225,10 @@ void SpreadWait::take(std::size_t index) {
   taking_ = index;
   ClientCommand command{row, args, resp_, role_};
   command.is_impatient = !blocks();
-  pipeline_.submit(command, *this, take_tag(index));
-  if (is_ending_ && blocks()) pipeline_.end_wait(take_tag(index));
+  sender_.submit(command, *this, take_tag(index));
+  if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
   // A TAKE_TURN claims its element itself. The OFFER's claim has to stand for an ATOMIC.
-  if (!moves) pipeline_.cancel_wait(index);
+  if (!moves) sender_.cancel_wait(index);
 }
 
 // Each reply is an array, or in RESP3 a map, of one stream.

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/sender.h"
 #include "common/base/guard.h"
 #include "common/command/offers.h"
 #include "common/reactor/scheduler.h"
@@ -35,9 +35,9 @@ class SpreadWait final : private ReplySink {
     std::function<void(std::string_view reply)> done;
   };
 
-  // `pipeline` ignores order, has no other requests, and outlives it. Preconditions: chooses_among_keys(),
+  // `sender` has no other requests, and outlives it. Preconditions: chooses_among_keys(),
   // and the arguments are valid.
-  SpreadWait(Router& router, ClientPipeline& pipeline, const ClientCommand& command, Hooks hooks);
+  SpreadWait(Router& router, Sender& sender, const ClientCommand& command, Hooks hooks);
 
   const CommandRow& row() const { return row_; }
   std::span<const std::string_view> args() const { return args_; }
@@ -50,7 +50,7 @@ class SpreadWait final : private ReplySink {
   void leave();
   // Takes nothing more. Its reply is this error, unless something has been taken.
   void refuse(std::string_view error);
-  // Ends its OFFERs. A take stays in the pipeline, which must get another sink or be destroyed.
+  // Ends its OFFERs. A take stays in the sender, which must get another sink or be destroyed.
   void withdraw();
 
  private:
@@ -65,13 +65,14 @@ class SpreadWait final : private ReplySink {
   struct Key {
     State state = State::kSilent;
     std::string reply;
+    CommandOutcome outcome = CommandOutcome::kExecuted;
     bool was_woken = false;  // it was empty before its reply, and await_namesakes() has not seen that
   };
 
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
   void on_event_skipped(std::uint64_t tag) override { on_event(tag, kKeyIsOffered, {}); }
-  void keep_reply(Key& key, std::string_view reply);
+  void keep_reply(Key& key, const TypedReply& answer);
 
   void begin();
   void advance();
@@ -92,7 +93,7 @@ class SpreadWait final : private ReplySink {
   bool blocks() const { return row_.has(kBlocking); }
 
   Router& router_;
-  ClientPipeline& pipeline_;
+  Sender& sender_;
   Hooks hooks_;
   const CommandRow& row_;
   RespVersion resp_;

@@ -34,9 +34,9 @@ void WaitCommand::end() {
 
 // If a shard does not answer, no copy counts. But one that has left the cluster has given its keys to the
 // others, perhaps after they answered: they are asked again.
-void WaitCommand::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
-  const bool is_number = reply.starts_with(':') && reply.ends_with("\r\n");
-  const auto copies = is_number ? parse_uint64(reply.substr(1, reply.size() - 3)) : std::nullopt;
+void WaitCommand::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
+  const bool is_number = reply.bytes.starts_with(':') && reply.bytes.ends_with("\r\n");
+  const auto copies = is_number ? parse_uint64(reply.bytes.substr(1, reply.bytes.size() - 3)) : std::nullopt;
   if (!copies && !is_ending_ && router_.topology()->find_shard(asked_[tag - 1]) == nullptr) {
     ask_all_shards();
   } else {

@@ -28,7 +28,7 @@ class WaitCommand final : private ReplySink {
 
  private:
   void ask_all_shards();
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 
   Router& router_;
   ClientPipeline pipeline_;

@@ -9,9 +9,7 @@
 namespace ringhold {
 
 WakeupReceipts::WakeupReceipts(Router& router)
-    : pipeline_(router, /*client=*/0), timer_(router.world().scheduler.make_timer([this] { send(); })) {
-  pipeline_.ignore_order();
-}
+    : sender_(router, /*client=*/0), timer_(router.world().scheduler.make_timer([this] { send(); })) {}
 
 void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes) {
   if (broken(Bug::kWakeupNotAcknowledged)) return;
@@ -19,10 +17,10 @@ void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes
   std::vector<std::uint32_t> keys;
   if (!key_positions(*request.row, args, keys) || keys.empty()) return;
   // This wake-up has acknowledged the client's earlier one at that shard.
-  Receipt& receipt = receipts_[{request.stamp.session, request.shard_index}];
+  Receipt& receipt = receipts_[{request.stamp.session, request.attempt.shard_index}];
   reply_bytes_ += reply_bytes - receipt.reply_bytes;
-  receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.database, request.tenant,
-             reply_bytes};
+  receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.context.database,
+             request.origin.tenant, reply_bytes};
   if (reply_bytes_ >= limits::kUnacknowledgedBytesMax) return timer_->start(std::chrono::microseconds(0));
   if (!timer_->active()) timer_->start(limits::kAcknowledgeAfter);
 }
@@ -33,8 +31,8 @@ void WakeupReceipts::send() {
   for (const auto& [origin, receipt] : std::exchange(receipts_, {})) {
     const std::string_view args[] = {row.name, receipt.key, "", ""};
     const Stamp stamp{origin.first, receipt.sequence, receipt.sequence + 1};
-    pipeline_.set_tenant(receipt.tenant);
-    pipeline_.submit({row, args, RespVersion::k2, Role::kClient, stamp, receipt.database}, *this, 0);
+    sender_.set_tenant(receipt.tenant);
+    sender_.submit({row, args, RespVersion::k2, Role::kClient, stamp, receipt.database}, *this, 0);
   }
 }
 

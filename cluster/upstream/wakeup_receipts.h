@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/sender.h"
 #include "common/reactor/scheduler.h"
 
 namespace ringhold {
@@ -36,9 +36,10 @@ class WakeupReceipts final : private ReplySink {
   };
 
   void send();
-  void on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/, std::string_view /*arguments*/) override {}
+  void on_reply(std::uint64_t /*tag*/, const TypedReply& /*reply*/, std::string_view /*arguments*/) override {
+  }
 
-  ClientPipeline pipeline_;
+  Sender sender_;
   std::unique_ptr<Timer> timer_;
   std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;  // by session and shard
   std::size_t reply_bytes_ = 0;                                          // of all these

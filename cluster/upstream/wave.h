@@ -1,83 +1,60 @@
-// Wave: sends as many of a client's held commands as the rules of order allow, at one moment.
-//
-// It sees all of them at once, so it knows which reads have a write of their slot behind them. Those become
-// kept reads, and with the writes behind them a chain: README.md#chains. Messages that must wait for a write
-// stay aside while later commands on keys pass them. Any other command that must wait ends the wave.
-//
-// Lives on the stack of its ClientPipeline.
+// Wave: a summary of what a client has in flight while its held commands are being sent. It spares Order a
+// search for each of them. Lives on the stack of its ClientPipeline.
 #pragma once
 
+#include <algorithm>
 #include <bitset>
-#include <cstdint>
-#include <limits>
+#include <optional>
 #include <vector>
 
 #include "cluster/upstream/request.h"
-#include "common/base/slot.h"
 
 namespace ringhold {
 
-class Router;
-
-class Wave {
+// Slots of different databases may share a bit, which at worst keeps a read or holds a write needlessly.
+class SlotMask {
  public:
-  // `ready` is in the client's order. Its requests count as outstanding, and have the state kRouting.
-  Wave(ClientPipeline& pipeline, Router& router, std::vector<UpstreamRequest*> ready, bool follows_chain);
-
-  void send();
-  // Gives a request with `joins_chain` its place in the chain at the shard that it was routed to. If it
-  // cannot follow that chain's last command, it is held again, the wave ends, and the result is false.
-  bool link(UpstreamRequest& request, ShardUpstream& upstream);
-  bool has_chain() const { return !chain_ends_.empty(); }
-  std::size_t kept_reads() const { return kept_reads_; }
-  // Whether it has sent other commands than messages.
-  bool has_sent_keys() const { return has_sent_keys_; }
+  void add(SlotSpan slots) {
+    has_any_ = true;
+    if (slots.empty()) bits_.set();
+    for (const Slot slot : slots) bits_[slot.value % kSlotCount] = true;
+  }
+  bool meets(const UpstreamRequest& request) const {
+    if (!has_any_) return false;
+    const SlotSpan slots = request.slots();
+    return slots.empty() ||
+           std::ranges::any_of(slots, [this](Slot slot) { return bits_[slot.value % kSlotCount]; });
+  }
 
  private:
-  // Slots of different databases may share a bit, which at worst keeps a read or holds a write needlessly.
-  class SlotMask {
-   public:
-    void add(Slot slot);
-    void add(const UpstreamRequest& request);
-    bool meets(const UpstreamRequest& request) const;
+  std::bitset<kSlotCount> bits_;
+  bool has_any_ = false;
+};
 
-   private:
-    std::bitset<kSlotCount> bits_;
-    bool has_any_ = false;
-    bool has_all_ = false;
-  };
-  struct ChainEnd {
-    const ShardUpstream* upstream;
-    std::uint64_t session;
-    std::uint64_t sequence;
-  };
-  enum class Step : std::uint8_t { kSend, kSendInChain, kSetAside, kStop };
+struct Wave {
+  std::uint64_t oldest_write = UINT64_MAX;  // the order of the oldest unanswered write
+  SlotMask unkept_reads;
+  SlotMask chained_slots;
+  std::vector<std::pair<const ShardUpstream*, Stamp>>
+      chain_ends;                             // the last stamp of the chain at each shard
+  std::optional<std::uint64_t> last_chained;  // the order of the chain's last command
+  std::size_t chained = 0;
+  std::size_t kept_reads = 0;
+  bool has_sent_keys = false;  // and not only messages
+  bool has_message_aside = false;
+  bool has_ended = false;
 
-  void record_in_flight(const UpstreamRequest& request);
-  void choose_kept_reads();
-  // Whether there is any.
-  bool mark_kept_reads(bool keeps_wide_reads);
-  bool may_be_chained(const UpstreamRequest& request) const;
-  bool may_pass_messages(const UpstreamRequest& request) const;
-  Step judge(UpstreamRequest& request, bool is_kept) const;
-  void send_one(UpstreamRequest& request, bool is_chained);
-  void hold(UpstreamRequest& request);
-
-  ClientPipeline& pipeline_;
-  Router& router_;
-  std::vector<UpstreamRequest*> ready_;
-  std::vector<bool> is_kept_;  // by position in ready_
-  const bool follows_chain_;   // a chain of an earlier wave is in flight, and may still break
-  // The order of the oldest write without a reply.
-  std::uint64_t oldest_write_ = std::numeric_limits<std::uint64_t>::max();
-  SlotMask unkept_reads_;   // in flight
-  SlotMask chained_slots_;  // of this wave
-  std::vector<ChainEnd> chain_ends_;
-  std::size_t chained_ = 0;
-  std::size_t kept_reads_ = 0;
-  bool has_sent_keys_ = false;
-  bool has_message_aside_ = false;
-  bool has_ended_ = false;
+  bool has_chain() const { return !chain_ends.empty(); }
+  void add_write(const UpstreamRequest& request) {
+    if (request.has_writes()) oldest_write = std::min(oldest_write, request.origin.order);
+  }
+  void add_unkept_reads(const UpstreamRequest& request) {
+    if (!request.has_reads() || request.attempt.chain != StampSharing::kNone) return;
+    if (!request.is_run()) unkept_reads.add(request.slots());
+    for (const RunCommand& command : request.run.commands()) {
+      if (!command.is_answered && command.row->is_read_only()) unkept_reads.add({&command.slot, 1});
+    }
+  }
 };
 
 }  // namespace ringhold

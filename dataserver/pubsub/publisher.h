@@ -16,7 +16,8 @@ class Publisher final : public ShardObserver, private ReplySink {
   void on_messages(const std::vector<SentMessage>& messages) override;
 
  private:
-  void on_reply(std::uint64_t /*tag*/, std::string_view /*reply*/, std::string_view /*arguments*/) override {}
+  void on_reply(std::uint64_t /*tag*/, const TypedReply& /*reply*/, std::string_view /*arguments*/) override {
+  }
 
   Forwarder& forwarder_;
   std::unique_ptr<ClientPipeline> pipeline_;  // created for the first message

@@ -7,24 +7,21 @@ namespace ringhold {
 
 void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered) {
   if (shard == shard_.served_shard()) return participant_.handle(kind, body, std::move(answered));
-  if (pipeline_ == nullptr) {
-    pipeline_ = std::make_unique<ClientPipeline>(router_, /*client=*/0);
-    pipeline_->ignore_order();
-  }
+  if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
   const auto args = step_arguments(kind, id, body);
   sent_[++next_tag_] = std::move(answered);
-  pipeline_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
+  sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
 }
 
 // In the middle of the router's work.
-void StepSender::on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) {
+void StepSender::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   StepAnswered answered = std::move(sent_.extract(tag).mapped());
   if (!answered) return;
-  world_.scheduler.defer(
-      [life = guard_.watch(), answered = std::move(answered), answer = answer_in_reply(reply)]() mutable {
-        if (!life.expired()) answered(std::move(answer));
-      });
+  world_.scheduler.defer([life = guard_.watch(), answered = std::move(answered),
+                          answer = answer_in_reply(reply.bytes)]() mutable {
+    if (!life.expired()) answered(std::move(answer));
+  });
 }
 
 void StepSender::abort(const Id128& shard, const Id128& attempt) {

@@ -5,8 +5,8 @@
 #include <map>
 #include <memory>
 
-#include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/router.h"
+#include "cluster/upstream/sender.h"
 #include "common/base/guard.h"
 #include "dataserver/transactions/participant.h"
 
@@ -30,7 +30,7 @@ class StepSender final : private ReplySink {
   void retry_later(std::function<void()> task);
 
  private:
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view arguments) override;
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
 
   World world_;
   LocalShard& shard_;
@@ -41,7 +41,7 @@ class StepSender final : private ReplySink {
   std::vector<std::function<void()>> retries_;
   // These two are made when they are first needed.
   std::unique_ptr<Timer> retry_timer_;
-  std::unique_ptr<ClientPipeline> pipeline_;
+  std::unique_ptr<Sender> sender_;
   Guard guard_;
 };
 

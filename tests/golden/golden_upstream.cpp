@@ -152,8 +152,8 @@ class UpstreamScript final : public CaseRunner, private ReplySink {
   void print_reply(std::uint64_t tag, std::string_view reply) {
     out_.lines.push_back(fmt::format("reply {}: {}", tag, reply.substr(0, reply.find('\r'))));
   }
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) override {
-    print_reply(tag, reply);
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) override {
+    print_reply(tag, reply.bytes);
   }
   void on_run_replies(const UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override {

@@ -13,7 +13,7 @@ TEST_CASE("runs: the commands of a turn share a frame, unless the shard is of an
     for (const std::size_t which : {1U, 2U, 1U, 0U}) w.answer(which);
     CHECK(w.replies.text[0] + w.replies.text[1] + w.replies.text[2] == "+a\r\n+b\r\n+c\r\n");
     CHECK(w.client->idle());
-    CHECK(w.client->argument_bytes() == 0);
+    CHECK(w.client->backlog().argument_bytes == 0);
     CHECK(w.router->report().totals.requests == 3);
   }
 }

@@ -113,14 +113,14 @@ class ScriptedPeer final : public StreamHandler {
 class Replies final : public ReplySink {
  public:
   explicit Replies(const SimWorld& world) : world_(world) {}
-  void on_reply(std::uint64_t tag, std::string_view reply, std::string_view /*arguments*/) override {
+  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) override {
     CHECK_MESSAGE(!text.contains(tag), "a second reply to one command");
-    text[tag] = reply;
+    text[tag] = reply.bytes;
     at[tag] = world_.now();
   }
   void on_run_replies(const UpstreamRequest& request, std::size_t first,
                       std::span<const std::string_view> replies) override {
-    for (const std::string_view reply : replies) on_reply(request.run.commands()[first++].tag, reply, {});
+    for (const std::string_view reply : replies) on_reply(request.run.commands()[first++].tag, {reply}, {});
   }
 
   std::map<std::uint64_t, std::string> text;

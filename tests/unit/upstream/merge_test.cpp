@@ -33,7 +33,7 @@ TEST_CASE("merge: the first error is the reply") {
 TEST_CASE("merge: a write of which a part was executed is neither done nor not done") {
   const GatherPart done{{}, "+OK\r\n"};
   const GatherPart refused{{}, "-CLUSTERDOWN b is away; the command was not executed\r\n"};
-  const GatherPart unknown{{}, "-UNCERTAIN the connection was lost\r\n"};
+  const GatherPart unknown{{}, "-UNCERTAIN the connection was lost\r\n", CommandOutcome::kUnknown};
   const auto why = [](const std::vector<GatherPart>& parts) { return why_half_done(parts); };
   CHECK(why({done, done}).empty());
   CHECK(why({refused, refused}).empty());

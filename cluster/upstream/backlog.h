@@ -1,0 +1,80 @@
+// Backlog: one sender's unanswered requests, counted by kind and place. It decides nothing.
+#pragma once
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "cluster/upstream/request.h"
+
+namespace ringhold {
+
+struct Backlog {
+  UpstreamRequest* first = nullptr;     // a list of all requests, unordered
+  std::vector<UpstreamRequest*> queue;  // those that are held, or wait for a retry
+  std::size_t requests = 0;
+  std::size_t reads = 0;
+  std::size_t barriers = 0;
+  std::size_t retries = 0;
+  std::size_t outstanding = 0;
+  std::size_t parked = 0;
+  std::size_t outcome_checks = 0;
+  std::size_t argument_bytes = 0;
+  std::uint64_t route_changes = 0;  // RouteState::changes when the outstanding requests were sent
+  bool has_sent_chain = false;      // since nothing was outstanding
+  bool is_routing = false;          // requests are being routed further up the stack
+
+  bool has_chain() const { return has_sent_chain && outstanding > 0; }
+  template <typename Test>
+  bool any_of(const Test& test) const {
+    const UpstreamRequest* request = first;
+    while (request != nullptr && !test(*request)) request = request->next;
+    return request != nullptr;
+  }
+
+  // Precondition: its place is kNew.
+  void add(UpstreamRequest& request) {
+    request.previous = nullptr;
+    request.next = std::exchange(first, &request);
+    if (request.next != nullptr) request.next->previous = &request;
+    ++requests;
+    argument_bytes += request.arguments.size();
+    if (request.has_reads()) ++reads;
+    if (is_barrier(*request.row)) ++barriers;
+  }
+  void remove(UpstreamRequest& request) {
+    move(request, RequestPlace::kNew);
+    (request.previous == nullptr ? first : request.previous->next) = request.next;
+    if (request.next != nullptr) request.next->previous = request.previous;
+    --requests;
+    argument_bytes -= request.arguments.size();
+    if (request.has_reads()) --reads;
+    if (is_barrier(*request.row)) --barriers;
+  }
+  [[gnu::always_inline]] void move(UpstreamRequest& request, RequestPlace to) {
+    if (request.is_outstanding()) --outstanding;
+    if (request.place == RequestPlace::kParked) --parked;
+    if (request.place == RequestPlace::kRetry) --retries;
+    if (request.is_queued()) queue.erase(std::ranges::find(queue, &request));
+    request.place = to;
+    if (request.is_outstanding()) ++outstanding;
+    if (to == RequestPlace::kParked) ++parked;
+    if (to == RequestPlace::kRetry) ++retries;
+    if (request.is_queued()) queue.push_back(&request);
+  }
+  // Empties the queue. Returns its requests in the client's order, with the place kRouting.
+  std::vector<UpstreamRequest*> take_queue() {
+    std::vector<UpstreamRequest*> taken = std::exchange(queue, {});
+    // Among the parts of one command, retries go first.
+    const auto order = [](const UpstreamRequest* request) {
+      return 2 * request->origin.order + (request->place == RequestPlace::kHeld ? 1 : 0);
+    };
+    if (!std::ranges::is_sorted(taken, {}, order)) std::ranges::stable_sort(taken, {}, order);
+    for (UpstreamRequest* request : taken) request->place = RequestPlace::kRouting;
+    outstanding += taken.size();
+    retries = 0;
+    return taken;
+  }
+};
+
+}  // namespace ringhold

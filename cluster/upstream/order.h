@@ -1,0 +1,133 @@
+// When a command may leave. Order looks at one client's unanswered commands, and changes nothing. A new
+// command, one that would join a run, and each command of a wave are all judged by Order::judge().
+//
+// A client's commands on one slot take effect in the order sent. They share one link to each shard, so most
+// can leave at once. But any command may come back for a retry (next_step.h), and must not have been
+// overtaken then. So a command is held in these cases:
+//
+// 1. The route has changed under commands in flight, or one has come back. Nothing leaves until none is in
+//    flight. Then the retries and the held commands leave in the client's order, by the new route.
+// 2. An earlier command is held. Held commands leave together, in a wave, which ends at the first that must
+// wait.
+// 3. It conflicts with an earlier command, and one of the two is a barrier: it uses more than one link.
+// 4. It is a message, and an earlier write is unanswered: a subscriber must be able to read that write. The
+//    message is set aside, and later commands on keys pass it.
+// 5. It is a durable write, and an earlier read of its slot is unanswered: if both were retried, the read
+// would
+//    see the write. A wave avoids this wait by having the shard keep the read's reply. That begins a chain,
+//    in which each command is executed only if the reply before it was kept (README.md#chains).
+// 6. A chain is in flight, and the command cannot join it. The chain may break, and come back.
+#pragma once
+
+#include "cluster/upstream/backlog.h"
+#include "cluster/upstream/wave.h"
+#include "common/base/bug.h"
+
+namespace ringhold {
+
+// What a router knows about all routes.
+struct RouteState {
+  std::uint64_t changes = 0;    // counts new topologies and new leaders
+  bool retries_writes = false;  // some shard is durable
+};
+
+class Order {
+ public:
+  enum class Verdict : std::uint8_t { kSend, kSendInChain, kSetAside, kStop };
+  struct Command {
+    const CommandRow& row;
+    std::uint64_t order;
+    Slot slot;
+    const UpstreamRequest* request = nullptr;  // null if it has none yet; then `slot` is its only one
+    bool may_pass_messages = false;            // it is on keys, and cannot publish
+    bool is_kept_read = false;
+    bool fits_chain = false;  // it can be added to the wave's chain
+
+    SlotSpan slots() const { return request != nullptr ? request->slots() : SlotSpan(&slot, 1); }
+  };
+
+  // `wave` is null for a new command.
+  Order(const Backlog& backlog, const RouteState& route, const Wave* wave = nullptr)
+      : backlog_(backlog), route_(route), wave_(wave) {}
+
+  [[gnu::always_inline]] Verdict judge(const Command& command) const {
+    if (wave_ == nullptr && !is_settled()) return Verdict::kStop;  // rules 1 and 2
+    if (waits_for_barrier(command)) return Verdict::kStop;         // rule 3
+    // Rule 4. Messages keep their order, too.
+    const bool follows_message = wave_ != nullptr && wave_->has_message_aside;
+    if (command.row.id == CommandId::kSendMessage)
+      return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
+    if (follows_message && !command.may_pass_messages) return Verdict::kStop;
+    // Likewise, XREAD … $ must not return its own client's entries.
+    if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kStop;
+    // Rule 5. A retried read must not be newer than a later kept read, either.
+    const bool is_chained = needs_chain(command);
+    if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kStop;
+    // Rule 6.
+    if (backlog_.has_chain() || (is_chained && !command.fits_chain)) return Verdict::kStop;
+    return is_chained ? Verdict::kSendInChain : Verdict::kSend;
+  }
+
+  // Rule 1.
+  bool may_begin_wave() const { return backlog_.outstanding == 0 || is_route_settled(); }
+  bool is_route_settled() const {
+    return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
+           (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
+  }
+  // Whether all commands have left by the present route, and none is expected back.
+  bool is_settled() const {
+    return !backlog_.is_routing && backlog_.queue.empty() && !backlog_.has_chain() && is_route_settled();
+  }
+
+  static bool has_barriers() { return !broken(Bug::kScatterOvertaken); }
+  bool waits_for_barrier(const Command& command) const {
+    return backlog_.barriers > 0 && has_barriers() && backlog_.any_of([&](const UpstreamRequest& other) {
+      return other.origin.order < command.order && other.place != RequestPlace::kBlocked &&
+             conflicts(other, command);
+    });
+  }
+  // Whether rule 5 applies.
+  bool protects_reads() const { return route_.retries_writes && !broken(Bug::kWriteOvertakesRead); }
+
+ private:
+  // A command for all shards conflicts with any other, unless both read. A transaction across shards
+  // conflicts with the commands on its slots.
+  static bool conflicts(const UpstreamRequest& earlier, const Command& later) {
+    if (later.row.passes_scripts() && runs_scripts(*earlier.row)) return false;  // SCRIPT KILL
+    // Not is_read_only(): SCRIPT LOAD may be repeated, but it changes something.
+    const bool both_read =
+        later.row.has(kReadOnly) && earlier.row->has(kReadOnly) && !earlier.run.has_writes();
+    if (!both_read && (later.row.routing == Routing::kScatter || earlier.row->routing == Routing::kScatter))
+      return true;
+    return (is_atomic(later.row) || is_atomic(*earlier.row)) && !broken(Bug::kPipelineOvertakesTransaction) &&
+           earlier.uses_any_of(later.slots(), /*only_reads=*/false);
+  }
+
+  bool waits_for_write(const Command& command) const {
+    if (broken(Bug::kMessageOvertakesWrite)) return false;
+    if (wave_ != nullptr) return wave_->oldest_write < command.order;
+    return backlog_.any_of(
+        [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
+  }
+
+  bool waits_for_read(const Command& command) const {
+    if (backlog_.reads == 0 || !protects_reads()) return false;
+    if (wave_ != nullptr) return wave_->unkept_reads.meets(*command.request);
+    return backlog_.any_of([slots = command.slots()](const UpstreamRequest& other) {
+      return other.has_left() && other.has_reads() && other.uses_any_of(slots, /*only_reads=*/true);
+    });
+  }
+
+  // All later writes join a chain, and so do the reads of its slots: they would overtake it if it broke.
+  bool needs_chain(const Command& command) const {
+    if (wave_ == nullptr) return false;
+    if (!command.row.is_read_only()) return wave_->has_chain();
+    return command.is_kept_read || wave_->chained_slots.meets(*command.request);
+  }
+
+  const Backlog& backlog_;
+  const RouteState& route_;
+  const Wave* wave_;
+};
+
+}  // namespace ringhold

@@ -1,0 +1,262 @@
+#include "cluster/upstream/sender.h"
+
+#include "cluster/peer/messages.h"
+#include "cluster/upstream/router.h"
+#include "cluster/upstream/script_texts.h"
+#include "common/base/bug.h"
+#include "common/base/check.h"
+#include "common/base/text.h"
+#include "common/command/script_names.h"
+
+namespace ringhold {
+
+namespace {
+
+// Refuses a command that has not become a request.
+void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error) {
+  ByteBuffer reply;
+  ReplyWriter(reply, RespVersion::k2).error(error);
+  ByteBuffer arguments;
+  encode_arguments(arguments, command.args);
+  sink.on_reply(tag, {reply.view(), CommandOutcome::kNotExecuted, ErrorKind::kOther}, arguments.view());
+}
+
+// Whether the request names scripts, and this process has the text of none.
+bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) {
+  if (scripts == nullptr || !runs_scripts(*request.row)) return false;
+  std::size_t names = 0;
+  std::size_t unknown = 0;
+  for_each_script_name(*request.row, sink_arguments(request.arguments.view()), [&](std::string_view name) {
+    ++names;
+    if (scripts->find(request.origin.tenant, to_lower(name)) == nullptr) ++unknown;
+  });
+  return names > 0 && unknown == names;
+}
+
+}  // namespace
+
+Sender::~Sender() {
+  router_.forget_sender(*this);
+  backlog_.take_queue();
+  while (backlog_.first != nullptr) router_.cancel(*backlog_.first);
+}
+
+void Sender::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+  if (command.row.routing == Routing::kScatter) return start(make_request(command, sink, tag));
+  if (command.row.routing != Routing::kShard) return submit_on_keys(command, sink, tag);
+  if (router_.topology() == nullptr)
+    return answer_error(command, sink, tag, "CLUSTERDOWN no topology is known yet");
+  for (const Shard& shard : router_.topology()->shards) {
+    if (router_.is_alone() || shard.id.hex() == command.args[kShardArgument])
+      return submit_to_shard(command, shard.name, sink, tag);
+  }
+  answer_error(command, sink, tag, kNoSuchShard);
+}
+
+void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+  constexpr std::size_t kPositionsKept = 256;
+  if (const Result<void> found = key_positions(command.row, command.args, key_positions_); !found)
+    return answer_error(command, sink, tag, found.error().message);
+  INVARIANT(!key_positions_.empty());
+  const std::string_view key = command.args[key_positions_.front()];
+  const Slot slot = slot_of(key, command.database);
+  const bool one_slot = std::all_of(key_positions_.begin() + 1, key_positions_.end(), [&](std::uint32_t at) {
+    return slot_of(command.args[at], command.database) == slot;
+  });
+  if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
+  const auto start_on_many_slots = [&](const ClientCommand& sent) {
+    UpstreamRequest& request = make_request(sent, sink, tag);
+    request.target = {.slot = slot, .many_slots = true};
+    start(request);
+  };
+  const bool is_sharded = !router_.is_alone() && !command.database.is_whole();
+  // A router without any topology will get one.
+  const bool will_be_sharded = is_sharded || (router_.topology() == nullptr && !command.database.is_whole());
+  if (will_be_sharded && needs_atomic(command.row, command.args, one_slot)) {
+    const std::vector<std::string_view> args = wrap_in_atomic(command.row, command.args, key);
+    return start_on_many_slots({*find_command_row(args), args, command.resp, command.role, command.stamp,
+                                command.database, command.tracking});
+  }
+  if (one_slot && (is_sharded || !command.row.keys.patterns)) return submit_to_slot(command, slot, sink, tag);
+  if (is_sharded && command.row.routing != Routing::kSplit)
+    return answer_error(command, sink, tag, kCrossSlot);
+  start_on_many_slots(command);
+}
+
+void Sender::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag) {
+  UpstreamRequest& request = make_request(command, sink, tag);
+  request.target.slot = slot;
+  start(request);
+}
+
+void Sender::submit_to_shard(const ClientCommand& command, const std::string& shard, ReplySink& sink,
+                             std::uint64_t tag) {
+  UpstreamRequest& request = make_request(command, sink, tag);
+  request.shard = shard;
+  start(request);
+}
+
+UpstreamRequest& Sender::make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+  if (!std::exchange(is_busy_, true)) {
+    if (idle() && stand_ins_.empty() && !keeps_lane_) lane_ = router_.lanes().choose();
+    router_.lanes().add_busy(lane_);
+  }
+  // An invalidation must come on the link of the write that has caused it, before that write's reply.
+  if (command.tracking != 0) keep_lane();
+  UpstreamRequest& request = router_.allocate();
+  request.row = &command.row;
+  request.context = command.context();
+  request.origin = {this, &sink, tag, next_order_++, tenant_};
+  request.attempt.lane = broken(Bug::kLaneChangedInFlight) ? router_.lanes().choose() : lane_;
+  request.stamp = command.stamp;
+  if (request.may_wait()) begin_wait(request, command);
+  encode_arguments(request.arguments, command.args);
+  if (request.arguments.size() > limits::kMiB) request.delivery.deadline += request.transfer_time();
+  backlog_.add(request);
+  return request;
+}
+
+// Blocking commands have a session of their own. In the router's, the shard would have to keep all later
+// replies for as long as one blocks.
+void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
+  if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
+  wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
+  request.stamp = wait_stamp_;
+  waits_[request.origin.tag] = &request;
+  Delivery& delivery = request.delivery;
+  if (command.keeps_retrying) delivery.retry_until = MonoTime::max();
+  if (command.row.has(kPubSub)) return;
+  if (command.row.routing == Routing::kKeys)
+    delivery.looks_until = delivery.began_at + limits::kFirstLookTime;
+  if (!command.is_impatient) delivery.retry_until = delivery.began_at + limits::kWaitPatience;
+  delivery.began_at = command.waits_since.value_or(delivery.began_at);
+}
+
+// This acknowledges the previous flush, which has ended because a flush is a barrier.
+Stamp Sender::next_flush_stamp() {
+  if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
+  return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
+}
+
+void Sender::remove(UpstreamRequest& request) {
+  if (request.place == RequestPlace::kInFlight && !request.is_run())
+    record_effect(request, request.origin.order);
+  backlog_.remove(request);
+  if (request.may_wait()) waits_.erase(request.origin.tag);
+  if (idle()) become_idle();
+}
+
+void Sender::become_idle() {
+  if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);
+}
+
+void Sender::remove_stand_in(const ReplySink& stand_in) {
+  const auto removed = std::erase_if(stand_ins_, [&](const auto& held) { return held.get() == &stand_in; });
+  INVARIANT(removed == 1);
+}
+
+bool Sender::fail_if_forbidden(UpstreamRequest& request) {
+  if (request.origin.order >= checks_below_) return false;
+  const std::string why = rights_check_(request);
+  if (why.empty()) return false;
+  const NextStep step = router_.handle(request, DeliveryEvent::kForbidden, "this connection has lost rights");
+  if (step == NextStep::kPassError) router_.fail(request, why);
+  return step != NextStep::kContinue;
+}
+
+// --- blocking commands ---
+
+void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
+  if (!arguments.empty() && !broken(Bug::kEndAskedAnew)) {
+    backlog_.argument_bytes += arguments.size() - request.arguments.size();
+    request.arguments.clear();
+    request.arguments.append(arguments);
+  }
+  record_effect(request, request.origin.order);
+  move(request, RequestPlace::kBlocked);
+  if (backlog_.outstanding == 0) become_idle();
+}
+
+void Sender::end_wait(std::uint64_t tag) {
+  if (const auto found = waits_.find(tag); found != waits_.end())
+    router_.handle(*found->second, DeliveryEvent::kClientTimeout);
+}
+
+void Sender::cancel_wait(std::uint64_t tag) {
+  if (const auto found = waits_.find(tag); found != waits_.end()) router_.cancel(*found->second);
+}
+
+std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
+  on_sent_ = nullptr;
+  reserve_ = nullptr;
+  std::vector<std::uint64_t> tags;
+  if (backlog_.requests != waits_.size() || !stand_ins_.empty()) return tags;
+  for (const auto& [tag, request] : waits_) {
+    request->origin.sink = &sink;
+    request->delivery.looks_until = {};
+    tags.push_back(tag);
+  }
+  return tags;
+}
+
+// --- the queue ---
+
+void Sender::start(UpstreamRequest& request) {
+  if (holds(request)) {
+    request.names_unknown_script = names_unknown_script(request, router_.scripts());
+    move(request, RequestPlace::kHeld);
+    releases_again_ = true;
+    if (!backlog_.is_routing && !std::exchange(releases_soon_, true)) router_.release_soon(*this);
+    return;
+  }
+  backlog_.has_sent_chain = false;
+  backlog_.route_changes = router_.route_state().changes;
+  route_all(std::array{&request});
+}
+
+void Sender::route_all(std::span<UpstreamRequest* const> requests) {
+  for (UpstreamRequest* request : requests) move(*request, RequestPlace::kRouting);
+  const bool is_outermost = !std::exchange(backlog_.is_routing, true);
+  for (UpstreamRequest* request : requests) router_.route(*request);
+  if (!is_outermost) return;
+  backlog_.is_routing = false;
+  release_if_clear();
+}
+
+// Further replies may be in the same input: one wave follows them all.
+void Sender::release_now_or_soon() {
+  releases_again_ = true;
+  if (backlog_.is_routing) return;
+  if (!awaits_replies()) return release();
+  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
+}
+
+// A retry by an unchanged route waits for limits::kRetryPause.
+bool Sender::may_release() const {
+  const bool pauses =
+      backlog_.retries > 0 && backlog_.route_changes == router_.route_state().changes && !may_retry_;
+  return !backlog_.queue.empty() && !pauses && may_begin_wave();
+}
+
+// Routing may fail a request at once, and its reply may cause new commands. Those leave in a further wave.
+void Sender::release() {
+  releases_soon_ = false;
+  if (backlog_.is_routing || !may_release()) return;
+  do {
+    releases_again_ = may_retry_ = false;
+    backlog_.has_sent_chain = backlog_.has_chain();
+    backlog_.route_changes = router_.route_state().changes;
+    backlog_.is_routing = true;
+    send_wave(backlog_.take_queue());
+    backlog_.is_routing = false;
+  } while (releases_again_ && may_release());
+  if (on_sent_ && !has_unsent()) on_sent_();
+}
+
+void Sender::send_wave(std::span<UpstreamRequest* const> requests) {
+  for (UpstreamRequest* request : requests) {
+    if (!fail_if_forbidden(*request)) router_.route(*request);
+  }
+}
+
+}  // namespace ringhold

@@ -1,0 +1,177 @@
+// Sender: turns commands into requests for the router, and queues those that come back for a retry.
+//
+// No request waits for the reply to another, so a shard that is down holds up no other shard. That suits
+// subscriptions, offers and the steps of transactions. A client's own commands need a ClientPipeline.
+//
+// Destroying it cancels all its commands. Lives on the router's loop.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+
+#include "cluster/upstream/backlog.h"
+#include "common/base/slot.h"
+#include "common/reactor/limits.h"
+
+namespace ringhold {
+
+class Router;
+
+struct ClientCommand {
+  const CommandRow& row;
+  std::span<const std::string_view> args;
+  RespVersion resp = RespVersion::k2;
+  Role role = Role::kClient;
+  Stamp stamp = {};  // set by the client (CLIENT STAMP)
+  Database database = {};
+  std::uint8_t tracking = 0;    // TrackingFlags
+  bool may_join_run = false;    // its sink implements on_run_replies
+  bool keeps_retrying = false;  // a subscription never fails while its shard is unreachable
+  bool is_impatient = false;    // a blocking command fails at the usual deadline if its shard is unreachable
+  std::optional<MonoTime> waits_since = std::nullopt;  // when the client began to block
+
+  // A client with a node's certificate does not get a node's rights: those are for peers.
+  ClientContext context() const { return {resp, std::min(role, Role::kAdmin), database, tracking}; }
+};
+
+class Sender {
+ public:
+  // `client` is unique within the process. `router` outlives the sender.
+  Sender(Router& router, std::uint64_t client) : router_(router), client_(client) {}
+  virtual ~Sender();
+  Sender(const Sender&) = delete;
+  Sender& operator=(const Sender&) = delete;
+
+  // The tenant of the commands that are submitted from now on.
+  void set_tenant(TenantId tenant) { tenant_ = tenant; }
+  // `on_sent` is called when the last held command has left. It may submit further ones.
+  void set_on_sent(std::function<void()> on_sent) { on_sent_ = std::move(on_sent); }
+  // `reserve` is asked before a command is copied for many shards, or their replies are gathered.
+  void set_reserve(std::function<bool(std::size_t bytes)> reserve) { reserve_ = std::move(reserve); }
+
+  // Sends a command whose row is_for_shards(). Exactly one on_reply follows, perhaps before this returns.
+  // `args` is copied.
+  void submit(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  // These send any command, to the owner of a slot or to a shard.
+  virtual void submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag);
+  void submit_to_shard(const ClientCommand& command, const std::string& shard, ReplySink& sink,
+                       std::uint64_t tag);
+
+  // Has a blocking command answered now, with an element or with nil.
+  void end_wait(std::uint64_t tag);
+  // Drops a blocking command that takes nothing; no reply follows. Must not be called by a sink.
+  void cancel_wait(std::uint64_t tag);
+  // Redirects the replies of all blocking commands to `sink`, and returns their tags. Returns none if other
+  // commands are unanswered, too.
+  std::vector<std::uint64_t> leave_waits_to(ReplySink& sink);
+  // The client has lost rights. Before one of its present commands is sent, or retried, `check` is asked for
+  // an error; empty: it is still allowed.
+  using RightsCheck = std::function<std::string(const UpstreamRequest&)>;
+  void check_again(RightsCheck check) {
+    rights_check_ = std::move(check);
+    checks_below_ = next_order_;
+  }
+
+  std::uint64_t client() const { return client_; }
+  const Backlog& backlog() const { return backlog_; }
+  bool idle() const { return backlog_.requests == 0; }
+  // Whether some commands are held, or may be held again because their chain breaks.
+  bool has_unsent() const { return backlog_.queue.size() > backlog_.retries || backlog_.has_chain(); }
+  std::size_t held_bytes() const {
+    return backlog_.argument_bytes + gathered_bytes_ + backlog_.requests * limits::kUpstreamRequestBytes;
+  }
+
+  // --- for the router ---
+  void add(UpstreamRequest& request) { backlog_.add(request); }
+  void move(UpstreamRequest& request, RequestPlace to) { backlog_.move(request, to); }
+  void remove(UpstreamRequest& request);
+  // `arguments`, if any, replace the request's own: see ReplyStatus::kWaits.
+  void on_blocked(UpstreamRequest& request, std::string_view arguments);
+  // The request has been routed to `upstream`. Returns false if it is held again instead.
+  virtual bool on_routed(UpstreamRequest& /*request*/, ShardUpstream& /*upstream*/) { return true; }
+  virtual void on_chain_broken() {}
+  // Sends the queued commands that need not wait any more. The first may do so later in this turn.
+  void release_if_clear() {
+    if (!backlog_.queue.empty()) release_now_or_soon();
+  }
+  void release();
+  // Lets retries leave although the route has not changed.
+  void allow_retry() { may_retry_ = true; }
+  // A command has ended without its shard's reply, so its link may still hold it.
+  void keep_lane() { keeps_lane_ = true; }
+  // Fails a request that check_again() refuses. Returns false if it may be routed.
+  bool fail_if_forbidden(UpstreamRequest& request);
+  // The highest order of a command that may have taken effect at the request's shard. Shards may share one.
+  std::uint64_t& last_effect(const UpstreamRequest& request) {
+    return last_effects_[request.attempt.shard_index % last_effects_.size()];
+  }
+  void record_effect(const UpstreamRequest& request, std::uint64_t order) {
+    last_effect(request) = std::max(last_effect(request), order);
+  }
+  // See NextStep::kExtendClient.
+  MonoTime extended_deadline() const { return extended_deadline_; }
+  void extend_deadline(MonoTime until) { extended_deadline_ = until; }
+
+  // --- for a StandIn ---
+  UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  void route_all(std::span<UpstreamRequest* const> requests);
+  template <typename Kind>
+  Kind& add_stand_in(const UpstreamRequest& request) {
+    return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
+  }
+  void remove_stand_in(const ReplySink& stand_in);
+  bool reserve(std::size_t bytes) const { return !reserve_ || reserve_(bytes); }
+  void count_gathered(std::size_t before, std::size_t now) { gathered_bytes_ += now - before; }
+  void begin_outcome_check() { ++backlog_.outcome_checks; }
+  void end_outcome_check() { --backlog_.outcome_checks; }
+  // The stamp of a new flush, without a sequence number; and the number of its next part.
+  Stamp next_flush_stamp();
+  std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }
+
+ protected:
+  // Routes a new request, or holds it.
+  void start(UpstreamRequest& request);
+
+  Router& router_;
+  Backlog backlog_;
+  std::uint64_t next_order_ = 0;
+  std::uint32_t lane_ = 0;
+
+ private:
+  // A ClientPipeline overrides these four to keep the order.
+  virtual bool holds(UpstreamRequest& /*request*/) { return backlog_.is_routing || !backlog_.queue.empty(); }
+  virtual bool awaits_replies() const { return false; }
+  virtual bool may_begin_wave() const { return true; }
+  virtual void send_wave(std::span<UpstreamRequest* const> requests);
+
+  void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
+  void begin_wait(UpstreamRequest& request, const ClientCommand& command);
+  void become_idle();
+  void release_now_or_soon();
+  bool may_release() const;
+
+  std::uint64_t client_;
+  TenantId tenant_ = kNoTenant;
+  bool is_busy_ = false;  // the router counts it on its lane
+  bool keeps_lane_ = false;
+  bool may_retry_ = false;
+  bool releases_soon_ = false;      // the router will call release()
+  bool releases_again_ = false;     // commands have come or ended during the present wave
+  std::size_t gathered_bytes_ = 0;  // held by its Scatters
+  std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // blocking commands, by tag
+  Stamp wait_stamp_;                                           // of the last blocking command
+  Stamp flush_stamp_;                                          // of the last part of a flush
+  std::function<void()> on_sent_;
+  std::function<bool(std::size_t)> reserve_;
+  RightsCheck rights_check_;
+  std::uint64_t checks_below_ = 0;  // an order
+  std::array<std::uint64_t, 8> last_effects_{};
+  MonoTime extended_deadline_{};
+  std::vector<std::uint32_t> key_positions_;  // scratch
+  std::vector<std::unique_ptr<ReplySink>> stand_ins_;
+};
+
+}  // namespace ringhold

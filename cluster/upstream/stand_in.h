@@ -1,0 +1,42 @@
+// StandIn: takes the place of a request, and answers it by requests of its own. Owned by the request's
+// Sender.
+#pragma once
+
+#include "cluster/upstream/router.h"
+
+namespace ringhold {
+
+class StandIn : public ReplySink {
+ public:
+  StandIn(Router& router, const UpstreamRequest& request)
+      : router_(router),
+        sender_(*request.origin.sender),
+        row_(*request.row),
+        whole_(static_cast<const RequestState&>(request)) {}
+
+ protected:
+  // Makes a request that inherits the context, order, attempts and deadline of the replaced one.
+  UpstreamRequest& make_request(const CommandRow& row, std::span<const std::string_view> args,
+                                const Stamp& stamp, ReplySink& sink, std::uint64_t tag) {
+    UpstreamRequest& request = sender_.make_request({.row = row, .args = args, .stamp = stamp}, sink, tag);
+    request.context = whole_.context;
+    request.origin.order = whole_.origin.order;
+    router_.inherit(request, whole_.delivery);
+    return request;
+  }
+  // Destroys this object, and then gives the reply to the replaced request's sink.
+  void answer(const TypedReply& reply) {
+    const RequestState::Origin origin = whole_.origin;
+    const ByteBuffer arguments = std::move(arguments_);
+    sender_.remove_stand_in(*this);
+    origin.sink->on_reply(origin.tag, reply, arguments.view());
+  }
+
+  Router& router_;
+  Sender& sender_;
+  const CommandRow& row_;
+  RequestState whole_;  // a copy of the replaced request
+  ByteBuffer arguments_;
+};
+
+}  // namespace ringhold
