@@ -66,8 +66,16 @@ bool read_message(std::string_view body, RepliesMessage& message) {
   WireReader in(body);
   message.first = in.varint();
   message.replies.clear();
-  while (in.left() > 0 && message.replies.size() < kRepliesMax) message.replies.push_back(in.raw(in.u32()));
-  return in.done();
+  std::string_view rest = in.rest();
+  for (std::size_t count = 0; rest.size() >= sizeof(std::uint32_t) && count < kRepliesMax; ++count) {
+    const auto byte = [rest](std::size_t at) { return std::uint32_t{static_cast<unsigned char>(rest[at])}; };
+    const std::size_t length = byte(0) | byte(1) << 8U | byte(2) << 16U | byte(3) << 24U;
+    rest.remove_prefix(sizeof(std::uint32_t));
+    if (length > rest.size()) return false;
+    message.replies.emplace_back(rest.data(), length);
+    rest.remove_prefix(length);
+  }
+  return in.ok() && rest.empty();
 }
 
 }  // namespace ringhold

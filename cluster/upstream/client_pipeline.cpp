@@ -37,8 +37,9 @@ template <typename Append>
   return true;
 }
 
-void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
-                                    std::uint64_t tag) {
+// Nearly all commands of a pipeline end here, in a run.
+[[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
+                                                     std::uint64_t tag) {
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
     return backlog_.barriers == 0 && gathered_waves_ == 0 &&

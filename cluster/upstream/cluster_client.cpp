@@ -62,15 +62,27 @@ void ClusterClient::make_pipeline() {
 }
 
 void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket) {
+  const ClientCommand command{row,
+                              args,
+                              client_.version,
+                              client_.role,
+                              stamp,
+                              client_.database_of(row),
+                              client_.tracking,
+                              !replies_.has_filter(ticket)};
+  const KeySpec& keys = row.keys;
+  if (keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 &&
+      fits_into_run(row)) [[likely]]
+    return pipeline().submit_to_slot(command, slot_of(args[1], command.database), *this, ticket);
+  submit_other(command, ticket);
+}
+
+[[gnu::noinline]] void ClusterClient::submit_other(const ClientCommand& command, Ticket ticket) {
+  const CommandRow& row = command.row;
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
-  if (has_scripts && scripts_ != nullptr) remember_scripts(row, args);
-  ClientCommand command{
-      row, args, client_.version, client_.role, stamp, client_.database_of(row), client_.tracking};
-  if (chooses_among_keys(row) && spread(command, ticket)) [[unlikely]]
-    return;
-  command.may_join_run = !replies_.has_filter(ticket);
-  pipeline().submit(command, *this, ticket);
+  if (has_scripts && scripts_ != nullptr) remember_scripts(row, command.args);
+  if (!chooses_among_keys(row) || !spread(command, ticket)) pipeline().submit(command, *this, ticket);
 }
 
 // A client's own stamp stands for one write, so such a command becomes an ATOMIC.

@@ -83,6 +83,8 @@ class ClusterClient : public Upstream, private ReplySink {
            row.id == CommandId::kEcho || row.id == CommandId::kSelect;
   }
   void make_pipeline();
+  // For all but plain commands on one key.
+  void submit_other(const ClientCommand& command, Ticket ticket);
   // False if the command is for the pipeline. Precondition: chooses_among_keys().
   bool spread(const ClientCommand& command, Ticket ticket);
   void begin_spread(const ClientCommand& command, Ticket ticket);

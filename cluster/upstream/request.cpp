@@ -16,7 +16,7 @@ std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   return args;
 }
 
-SlotSpan UpstreamRequest::slots() const {
+[[gnu::noinline]] SlotSpan UpstreamRequest::slots() const {
   if (row->routing == Routing::kScatter || (target.many_slots && row->keys.patterns)) return {};
   if (!target.many_slots) return {&target.slot, 1};
   if (several_slots.empty() && is_atomic(*row))
@@ -32,7 +32,7 @@ SlotSpan UpstreamRequest::slots() const {
   return several_slots;
 }
 
-bool UpstreamRequest::uses_any_of(SlotSpan others, bool only_reads) const {
+[[gnu::noinline]] bool UpstreamRequest::uses_any_of(SlotSpan others, bool only_reads) const {
   const auto is_used = [others](Slot one) {
     return others.size() == 1 ? one == others.front()
                               : others.empty() || std::binary_search(others.begin(), others.end(), one);

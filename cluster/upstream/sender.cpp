@@ -96,7 +96,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   start(request);
 }
 
-UpstreamRequest& Sender::make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {
+[[gnu::noinline]] UpstreamRequest& Sender::make_request(const ClientCommand& command, ReplySink& sink,
+                                                        std::uint64_t tag) {
   if (!std::exchange(is_busy_, true)) {
     if (idle() && stand_ins_.empty() && !keeps_lane_) lane_ = router_.lanes().choose();
     router_.lanes().add_busy(lane_);
@@ -201,7 +202,7 @@ std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
 
 // --- the queue ---
 
-void Sender::start(UpstreamRequest& request) {
+[[gnu::noinline]] void Sender::start(UpstreamRequest& request) {
   if (holds(request)) {
     request.names_unknown_script = names_unknown_script(request, router_.scripts());
     move(request, RequestPlace::kHeld);

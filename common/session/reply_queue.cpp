@@ -18,23 +18,18 @@ constexpr std::size_t kSharedBytesFirst = 4 * limits::kKiB;
 constexpr std::size_t kSharedBytesMax = 16 * limits::kKiB;
 }  // namespace
 
-ReplyQueue::Place& ReplyQueue::push_place() {
+[[gnu::noinline]] void ReplyQueue::make_room() {
   if (front_ >= kGapMax && front_ >= size()) {
     places_.erase(places_.begin(), places_.begin() + static_cast<std::ptrdiff_t>(front_));
     front_ = 0;
   }
   if (places_.capacity() == 0) places_.reserve(places_before_);
-  return places_.emplace_back();
-}
-
-Ticket ReplyQueue::push(const Waiting& command) {
-  push_place().command = command;
-  return first_ + size() - 1;
 }
 
 ByteBuffer& ReplyQueue::push_ready() {
   INVARIANT(!empty());
-  Place& place = push_place();
+  push({});
+  Place& place = places_.back();
   place.ready = true;
   place.own = std::make_unique<ByteBuffer>();
   return *place.own;
@@ -44,21 +39,19 @@ void ReplyQueue::settle() {
   bytes_ += places_.back().own->size();
 }
 
-ReplyQueue::Waiting ReplyQueue::complete(Ticket ticket, std::string_view reply, ByteBuffer& out) {
+void ReplyQueue::settle_place(Ticket ticket, std::string_view reply, ByteBuffer& out) {
   Place& place = places_[index_of(ticket)];
   INVARIANT(!place.ready);
   place.ready = true;
   const bool leaves = ticket == first_ || broken(Bug::kSwappedReplies);
-  const Waiting command = place.command;
-  if (!command.muted && leaves) {
+  if (!place.command.muted && leaves) {
     // The others are likely to be as large.
     if (out.capacity() == 0) out.prepare(std::min(size() * reply.size(), limits::kOutputExpectedMax));
     out.append(reply);
-  } else if (!command.muted) {
+  } else if (!place.command.muted) {
     keep(place, reply);
   }
   if (ticket == first_) release_ready(out);
-  return command;
 }
 
 void ReplyQueue::keep(Place& place, std::string_view reply) {
@@ -75,7 +68,7 @@ void ReplyQueue::keep(Place& place, std::string_view reply) {
 
 void ReplyQueue::release_ready(ByteBuffer& out) {
   const std::size_t before = out.size();
-  for (; front_ < places_.size() && places_[front_].ready; ++front_, ++first_) {
+  for (; size_ > 0 && places_[front_].ready; pop()) {
     Place& place = places_[front_];
     if (place.small_bytes > 0) {
       out.append({small_.data_at(place.small_at), place.small_bytes});
@@ -90,7 +83,7 @@ void ReplyQueue::release_ready(ByteBuffer& out) {
 }
 
 void ReplyQueue::clear() {
-  first_ += size();
+  first_ += std::exchange(size_, 0);
   front_ = 0;
   bytes_ = small_count_ = 0;
   small_.clear();

@@ -31,19 +31,34 @@ class ReplyQueue {
   };
 
   bool empty() const { return size() == 0; }
-  std::size_t size() const { return places_.size() - front_; }
+  std::size_t size() const { return size_; }
   // Bytes of replies that wait for an earlier one.
   std::size_t bytes() const { return bytes_; }
 
   // Reserves the next place, for a later reply.
-  Ticket push(const Waiting& command);
+  Ticket push(const Waiting& command) {
+    if (places_.size() == places_.capacity()) make_room();
+    places_.emplace_back().command = command;
+    return first_ + size_++;
+  }
   // Reserves the next place for a reply that is written now, and returns its buffer. Then call settle(),
   // before any other function. Precondition: !empty().
   ByteBuffer& push_ready();
   void settle();
   // Adds the reply of `ticket`, and moves all replies that can be sent now to `out`. Returns the command
   // given to push().
-  Waiting complete(Ticket ticket, std::string_view reply, ByteBuffer& out);
+  [[gnu::always_inline]] Waiting complete(Ticket ticket, std::string_view reply, ByteBuffer& out) {
+    const Waiting command = waiting(ticket);
+    // As a rule it is the next reply, and no later one is ready.
+    if (ticket == first_ && !command.muted && size_ > 1 && !places_[front_ + 1].ready &&
+        out.room() >= reply.size()) {
+      pop();
+      out.append(reply);
+    } else {
+      settle_place(ticket, reply, out);
+    }
+    return command;
+  }
   // Precondition: `ticket` is still waiting for its reply.
   const Waiting& waiting(Ticket ticket) const { return places_[index_of(ticket)].command; }
   // Whether its reply is the next that the client gets.
@@ -68,17 +83,24 @@ class ReplyQueue {
     std::uint16_t small_bytes = 0;
     bool ready = false;
   };
-  Place& push_place();
+  void make_room();
+  void settle_place(Ticket ticket, std::string_view reply, ByteBuffer& out);
   std::size_t index_of(Ticket ticket) const {
     INVARIANT(ticket - first_ < size());
     return front_ + (ticket - first_);
+  }
+  void pop() {
+    ++front_;
+    ++first_;
+    --size_;
   }
   void keep(Place& place, std::string_view reply);
   void release_ready(ByteBuffer& out);
 
   std::vector<Place> places_;
   std::size_t front_ = 0;  // index of the first place that is still in use
-  Ticket first_ = 0;       // the ticket of places_[front_]
+  std::size_t size_ = 0;
+  Ticket first_ = 0;  // the ticket of places_[front_]
   std::size_t bytes_ = 0;
   std::size_t places_before_ = 0;  // how many there were when the queue last ran empty
   ByteBuffer small_;               // shared by small replies, and emptied when the last of them has left

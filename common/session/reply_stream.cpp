@@ -5,17 +5,11 @@
 
 #include "common/base/bug.h"
 #include "common/base/log.h"
-#include "common/command/command_traits.h"
 #include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
 namespace {
-
-// The time that a command spends blocked does not count as work.
-std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
-  return command.row->has(kBlocking) ? 0 : (now - command.since).count();
-}
 
 // By the row that the client has sent. A script or transaction may have written.
 bool changes_nothing(const CommandRow& row) {
@@ -30,7 +24,7 @@ std::size_t size_of_pieces(std::span<const std::string_view> pieces) {
 
 }  // namespace
 
-Ticket ReplyStream::defer() {
+[[gnu::flatten]] Ticket ReplyStream::defer() {
   if (compound_ != nullptr) return kPartTicket;
   const bool muted = !ignores_reply_mode_ &&
                      (client_.reply_mode == ReplyMode::kOff || client_.reply_mode == ReplyMode::kSkipThis);
@@ -49,22 +43,14 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
   owner_.on_completed();
 }
 
-void ReplyStream::deliver(Ticket ticket, std::string_view reply, MonoTime now) {
-  bool is_sent = false;
-  if (reply.size() >= limits::kSendAtOnceBytesMin) {
-    const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
-    // What a write has removed exists only in its reply. The clients that hold most then make room.
-    if (!waiting.muted && !stream_->reserve(reply.size()) && changes_nothing(*waiting.row))
-      reply = reply_too_large(true);
-    is_sent = queue_.is_next(ticket);
-    if (is_sent) stream_->send(reply);
-  }
-  const ReplyQueue::Waiting command =
-      queue_.complete(ticket, is_sent ? std::string_view() : reply, stream_->output());
-  bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
-  stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, now)), reply);
-  stats_.record_output(reply.size());
-  if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
+bool ReplyStream::send_large(Ticket ticket, std::string_view& reply) {
+  const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
+  // What a write has removed exists only in its reply. The clients that hold most then make room.
+  if (!waiting.muted && !stream_->reserve(reply.size()) && changes_nothing(*waiting.row))
+    reply = reply_too_large(true);
+  if (!queue_.is_next(ticket)) return false;
+  stream_->send(reply);
+  return true;
 }
 
 void ReplyStream::on_waiting(Ticket ticket) {

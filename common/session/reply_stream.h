@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "common/base/check.h"
+#include "common/command/command_traits.h"
 #include "common/process/client_state.h"
 #include "common/process/slowlog.h"
 #include "common/process/stats.h"
@@ -75,7 +76,7 @@ class ReplyStream {
   void complete(Ticket ticket, std::string_view reply);
   // Completes `ticket_of(i)` with `replies[i]`, and lets the session go on once. None of them has_filter().
   template <typename TicketOf>
-  void complete_all(std::span<const std::string_view> replies, const TicketOf& ticket_of) {
+  [[gnu::flatten]] void complete_all(std::span<const std::string_view> replies, const TicketOf& ticket_of) {
     if (closed_) return;
     const MonoTime now = clock_.turn_time();
     for (std::size_t i = 0; i < replies.size(); ++i) deliver(ticket_of(i), replies[i], now);
@@ -152,7 +153,7 @@ class ReplyStream {
   Stream& stream() const { return *stream_; }
   void set_stream(Stream& stream) { stream_ = &stream; }
   // Whether no further command may be executed until replies have come or left.
-  bool is_full() const {
+  [[gnu::always_inline]] bool is_full() const {
     if (holds_ > 0 || slow_ != nullptr) return true;
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
@@ -181,7 +182,21 @@ class ReplyStream {
   };
 
   ByteBuffer* message_buffer();
-  void deliver(Ticket ticket, std::string_view reply, MonoTime now);
+  // The time that a command spends blocked does not count as work.
+  static std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
+    return command.row->has(kBlocking) ? 0 : (now - command.since).count();
+  }
+  // Sends a reply without a copy if it is the next one. Replaces it by an error if it has no room.
+  bool send_large(Ticket ticket, std::string_view& reply);
+  void deliver(Ticket ticket, std::string_view reply, MonoTime now) {
+    const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && send_large(ticket, reply);
+    const ReplyQueue::Waiting command =
+        queue_.complete(ticket, is_sent ? std::string_view() : reply, stream_->output());
+    bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
+    stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, now)), reply);
+    stats_.record_output(reply.size());
+    if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
+  }
   const ReplyQueue::Waiting& waiting(Ticket ticket) const {
     return ticket == kPartTicket ? compound_->part : queue_.waiting(ticket);
   }

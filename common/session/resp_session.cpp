@@ -150,7 +150,7 @@ std::size_t RespSession::output_max() const {
                                    limits::kOutputAheadBytesMax);
 }
 
-bool RespSession::must_pause() const {
+[[gnu::always_inline]] inline bool RespSession::must_pause() const {
   return is_queued_ || waiting_ || replies_.is_closed() || client_.close_after_reply || replies_.is_full() ||
          overloaded() || stream_->unsent() > output_max();
 }
