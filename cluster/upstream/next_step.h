@@ -4,7 +4,8 @@
 // A request is retried only if it cannot take effect twice: it was not executed, it only reads, or it has a
 // stamp. A stamp is a session and a sequence number under which a durable shard keeps a write's reply, and
 // returns it instead of executing the write again. These records move with their slots, so a retry is
-// recognised by a new leader and by a new owner alike. Caches keep no such records.
+// recognised by a new leader and by a new owner alike. Caches keep no such records, and get no keys from
+// durable shards.
 #pragma once
 
 #include <algorithm>
@@ -45,7 +46,7 @@ enum class NextStep : std::uint8_t {
   kContinue,           // nothing changes, except perhaps the deadline
   kExtendClient,       // the commands that are held behind it get its new deadline, too
   kEndWait,            // tell the shard to answer now
-  kRetry,              // to the slot's present owner; with the same stamp if it may have run
+  kRetry,              // to the present owner; it keeps its stamp if it may have run
   kRetryWithNewStamp,  // because a stamp has a fixed deadline
   kStartOver,          // hold it like a new command
   kSplit,              // send a part to each owner
