@@ -16,6 +16,7 @@ struct Backlog {
   std::size_t reads = 0;
   std::size_t barriers = 0;
   std::size_t retries = 0;
+  std::size_t held_messages = 0;
   std::size_t outstanding = 0;
   std::size_t parked = 0;
   std::size_t outcome_checks = 0;
@@ -55,11 +56,13 @@ struct Backlog {
     if (request.is_outstanding()) --outstanding;
     if (request.place == RequestPlace::kParked) --parked;
     if (request.place == RequestPlace::kRetry) --retries;
+    if (request.place == RequestPlace::kHeld && request.is_message()) --held_messages;
     if (request.is_queued()) queue.erase(std::ranges::find(queue, &request));
     request.place = to;
     if (request.is_outstanding()) ++outstanding;
     if (to == RequestPlace::kParked) ++parked;
     if (to == RequestPlace::kRetry) ++retries;
+    if (to == RequestPlace::kHeld && request.is_message()) ++held_messages;
     if (request.is_queued()) queue.push_back(&request);
   }
   // Empties the queue. Returns its requests in the client's order, with the place kRouting.
@@ -72,7 +75,7 @@ struct Backlog {
     if (!std::ranges::is_sorted(taken, {}, order)) std::ranges::stable_sort(taken, {}, order);
     for (UpstreamRequest* request : taken) request->place = RequestPlace::kRouting;
     outstanding += taken.size();
-    retries = 0;
+    retries = held_messages = 0;
     return taken;
   }
 };

@@ -19,6 +19,8 @@ template <typename Append>
   ShardUpstream* upstream = router_.upstream_of(command.slot);
   UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, *command.row);
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
+  // Messages have runs of their own, since other commands pass them.
+  if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
   if (broken(Bug::kRunIgnoresDatabase)) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
   if (run->context != context || start + bytes > limits::kRunBytesMax) return false;
@@ -43,7 +45,8 @@ template <typename Append>
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
     return backlog_.barriers == 0 && gathered_waves_ == 0 &&
-           order().judge({command.row, next_order_, slot}) == Order::Verdict::kSend;
+           order().judge({command.row, next_order_, slot, nullptr, passes_at_once()}) ==
+               Order::Verdict::kSend;
   };
   if (fits && backlog_.outstanding > 0 && (may_leave() || broken(Bug::kRunOvertakesHeld))) {
     std::size_t bytes = command.args.size();
@@ -62,7 +65,8 @@ template <typename Append>
 
 // A command's deadline runs while it waits for a route, but not while it waits for its turn.
 bool ClientPipeline::holds(UpstreamRequest& request) {
-  const Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
+  const Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
+                               request.may_begin_run && passes_at_once()};
   if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;

@@ -23,6 +23,9 @@ class ClientPipeline final : public Sender {
 
  private:
   Order order() const { return {backlog_, route_}; }
+  // Whether a new command that fits into a run may pass held messages. Where there are chains, it is better
+  // left to the wave.
+  bool passes_at_once() const { return !route_.retries_writes; }
   bool holds(UpstreamRequest& request) override;
   bool awaits_replies() const override { return backlog_.outstanding > 0; }
   bool may_begin_wave() const override { return order().may_begin_wave(); }

@@ -1,5 +1,6 @@
 // When a command may leave. Order looks at one client's unanswered commands, and changes nothing. A new
-// command, one that would join a run, and each command of a wave are all judged by Order::judge().
+// command, one that would share a frame with others (a run), and each command of a wave are all judged by
+// Order::judge().
 //
 // A client's commands on one slot take effect in the order sent. They share one link to each shard, so most
 // can leave at once. But any command may come back for a retry (next_step.h), and must not have been
@@ -7,15 +8,13 @@
 //
 // 1. The route has changed under commands in flight, or one has come back. Nothing leaves until none is in
 //    flight. Then the retries and the held commands leave in the client's order, by the new route.
-// 2. An earlier command is held. Held commands leave together, in a wave, which ends at the first that must
-// wait.
+// 2. An earlier command is held. Held commands leave together, in a wave, up to the first that must wait.
 // 3. It conflicts with an earlier command, and one of the two is a barrier: it uses more than one link.
-// 4. It is a message, and an earlier write is unanswered: a subscriber must be able to read that write. The
+// 4. It is a PUBLISH, and an earlier write is unanswered: a subscriber must be able to read that write. The
 //    message is set aside, and later commands on keys pass it.
 // 5. It is a durable write, and an earlier read of its slot is unanswered: if both were retried, the read
-// would
-//    see the write. A wave avoids this wait by having the shard keep the read's reply. That begins a chain,
-//    in which each command is executed only if the reply before it was kept (README.md#chains).
+//    would see the write. A wave avoids this wait by having the shard keep the read's reply. That begins a
+//    chain, in which a command is executed only if the reply before it was kept (README.md#chains).
 // 6. A chain is in flight, and the command cannot join it. The chain may break, and come back.
 #pragma once
 
@@ -51,10 +50,10 @@ class Order {
       : backlog_(backlog), route_(route), wave_(wave) {}
 
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
-    if (wave_ == nullptr && !is_settled()) return Verdict::kStop;  // rules 1 and 2
-    if (waits_for_barrier(command)) return Verdict::kStop;         // rule 3
+    if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kStop;  // rules 1 and 2
+    if (waits_for_barrier(command)) return Verdict::kStop;                               // rule 3
     // Rule 4. Messages keep their order, too.
-    const bool follows_message = wave_ != nullptr && wave_->has_message_aside;
+    const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
     if (follows_message && !command.may_pass_messages) return Verdict::kStop;
@@ -74,9 +73,10 @@ class Order {
     return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
            (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
   }
-  // Whether all commands have left by the present route, and none is expected back.
-  bool is_settled() const {
-    return !backlog_.is_routing && backlog_.queue.empty() && !backlog_.has_chain() && is_route_settled();
+  // Whether all but `held` commands have left by the present route, and none is expected back.
+  bool is_settled(std::size_t held = 0) const {
+    return !backlog_.is_routing && backlog_.queue.size() == held && !backlog_.has_chain() &&
+           is_route_settled();
   }
 
   static bool has_barriers() { return !broken(Bug::kScatterOvertaken); }

@@ -12,6 +12,7 @@
 #include "cluster/upstream/run.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
+#include "common/base/slot.h"
 #include "common/base/stamp.h"
 #include "common/command/command_table.h"
 #include "common/command/envelopes.h"

@@ -18,7 +18,8 @@ namespace ringhold {
 
 // Whether such a command has one reply, goes to the owner of its keys, and needs no state beside its stamp.
 inline bool fits_into_run(const CommandRow& row) {
-  return (row.flags & (kInternal | kBlocking | kPubSub | kNotOnKeys)) == 0 && !row.keys.patterns;
+  return ((row.flags & (kInternal | kBlocking | kPubSub | kNotOnKeys)) == 0 && !row.keys.patterns) ||
+         row.id == CommandId::kSendMessage;
 }
 
 struct RunCommand {
@@ -46,7 +47,7 @@ class Run {
   void add(const RunCommand& command) {
     commands_.push_back(command);
     ++unanswered_;
-    (command.row->is_read_only() ? has_reads_ : has_writes_) = true;
+    if (!command.row->has(kPubSub)) (command.row->is_read_only() ? has_reads_ : has_writes_) = true;
   }
   void mark_answered(std::size_t first, std::size_t count) {
     for (RunCommand& command : std::span(commands_).subspan(first, count)) command.is_answered = true;
