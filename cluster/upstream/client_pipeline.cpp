@@ -64,7 +64,7 @@ template <typename Append>
 }
 
 // A command's deadline runs while it waits for a route, but not while it waits for its turn.
-bool ClientPipeline::holds(UpstreamRequest& request) {
+[[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   const Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                                request.may_begin_run && passes_at_once()};
   if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;

@@ -96,8 +96,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   start(request);
 }
 
-[[gnu::noinline]] UpstreamRequest& Sender::make_request(const ClientCommand& command, ReplySink& sink,
-                                                        std::uint64_t tag) {
+[[gnu::noinline, gnu::flatten]] UpstreamRequest& Sender::make_request(const ClientCommand& command,
+                                                                      ReplySink& sink, std::uint64_t tag) {
   if (!std::exchange(is_busy_, true)) {
     if (idle() && stand_ins_.empty() && !keeps_lane_) lane_ = router_.lanes().choose();
     router_.lanes().add_busy(lane_);
@@ -119,7 +119,7 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
 
 // Blocking commands have a session of their own. In the router's, the shard would have to keep all later
 // replies for as long as one blocks.
-void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
+[[gnu::noinline]] void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   request.stamp = wait_stamp_;
@@ -139,7 +139,7 @@ Stamp Sender::next_flush_stamp() {
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
 }
 
-void Sender::remove(UpstreamRequest& request) {
+[[gnu::flatten]] void Sender::remove(UpstreamRequest& request) {
   if (request.place == RequestPlace::kInFlight && !request.is_run())
     record_effect(request, request.origin.order);
   backlog_.remove(request);
