@@ -208,4 +208,17 @@ void ClientPipeline::on_chain_broken() {
   chain_commands_max_ = limits::kChainCommandsMin;
 }
 
+bool Order::has_barriers() {
+  return !broken(Bug::kScatterOvertaken);
+}
+bool Order::orders_transactions() {
+  return !broken(Bug::kPipelineOvertakesTransaction);
+}
+bool Order::orders_messages() {
+  return !broken(Bug::kMessageOvertakesWrite);
+}
+bool Order::orders_reads() {
+  return !broken(Bug::kWriteOvertakesRead);
+}
+
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// Delivery: what is known about a request's attempts, and how much time it has. See next_step.h.
+// Delivery: what is known about a request's attempts, and how much time it has. See next_step.cpp.
 #pragma once
 
 #include <cstdint>

@@ -1,26 +1,25 @@
 // When a command may leave. Order looks at one client's unanswered commands, and changes nothing. A new
-// command, one that would share a frame with others (a run), and each command of a wave are all judged by
-// Order::judge().
+// command, one that would share a frame with others (a run), and each held command when it is released are
+// all judged by Order::judge().
 //
 // A client's commands on one slot take effect in the order sent. They share one link to each shard, so most
-// can leave at once. But any command may come back for a retry (next_step.h), and must not have been
+// can leave at once. But any command may come back for a retry (next_step.cpp), and must not have been
 // overtaken then. So a command is held in these cases:
 //
-// 1. The route has changed under commands in flight, or one has come back. Nothing leaves until none is in
-//    flight. Then the retries and the held commands leave in the client's order, by the new route.
+// 1. The route has changed under commands in flight, or one has come back. The client sends nothing until
+//    all in flight have returned. Then retries and held commands leave in its order, by the new route.
 // 2. An earlier command is held. Held commands leave together, in a wave, up to the first that must wait.
 // 3. It conflicts with an earlier command, and one of the two is a barrier: it uses more than one link.
 // 4. It is a PUBLISH, and an earlier write is unanswered: a subscriber must be able to read that write. The
 //    message is set aside, and later commands on keys pass it.
-// 5. It is a durable write, and an earlier read of its slot is unanswered: if both were retried, the read
-//    would see the write. A wave avoids this wait by having the shard keep the read's reply. That begins a
-//    chain, in which a command is executed only if the reply before it was kept (README.md#chains).
-// 6. A chain is in flight, and the command cannot join it. The chain may break, and come back.
+// 5. It is a write, some shard is durable, and an earlier read of its slot is unanswered: if both were
+//    retried, the read would see the write. A wave avoids this wait by having the shard keep the read's
+//    reply. That begins a chain: each command is executed only if the reply before it was kept.
+// 6. A chain is in flight, and the command cannot join it. If a reply is not kept, the rest is retried.
 #pragma once
 
 #include "cluster/upstream/backlog.h"
 #include "cluster/upstream/wave.h"
-#include "common/base/bug.h"
 
 namespace ringhold {
 
@@ -32,7 +31,7 @@ struct RouteState {
 
 class Order {
  public:
-  enum class Verdict : std::uint8_t { kSend, kSendInChain, kSetAside, kStop };
+  enum class Verdict : std::uint8_t { kSend, kSendInChain, kSetAside, kHold };
   struct Command {
     const CommandRow& row;
     std::uint64_t order;
@@ -50,20 +49,20 @@ class Order {
       : backlog_(backlog), route_(route), wave_(wave) {}
 
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
-    if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kStop;  // rules 1 and 2
-    if (waits_for_barrier(command)) return Verdict::kStop;                               // rule 3
+    if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // rules 1 and 2
+    if (waits_for_barrier(command)) return Verdict::kHold;                               // rule 3
     // Rule 4. Messages keep their order, too.
     const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
-    if (follows_message && !command.may_pass_messages) return Verdict::kStop;
+    if (follows_message && !command.may_pass_messages) return Verdict::kHold;
     // Likewise, XREAD … $ must not return its own client's entries.
-    if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kStop;
+    if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
     // Rule 5. A retried read must not be newer than a later kept read, either.
     const bool is_chained = needs_chain(command);
-    if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kStop;
+    if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kHold;
     // Rule 6.
-    if (backlog_.has_chain() || (is_chained && !command.fits_chain)) return Verdict::kStop;
+    if (backlog_.has_chain() || (is_chained && !command.fits_chain)) return Verdict::kHold;
     return is_chained ? Verdict::kSendInChain : Verdict::kSend;
   }
 
@@ -79,7 +78,12 @@ class Order {
            is_route_settled();
   }
 
-  static bool has_barriers() { return !broken(Bug::kScatterOvertaken); }
+  // These are true, unless the simulator plants a bug.
+  static bool has_barriers();
+  static bool orders_transactions();
+  static bool orders_messages();
+  static bool orders_reads();
+
   bool waits_for_barrier(const Command& command) const {
     return backlog_.barriers > 0 && has_barriers() && backlog_.any_of([&](const UpstreamRequest& other) {
       return other.origin.order < command.order && other.place != RequestPlace::kBlocked &&
@@ -87,7 +91,7 @@ class Order {
     });
   }
   // Whether rule 5 applies.
-  bool protects_reads() const { return route_.retries_writes && !broken(Bug::kWriteOvertakesRead); }
+  bool protects_reads() const { return route_.retries_writes && orders_reads(); }
 
  private:
   // A command for all shards conflicts with any other, unless both read. A transaction across shards
@@ -99,12 +103,12 @@ class Order {
         later.row.has(kReadOnly) && earlier.row->has(kReadOnly) && !earlier.run.has_writes();
     if (!both_read && (later.row.routing == Routing::kScatter || earlier.row->routing == Routing::kScatter))
       return true;
-    return (is_atomic(later.row) || is_atomic(*earlier.row)) && !broken(Bug::kPipelineOvertakesTransaction) &&
+    return (is_atomic(later.row) || is_atomic(*earlier.row)) && orders_transactions() &&
            earlier.uses_any_of(later.slots(), /*only_reads=*/false);
   }
 
   bool waits_for_write(const Command& command) const {
-    if (broken(Bug::kMessageOvertakesWrite)) return false;
+    if (!orders_messages()) return false;
     if (wave_ != nullptr) return wave_->oldest_write < command.order;
     return backlog_.any_of(
         [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });

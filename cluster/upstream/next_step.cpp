@@ -1,0 +1,171 @@
+// How a request ends. next_step(), at the end of this file, takes an event and says what the router does
+// next. It changes only the request's Delivery, and does no I/O. order.h decides when a retry may leave.
+//
+// A request is retried only if it cannot take effect twice: it was not executed, it only reads, or it has a
+// stamp. The router stamps every write to a durable shard with a session and a sequence number. The shard
+// keeps the reply under that stamp, and returns it instead of executing the write again. These records move
+// with their slots, so a new leader or owner recognises a retry, too. Caches keep none: a write to a cache
+// whose link breaks ends with UNCERTAIN. Keys never move from a durable shard to a cache.
+#include "cluster/upstream/next_step.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+
+namespace ringhold {
+
+// Whether a command may be retried without a stamp. A blocking command may, although a cache then loses the
+// element that was on its way. TAKE_TURN may stand for a command that does not block.
+bool is_repeatable(const CommandRow& row) {
+  return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
+         broken(Bug::kRetryNonIdempotent);
+}
+
+namespace {
+
+NextStep give_up(const Delivery& delivery, const Circumstances& at) {
+  return delivery.may_have_run && !at.row.is_read_only() ? NextStep::kFailUnknown
+                                                         : NextStep::kFailNotExecuted;
+}
+
+bool keeps_retrying(const Delivery& delivery, const Circumstances& at) {
+  return !delivery.is_ending && at.now < delivery.retry_until;
+}
+
+// A short timeout must not end a blocking command before a shard has looked at its keys.
+bool needs_first_look(const Delivery& delivery, const Circumstances& at) {
+  return at.now < delivery.looks_until && !broken(Bug::kTimeoutBeforeLook);
+}
+
+void restart_clock(Delivery& delivery, const Circumstances& at) {
+  delivery.retry_until = at.row.has(kPubSub) ? MonoTime::max() : at.now + limits::kWaitPatience;
+  delivery.deadline = at.now + at.timeout;
+}
+
+NextStep count_retry(Delivery& delivery, const Circumstances& at, NextStep how = NextStep::kRetry) {
+  if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, at)) return give_up(delivery, at);
+  if (at.place == RequestPlace::kBlocked) restart_clock(delivery, at);
+  return how;
+}
+
+NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_have_run) {
+  // A message has a stamp, but no record of it is kept. A retried read must not see a later write of its
+  // client; at a durable shard, rule 5 of order.h has prevented that.
+  const bool is_recognised = at.is_durable && at.stamp != StampOwner::kNobody &&
+                             (at.row.id != CommandId::kSendMessage || broken(Bug::kMessageTwice));
+  const bool is_safe =
+      !may_have_run || is_recognised || (is_repeatable(at.row) && (at.is_durable || !at.has_later_write));
+  if (!is_safe || (at.place == RequestPlace::kBlocked &&
+                   broken(at.row.has(kPubSub) ? Bug::kEarsNotRenewed : Bug::kWaiterLostAtFailover))) {
+    delivery.may_have_run = true;
+    return give_up(delivery, at);
+  }
+  if (may_have_run) delivery.script.on_lost();
+  if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
+  return count_retry(delivery, at);
+}
+
+// The request may still have time here, if that was extended while its shard was busy.
+NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
+  delivery.script = {};
+  if (keeps_retrying(delivery, at)) return count_retry(delivery, at);
+  if (delivery.may_have_run) return give_up(delivery, at);
+  // A shard may also return a blocking command because its slot is locked.
+  if (delivery.is_ending)
+    return needs_first_look(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;
+  if (delivery.deadline <= at.now || (at.stamp == StampOwner::kClient && !at.row.has(kBlocking)))
+    return give_up(delivery, at);
+  if (at.client_deadline > at.now) delivery.deadline = std::max(at.client_deadline, at.now + at.timeout);
+  delivery.was_late = true;
+  return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
+}
+
+NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
+  if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
+  restart_clock(delivery, at);
+  if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
+  if (at.row.has(kPubSub)) delivery.may_have_run = false;  // a subscription ends with its link
+  const bool needs_shard =
+      at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_look(delivery, at);
+  return needs_shard ? NextStep::kContinue : NextStep::kReplyNil;
+}
+
+NextStep on_deadline(Delivery& delivery, const Circumstances& at) {
+  const bool is_in_flight = at.place == RequestPlace::kInFlight;
+  const bool may_reply_nil =
+      delivery.is_ending && !delivery.may_have_run && !(is_in_flight && at.row.is_write());
+  if (at.is_being_served && (is_in_flight || !may_reply_nil)) {
+    delivery.deadline = at.now + limits::kTransferPatience;
+    return NextStep::kExtendClient;
+  }
+  if (may_reply_nil) return NextStep::kReplyNil;
+  if ((at.place == RequestPlace::kHeld || at.place == RequestPlace::kRetry) && at.client_deadline > at.now) {
+    delivery.deadline = at.client_deadline + std::chrono::microseconds(1);  // after the one that it waits for
+    return NextStep::kContinue;
+  }
+  if (keeps_retrying(delivery, at) || (delivery.is_paused && !delivery.is_ending)) {
+    delivery.deadline = at.now + at.timeout;
+    return NextStep::kContinue;
+  }
+  if (is_in_flight) delivery.may_have_run = true;
+  return give_up(delivery, at);
+}
+
+}  // namespace
+
+NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at) {
+  switch (event) {
+    case DeliveryEvent::kNoBuffer:
+      // A command that the shard drops while it is blocked has taken nothing. Nor has a subscription.
+      if (at.place == RequestPlace::kBlocked || (at.row.has(kBlocking) && at.row.has(kPubSub)))
+        return NextStep::kPassError;
+      [[fallthrough]];
+    case DeliveryEvent::kRefused:
+      return delivery.may_have_run ? give_up(delivery, at) : NextStep::kPassError;
+    case DeliveryEvent::kNotOwner:
+      delivery.script = {};  // the terms of one shard say nothing about another's
+      return count_retry(delivery, at);
+    case DeliveryEvent::kNotLeader:
+      if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;  // the next leader may commit it
+      return count_retry(delivery, at);
+    case DeliveryEvent::kTooLate:
+      return on_too_late(delivery, at);
+    case DeliveryEvent::kChainBroken:
+      delivery = {.began_at = delivery.began_at,
+                  .deadline = delivery.deadline,
+                  .retries = delivery.retries,
+                  .is_paused = true};
+      return NextStep::kStartOver;
+    case DeliveryEvent::kBlocks:
+      delivery.retries = 0;
+      delivery.may_have_run = true;  // it may get an element at any moment
+      return delivery.is_ending ? NextStep::kEndWait : NextStep::kContinue;
+    case DeliveryEvent::kGoodbye:
+    case DeliveryEvent::kLinkLost:
+      return on_link_ended(delivery, at, /*may_have_run=*/event == DeliveryEvent::kLinkLost);
+    case DeliveryEvent::kRetryDue:
+      return std::exchange(delivery.was_late, false) && at.was_overtaken ? give_up(delivery, at)
+                                                                         : NextStep::kContinue;
+    case DeliveryEvent::kSeveralOwners:
+      // The router would give new stamps to the parts. A client's stamp is shared by them.
+      return delivery.may_have_run && at.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
+                                                                      : NextStep::kSplit;
+    case DeliveryEvent::kSuspectScript:
+      return NextStep::kFailUnknown;  // even if it only reads: clients would retry after CLUSTERDOWN
+    case DeliveryEvent::kForbidden:
+      // Only the shard knows whether it has taken an element, which must not be lost.
+      if (delivery.may_have_run && at.row.has(kBlocking)) return NextStep::kContinue;
+      return give_up(delivery, at) == NextStep::kFailUnknown ? NextStep::kFailUnknown : NextStep::kPassError;
+    case DeliveryEvent::kClientTimeout:
+      return on_client_timeout(delivery, at);
+    case DeliveryEvent::kDeadline:
+      return on_deadline(delivery, at);
+    case DeliveryEvent::kShardGone:
+    case DeliveryEvent::kUnreachable:
+      break;
+  }
+  return give_up(delivery, at);
+}
+
+}  // namespace ringhold
