@@ -63,6 +63,8 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
   }
   if (may_have_run) delivery.script.on_lost();
   if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
+  // Only the deadline limits these retries: giving up now would lose a reply that the shard has kept.
+  delivery.retries = std::min(delivery.retries, limits::kRetriesMax - 1);
   return count_retry(delivery, at);
 }
 
@@ -85,6 +87,9 @@ NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
   restart_clock(delivery, at);
   if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
+  // Behind a lock, the shard says nothing until its first tick after `looks_until`.
+  if (at.place == RequestPlace::kInFlight)
+    delivery.deadline = std::max(delivery.deadline, delivery.looks_until + 3 * limits::kHousekeepingInterval);
   if (at.row.has(kPubSub)) delivery.may_have_run = false;  // a subscription ends with its link
   const bool needs_shard =
       at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_look(delivery, at);

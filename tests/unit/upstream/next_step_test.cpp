@@ -36,17 +36,17 @@ WalkedPair pair_of(const CommandRow& row, RequestPlace place, StampOwner stamp, 
                    unsigned bits) {
   const auto flag = [bits](unsigned bit) { return (bits >> bit & 1U) != 0; };
   const auto time = [&](unsigned bit) { return kWalkTime + std::chrono::seconds(flag(bit) ? 1 : -1); };
-  return {
-      {.deadline = event == kDeadline ? kWalkTime : time(0),
-       .retry_until = time(10),
-       .looks_until = time(11),
-       .retries = flag(1) ? limits::kRetriesMax : 0,
-       .may_have_run = flag(2) || place == RequestPlace::kBlocked,
-       .is_paused = flag(3),
-       .is_ending = flag(12),
-       .was_late = flag(4)},
-      event,
-      {row, place, stamp, kWalkTime, std::chrono::seconds(2), time(5), flag(6), flag(7), flag(8), flag(9)}};
+  return {{.deadline = event == kDeadline ? kWalkTime : time(0),
+           .retry_until = time(10),
+           .looks_until = time(11),
+           .retries = flag(1) ? limits::kRetriesMax : 0,
+           .may_have_run = flag(2) || place == RequestPlace::kBlocked,
+           .is_paused = flag(3),
+           .is_ending = flag(12),
+           .was_late = flag(4)},
+          event,
+          {row, place, stamp, kWalkTime, std::chrono::milliseconds(500), time(5), flag(6), flag(7), flag(8),
+           flag(9)}};
 }
 
 // These two return the promise that is broken, or null.
@@ -81,7 +81,14 @@ const char* check_progress(const WalkedPair& pair, const Delivery& after, NextSt
   }
   if (event == kRetryDue && before.was_late && at.was_overtaken && step == kContinue)
     return "an overtaken command is not retried";
-  if (retries && after.retries != before.retries + 1) return "each retry is counted";
+  if (event == kLinkLost && at.is_durable && at.stamp != StampOwner::kNobody && at.row.is_write() && !retries)
+    return "a lost link fails no stamped write";
+  if (event == kClientTimeout && !before.is_ending && at.place == RequestPlace::kInFlight &&
+      after.deadline <= before.looks_until)
+    return "a blocking command outlasts its shard's first look";
+  const bool is_last_chance =
+      (event == kLinkLost || event == kGoodbye) && before.retries == limits::kRetriesMax;
+  if (retries && !is_last_chance && after.retries != before.retries + 1) return "each retry is counted";
   if (retries && after.retries > limits::kRetriesMax && before.retry_until < at.now)
     return "retries are limited";
   if ((event == kGoodbye || event == kNotOwner || event == kNotLeader) && before.retries == 0 && !retries)
