@@ -181,7 +181,7 @@ void Scatter::start_parts(UpstreamRequest& request, std::span<UpstreamRequest* c
 std::vector<std::string_view> Scatter::arguments_to_repeat() const {
   constexpr std::size_t kPayloadAt = 2;
   std::vector<std::string_view> args = sink_arguments(arguments_.view());
-  if (!whole_.delivery.may_have_run) return args;
+  if (!replaces_libraries_) return args;
   if (row_.id == CommandId::kFunctionLoad) args.insert(args.begin() + kPayloadAt, "replace");
   if (row_.id != CommandId::kFunctionRestore) return args;
   if (args.size() == kPayloadAt + 1) args.emplace_back();
@@ -237,6 +237,9 @@ TypedReply Scatter::fitted(const TypedReply& reply) {
 
 void Scatter::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   if (row_.is_write() && reply.outcome != CommandOutcome::kNotExecuted) whole_.delivery.may_have_run = true;
+  if (!reply.is_error() ||
+      (reply.error == ErrorKind::kOutdatedPart && reply.outcome == CommandOutcome::kUnknown))
+    replaces_libraries_ = true;
   const TypedReply kept = fitted(reply);
   parts_[tag].reply = kept.bytes;
   parts_[tag].outcome = kept.outcome;

@@ -23,7 +23,8 @@ class Scatter final : public StandIn {
   // that has its database.
   static void by_shard(Router& router, UpstreamRequest& request, std::span<const std::string_view> args);
 
-  Scatter(Router& router, const UpstreamRequest& request) : StandIn(router, request), shard_(request.shard) {}
+  Scatter(Router& router, const UpstreamRequest& request)
+      : StandIn(router, request), shard_(request.shard), replaces_libraries_(request.delivery.may_have_run) {}
   ~Scatter() override { hold(0); }
 
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
@@ -52,6 +53,7 @@ class Scatter final : public StandIn {
   void start_parts(UpstreamRequest& request, std::span<UpstreamRequest* const> requests);
 
   std::string shard_;               // if the whole command names one
+  bool replaces_libraries_;         // a new shard may have inherited them from one that executed this command
   std::vector<std::string> asked_;  // shards
   std::vector<GatherPart> parts_;
   std::size_t missing_ = 0;

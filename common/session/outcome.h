@@ -8,6 +8,7 @@
 
 namespace ringhold {
 
+// A command's own error counts as kNotExecuted, although a script may have written before it. Never retry it.
 enum class CommandOutcome : std::uint8_t { kExecuted, kNotExecuted, kUnknown };
 
 // The errors that some code treats specially.
