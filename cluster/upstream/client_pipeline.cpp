@@ -4,6 +4,7 @@
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/may_publish.h"
 #include "cluster/upstream/router.h"
+#include "common/base/bug.h"
 
 namespace ringhold {
 

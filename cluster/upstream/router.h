@@ -1,7 +1,8 @@
 // Router: sends the commands of one loop to the shards. It knows the topology, owns the connection pools, and
 // ensures that each request is answered exactly once, by its deadline at the latest.
 //
-// It owns the requests and reuses them. What becomes of one is decided in next_step.h, and carried out here.
+// It owns the requests and reuses them. What becomes of one is decided in next_step.cpp, and carried out
+// here.
 #pragma once
 
 #include <cstdint>

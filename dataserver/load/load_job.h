@@ -142,5 +142,6 @@ std::optional<LoadStatus> decode_load_status(std::string_view bytes);
 inline constexpr std::string_view kLoadDisplaced = "DISPLACED";  // the job is not, or no longer, the sender's
 inline constexpr std::string_view kLoadOutOfOrder = "ORDER";     // an earlier step is missing
 inline constexpr std::string_view kLoadMoving = "MOVING";        // BEGIN: the topology is changing
-inline constexpr std::string_view kLoadFailed = "FAILED";
+inline constexpr std::string_view kLoadFailed = "FAILED";        // LoadJob::error
+
 }  // namespace ringhold
