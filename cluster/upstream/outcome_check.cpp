@@ -34,7 +34,7 @@ void OutcomeCheck::settle(Router& router, UpstreamRequest& request, const std::s
     return;
   }
   Sender& sender = *request.origin.sender;
-  sender.begin_outcome_check();
+  ++sender.backlog().outcome_checks;
   auto& check = sender.add_stand_in<OutcomeCheck>(request);
   // SPOP refuses this count before it accesses the key. No command that can be split has the same error.
   const std::string_view args[] = {"spop", *key, "-1"};
@@ -48,7 +48,7 @@ void OutcomeCheck::settle(Router& router, UpstreamRequest& request, const std::s
 
 void OutcomeCheck::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
   Sender& sender = sender_;
-  sender.end_outcome_check();
+  --sender.backlog().outcome_checks;
   if (reply.error != ErrorKind::kOutOfRange) return answer(reply);
   whole_.delivery.may_have_run = false;
   UpstreamRequest& request =

@@ -113,9 +113,8 @@ void Router::sync_upstreams() {
 }
 
 std::unique_ptr<ShardUpstream> Router::make_upstream(const Shard& shard, bool has_clients) {
-  ShardUpstreamHandler& handler = *this;
   return std::make_unique<ShardUpstream>(world_, shard, options_, has_clients, topology_,
-                                         stamps_for(shard.name), handler);
+                                         stamps_for(shard.name), *this);
 }
 
 Stamps& Router::stamps_for(const std::string& shard) {

@@ -15,6 +15,7 @@
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/lane_loads.h"
+#include "cluster/upstream/next_step.h"
 #include "cluster/upstream/shard_upstream.h"
 #include "cluster/upstream/wakeup_receipts.h"
 #include "common/base/guard.h"
@@ -39,7 +40,7 @@ struct UpstreamReport {
   void add(const UpstreamReport& other);
 };
 
-class Router final : private ShardUpstreamHandler {
+class Router {
  public:
   Router(World world, RouterOptions options, TopologyHolder& topology);
   Router(const Router&) = delete;
@@ -87,7 +88,7 @@ class Router final : private ShardUpstreamHandler {
   void route(UpstreamRequest& request);
   // Asks next_step(), and carries the step out; kPassError, kSplit and kAskOutcome are left to the caller.
   // `reason` is for the client, if the request fails.
-  NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {}) override;
+  NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {});
   // Ends a request with an error that is not its shard's.
   void fail(UpstreamRequest& request, std::string_view error,
             CommandOutcome outcome = CommandOutcome::kNotExecuted);
@@ -105,18 +106,30 @@ class Router final : private ShardUpstreamHandler {
   const RouteState& route_state() const { return route_; }
   std::uint64_t random_session() { return world_.rng.next() | 1U; }
 
- private:
-  void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) override;
-  void on_run_replied(UpstreamRequest& request, std::size_t first,
-                      std::span<const std::string_view> replies) override;
-  std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) override;
-  void requeue(UpstreamRequest& request) override;
-  void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
-                        bool unexecuted, const std::string& reason) override;
-  void on_leader_changed() override { route_ = {route_.changes + 1, /*retries_writes=*/true}; }
-  void on_request_parked(UpstreamRequest& request) override;
-  void on_request_unparked(UpstreamRequest& request) override;
+  // --- for the pools; these may submit new requests, also to the calling pool ---
 
+  // After ReplyStatus::kWaits, the request stays with its pool.
+  void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply);
+  // The commands of a run from the one at `first` on were executed.
+  void on_run_replied(UpstreamRequest& request, std::size_t first, std::span<const std::string_view> replies);
+  // Frees the run, and returns a request in flight for each of its unanswered commands. Calls no client.
+  std::vector<UpstreamRequest*> split_run(UpstreamRequest& request);
+  // Returns a parked request, because an earlier one must be retried first. Calls no client.
+  void requeue(UpstreamRequest& request);
+  // The link broke under these requests, in the order in which they were sent. `unexecuted`: none of them has
+  // taken effect or will; else each may or may not have.
+  void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
+                        bool unexecuted, const std::string& reason);
+  // The request could not be written at once; and later: it has been written, or will be refused or
+  // forgotten.
+  void on_request_parked(UpstreamRequest& request);
+  void on_request_unparked(UpstreamRequest& request);
+  // The leader or its term has changed: new requests must not overtake those that were sent before.
+  void on_leader_changed() { route_ = {route_.changes + 1, /*retries_writes=*/true}; }
+  // A connection that had tracked reads is gone.
+  void on_tracking_lost(const ShardUpstream& upstream);
+
+ private:
   // A request without a deadline, which is not counted.
   UpstreamRequest& take_free();
   UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);
@@ -145,8 +158,6 @@ class Router final : private ShardUpstreamHandler {
   Stamps& stamps_for(const std::string& shard);
   const std::string& shard_of(const Stamps& stamps) const;
   void release_retries();
-  void on_invalidations(std::string_view encoded) override { tracked_keys_.on_invalidations(encoded); }
-  void on_tracking_lost(const ShardUpstream& upstream) override;
   void invalidate_moved_keys();
 
   struct Deadline {

@@ -295,7 +295,7 @@ UpstreamRequest& Router::split_off(const UpstreamRequest& request, std::size_t i
     part.stamps->finish(std::exchange(part.stamp.sequence, part.stamps->next()));
   }
   part.arguments.append(request.run.arguments_of(index, request.arguments.view()));
-  part.origin.sender->add(part);
+  part.origin.sender->backlog().add(part);
   part.origin.sender->move(part, RequestPlace::kInFlight);
   return part;
 }

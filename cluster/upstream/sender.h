@@ -85,7 +85,7 @@ class Sender {
   }
 
   // --- for the router ---
-  void add(UpstreamRequest& request) { backlog_.add(request); }
+  Backlog& backlog() { return backlog_; }
   void move(UpstreamRequest& request, RequestPlace to) { backlog_.move(request, to); }
   void remove(UpstreamRequest& request);
   // `arguments`, if any, replace the request's own: see ReplyStatus::kWaits.
@@ -125,8 +125,6 @@ class Sender {
   void remove_stand_in(const ReplySink& stand_in);
   bool reserve(std::size_t bytes) const { return !reserve_ || reserve_(bytes); }
   void count_gathered(std::size_t before, std::size_t now) { gathered_bytes_ += now - before; }
-  void begin_outcome_check() { ++backlog_.outcome_checks; }
-  void end_outcome_check() { --backlog_.outcome_checks; }
   // The stamp of a new flush, without a sequence number; and the number of its next part.
   Stamp next_flush_stamp();
   std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }

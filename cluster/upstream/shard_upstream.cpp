@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
-#include "cluster/upstream/sender.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -47,14 +47,14 @@ void share_stamp(const UpstreamRequest& request, ReleaseLevel level, CommandMess
 }  // namespace
 
 ShardUpstream::ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
-                             TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler)
+                             TopologyHolder& topology, Stamps& stamps, Router& router)
     : world_(world),
       shard_(shard),
       options_(options),
       has_clients_(has_clients),
       topology_(topology),
       stamps_(stamps),
-      handler_(handler),
+      router_(router),
       leader_(shard_.replicas.front()) {
   INVARIANT(options_.conns > 0);
   lanes_.resize(options_.conns);
@@ -206,7 +206,7 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
   if (!runs_scripts(*request.row) || !is_open(lane)) return false;
   const char* why = request.delivery.script.why_held_back(lane.link->leadership().term);
   if (why == nullptr) return false;
-  handler_.handle(
+  router_.handle(
       request, DeliveryEvent::kSuspectScript,
       fmt::format("the script is not sent to shard '{}' again, since it may stop the next leader too: {}",
                   shard_.name, why));
@@ -214,8 +214,8 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
 }
 
 void ShardUpstream::refuse(UpstreamRequest& request, std::string_view why) {
-  handler_.handle(request, DeliveryEvent::kUnreachable,
-                  fmt::format("{} is unreachable ({})", describe(), why));
+  router_.handle(request, DeliveryEvent::kUnreachable,
+                 fmt::format("{} is unreachable ({})", describe(), why));
 }
 
 void ShardUpstream::attach(UpstreamRequest& request) {
@@ -247,7 +247,7 @@ void ShardUpstream::send(UpstreamRequest& request) {
   if (is_open(lane) && (goes_first || (lane.parked.empty() && !congested(lane)))) return write(lane, request);
   attach(request);
   lane.parked.push_back(&request);
-  handler_.on_request_parked(request);
+  router_.on_request_parked(request);
   refuse_if_long_closed(lane);
 }
 
@@ -275,7 +275,7 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
   lane.parked.erase(place);
   lane.patient = std::min(lane.patient, index);
   detach(request);
-  handler_.on_request_unparked(request);
+  router_.on_request_unparked(request);
   return request;
 }
 
@@ -405,7 +405,7 @@ void ShardUpstream::return_parked() {
 }
 
 void ShardUpstream::return_parked(Lane& lane) {
-  while (!lane.parked.empty()) handler_.requeue(take_parked(lane));
+  while (!lane.parked.empty()) router_.requeue(take_parked(lane));
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
@@ -459,7 +459,7 @@ void ShardUpstream::on_link_down(PeerLink& link) {
 void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason) {
   lane.scripts.clear();
   if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken(Bug::kLostLinkSilent))
-    handler_.on_tracking_lost(*this);
+    router_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
@@ -472,7 +472,7 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   lane.in_flight.clear();
   if (lost.empty()) return;
   return_parked(lane);
-  handler_.on_requests_lost(*this, lost, unexecuted, reason);
+  router_.on_requests_lost(*this, lost, unexecuted, reason);
 }
 
 UpstreamRequest* ShardUpstream::in_flight_at(const Lane& lane, std::uint64_t number) {
@@ -498,11 +498,11 @@ void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
   if (message.status == ReplyStatus::kWaits) return;
   UpstreamRequest& request = *lane.waiting.extract(found).mapped();
   detach(request);
-  handler_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
+  router_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
 }
 
 void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
-  if (event.requests.empty()) return handler_.on_invalidations(event.text);
+  if (event.requests.empty()) return router_.tracked_keys().on_invalidations(event.text);
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : event.requests) {
     // Clients may go meanwhile.
@@ -512,7 +512,7 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
 }
 
 void ShardUpstream::on_link_event_skipped(PeerLink& link, std::span<const std::uint64_t> requests) {
-  if (requests.empty()) return handler_.on_invalidations({});
+  if (requests.empty()) return router_.tracked_keys().on_invalidations({});
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : requests) {
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
@@ -545,7 +545,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->attempt.number, request);
-    return handler_.on_request_replied(*request, message.status, {message.reply});
+    return router_.on_request_replied(*request, message.status, {message.reply});
   }
   detach(*request);
   const TypedReply reply = classify_reply(message.reply, request->row->name);
@@ -554,7 +554,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || message.status == ReplyStatus::kTooLate)
     return_parked(lane);
-  handler_.on_request_replied(*request, message.status, reply);
+  router_.on_request_replied(*request, message.status, reply);
 }
 
 }  // namespace ringhold

@@ -24,7 +24,6 @@
 #include <vector>
 
 #include "cluster/topology/shard_health.h"
-#include "cluster/upstream/next_step.h"
 #include "cluster/upstream/peer_link.h"
 #include "cluster/upstream/request.h"
 #include "cluster/upstream/stamps.h"
@@ -33,44 +32,14 @@
 
 namespace ringhold {
 
+class Router;
 class ScriptTexts;
-class ShardUpstream;
 class WaitReport;
 
 // What a shard refuses at the moment: see PongMessage.
 struct Refusals {
   bool keys = false;
   bool data = false;
-};
-
-// Receives the outcome of requests. Callbacks may submit new requests, also to this shard.
-class ShardUpstreamHandler {
- public:
-  virtual ~ShardUpstreamHandler() = default;
-  // After ReplyStatus::kWaits, the request stays with this pool.
-  virtual void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) = 0;
-  // The commands of a run from the one at `first` on were executed.
-  virtual void on_run_replied(UpstreamRequest& request, std::size_t first,
-                              std::span<const std::string_view> replies) = 0;
-  // Frees the run, and returns a request in flight for each of its unanswered commands. Calls no client.
-  virtual std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) = 0;
-  // Returns a parked request, because an earlier one must be retried first. Calls no client.
-  virtual void requeue(UpstreamRequest& request) = 0;
-  // The link broke under these requests, in the order in which they were sent. `unexecuted`: none of them has
-  // taken effect or will; else each may or may not have.
-  virtual void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
-                                bool unexecuted, const std::string& reason) = 0;
-  // The request could not be written at once; and later: it has been written, or will be refused or
-  // forgotten.
-  virtual void on_request_parked(UpstreamRequest& request) = 0;
-  virtual void on_request_unparked(UpstreamRequest& request) = 0;
-  // Reports why a request is not going to be sent.
-  virtual NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) = 0;
-  // The leader or its term has changed: new requests must not overtake those that were sent before.
-  virtual void on_leader_changed() = 0;
-  // See TrackedKeys. The second: a connection that had tracked reads is gone.
-  virtual void on_invalidations(std::string_view encoded) = 0;
-  virtual void on_tracking_lost(const ShardUpstream& upstream) = 0;
 };
 
 // The number of failovers; when the last one was, and for how long the shard had no leader.
@@ -109,7 +78,7 @@ class ShardUpstream final : private PeerLinkHandler {
   // `stamps` numbers this loop's writes to the shard, and outlives its requests. The first replica is assumed
   // to be the leader until one reports it. `has_clients`: the loop is serving clients already.
   ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
-                TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler);
+                TopologyHolder& topology, Stamps& stamps, Router& router);
 
   const std::string& shard() const { return shard_.name; }
   // Sets the shard's new replicas.
@@ -245,7 +214,7 @@ class ShardUpstream final : private PeerLinkHandler {
   bool has_clients_;
   TopologyHolder& topology_;
   Stamps& stamps_;
-  ShardUpstreamHandler& handler_;
+  Router& router_;
   Address leader_;              // where the lanes are connected to,
   std::optional<Address> via_;  // relayed by this replica, if set
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cluster/topology/server_address.h"
+#include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 
@@ -68,7 +69,7 @@ void ShardUpstream::hear_leader(const LeaderMessage& leadership) {
   if (!leader) return;
   has_new_leader_ = has_new_leader_ || (term_ > 0 && *leader != leader_);
   term_ = leadership.term;
-  handler_.on_leader_changed();
+  router_.on_leader_changed();
   if (*leader == leader_) return;
   leader_ = *leader;
   if (watchers_.empty()) watch_replicas();
