@@ -585,6 +585,12 @@ bool read_arguments(WireReader& in, std::vector<std::string_view>& args) {
   return in.ok();
 }
 
+ByteBuffer encoded_arguments(std::span<const std::string_view> args) {
+  ByteBuffer encoded;
+  encode_arguments(encoded, args);
+  return encoded;
+}
+
 bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args) {
   args.clear();
   WireReader in(encoded);

@@ -481,6 +481,7 @@ std::optional<std::string_view> users_after_change(std::string_view encoded, std
 
 // A command's arguments: a count, then each with its length.
 void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args);
+ByteBuffer encoded_arguments(std::span<const std::string_view> args);
 // False unless `encoded` is exactly that, with at least one argument. Reads whatever encode_arguments writes.
 bool decode_arguments(std::string_view encoded, std::vector<std::string_view>& args);
 // Reads the arguments of one command from `in`, and appends them to `args`. False if they are malformed.

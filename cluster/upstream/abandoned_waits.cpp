@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/base/text.h"
 #include "common/command/pop_options.h"
 #include "common/resp/reply_parser.h"
 

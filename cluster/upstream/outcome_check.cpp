@@ -4,7 +4,6 @@
 
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "cluster/upstream/router.h"
 #include "common/base/slot.h"

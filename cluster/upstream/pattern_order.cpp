@@ -5,7 +5,6 @@
 #include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/router.h"
 #include "common/base/limits.h"
-#include "common/base/slot.h"
 
 namespace ringhold {
 

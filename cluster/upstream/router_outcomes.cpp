@@ -10,6 +10,7 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/command/lookup_error.h"
+#include "common/command/wait_time.h"
 
 namespace ringhold {
 
@@ -86,7 +87,7 @@ void Router::carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep s
     case NextStep::kReplyNil:
       if (event != DeliveryEvent::kTooLate) sender.keep_lane();
       withdraw(request);
-      return complete(request, {request.context.resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n"});
+      return complete(request, {timeout_reply(request.context.resp)});
     case NextStep::kFailNotExecuted:
     case NextStep::kFailUnknown: {
       if (event == DeliveryEvent::kDeadline) ++figures_.expired;
@@ -148,9 +149,7 @@ void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutco
   // PUBLISH returns the number of receivers. Where that is unknown, 0 is no error.
   if (outcome == CommandOutcome::kUnknown && request.is_message())
     return complete(request, {":0\r\n", outcome});
-  ByteBuffer reply;
-  ReplyWriter(reply, request.context.resp).error(error);
-  complete(request, {reply.view(), outcome, ErrorKind::kOther});
+  complete(request, {encode_error(error), outcome, ErrorKind::kOther});
 }
 
 void Router::cancel(UpstreamRequest& request) {

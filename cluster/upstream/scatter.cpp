@@ -251,11 +251,9 @@ void Scatter::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_v
   } else if (std::ranges::any_of(parts_, is_outdated)) {
     return send_again();
   }
+  if (const std::string why = row_.is_read_only() ? std::string() : why_half_done(parts_); !why.empty())
+    return answer({encode_error(why), CommandOutcome::kUnknown, ErrorKind::kOther});
   ByteBuffer whole;
-  if (const std::string why = row_.is_read_only() ? std::string() : why_half_done(parts_); !why.empty()) {
-    ReplyWriter(whole, whole_.context.resp).error(why);
-    return answer({whole.view(), CommandOutcome::kUnknown, ErrorKind::kOther});
-  }
   if (bytes_ > limits::kCountedStepBytes && !sender_.reserve(bytes_)) {
     whole.append(reply_too_large(row_.is_read_only()));
   } else if (row_.gather == Gather::kRandom) {

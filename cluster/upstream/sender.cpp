@@ -14,11 +14,8 @@ namespace {
 
 // Refuses a command that has not become a request.
 void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error) {
-  ByteBuffer reply;
-  ReplyWriter(reply, RespVersion::k2).error(error);
-  ByteBuffer arguments;
-  encode_arguments(arguments, command.args);
-  sink.on_reply(tag, {reply.view(), CommandOutcome::kNotExecuted, ErrorKind::kOther}, arguments.view());
+  sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, ErrorKind::kOther},
+                encoded_arguments(command.args).view());
 }
 
 // Whether the request names scripts, and this process has the text of none.

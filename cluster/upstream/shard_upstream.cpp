@@ -376,8 +376,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     return;
   if (const auto now = options_.scripts->generation(); std::exchange(lane.scripts_generation, now) != now)
     lane.scripts.clear();
-  std::vector<std::string_view> args;
-  INVARIANT(decode_arguments(request.arguments.view(), args));
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
   for_each_script_name(*request.row, args, [&](std::string_view given) {
     const std::string name = to_lower(given);
     const std::string told =

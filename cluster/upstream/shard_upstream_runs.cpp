@@ -1,8 +1,6 @@
 // ShardUpstream: requests that consist of several commands (run.h).
 #include "cluster/upstream/shard_upstream.h"
 
-#include <algorithm>
-
 #include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 

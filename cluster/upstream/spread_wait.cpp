@@ -56,7 +56,7 @@ void SpreadWait::end() {
 }
 
 void SpreadWait::leave() {
-  if (row_.is_write()) refusal_ = resp_ == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+  if (row_.is_write()) refusal_ = timeout_reply(resp_);
   end();
 }
 
@@ -178,7 +178,7 @@ void SpreadWait::serve_all_streams() {
 }
 
 void SpreadWait::wait_on() {
-  if (is_ending_) return finish(resp_ == RespVersion::k3 ? "_\r\n" : "*-1\r\n");
+  if (is_ending_) return finish(timeout_reply(resp_));
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     if (keys_[index].state == State::kSpent) ask_again(index);
   }

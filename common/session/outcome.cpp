@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/resp/memory_errors.h"
+#include "common/resp/reply_writer.h"
 
 namespace ringhold {
 
@@ -32,6 +33,12 @@ TypedReply classify_error(std::string_view bytes, std::string_view command) {
   const bool has_bad_shebang = bytes.find("script shebang") != std::string_view::npos;
   return {bytes, CommandOutcome::kNotExecuted,
           has_bad_shebang ? ErrorKind::kScriptInvalid : ErrorKind::kOther};
+}
+
+std::string encode_error(std::string_view error) {
+  ByteBuffer reply;
+  ReplyWriter(reply, RespVersion::k2).error(error);
+  return std::string(reply.view());
 }
 
 std::string CommandFailure::text() const {

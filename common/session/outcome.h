@@ -42,6 +42,9 @@ inline TypedReply classify_reply(std::string_view bytes, std::string_view comman
   return bytes.starts_with('-') ? classify_error(bytes, command) : TypedReply{bytes};
 }
 
+// Returns a complete reply, which is the same in RESP2 and RESP3.
+std::string encode_error(std::string_view error);
+
 // The end of a command that has no reply from its shard.
 struct CommandFailure {
   CommandOutcome outcome;

@@ -45,9 +45,7 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
     has_some = true;
   }
   if (!has_some) return {};
-  ByteBuffer encoded;
-  encode_arguments(encoded, known);
-  return std::string(encoded.view());
+  return std::string(encoded_arguments(known).view());
 }
 
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now) {

@@ -1,7 +1,6 @@
 // DUMP and RESTORE: a value on its way to or from another server.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 #include <span>
 #include <string_view>

@@ -30,9 +30,7 @@ std::uint8_t byte_of(PayloadKind kind) {
 
 ByteBuffer encode_outcome(std::string_view key, std::string_view reply, std::string_view writes) {
   const std::string_view args[] = {command_row(CommandId::kScriptWrites).name, key, reply, writes};
-  ByteBuffer encoded;
-  encode_arguments(encoded, args);
-  return encoded;
+  return encoded_arguments(args);
 }
 
 void BatchWriter::begin(const BatchHead& head, ReleaseLevel level) {

@@ -24,8 +24,7 @@ bool LoggedEviction::make_room(Replica& replica, std::uint64_t bytes_max, Evicta
     if (key.database == database) args.emplace_back(key.name);
   }
   if (args.size() == 1) return false;
-  ByteBuffer encoded;
-  encode_arguments(encoded, args);
+  const ByteBuffer encoded = encoded_arguments(args);
   under_way_ = true;
   database_ = database;
   evicted_ = std::set<std::string, std::less<>>(args.begin() + 1, args.end());

@@ -259,8 +259,7 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
     for (const NamedKey& key : keys) {
       if (key.database == database) args.emplace_back(key.name);
     }
-    ByteBuffer encoded;
-    encode_arguments(encoded, args);
+    const ByteBuffer encoded = encoded_arguments(args);
     const BatchCommand unlink{.arguments = encoded.view(), .database = database};
     const std::uint64_t before = store_.size();
     ahead_->touch(command_row(CommandId::kUnlink), args, database);

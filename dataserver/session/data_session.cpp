@@ -264,8 +264,7 @@ void DataSession::forward(const CommandRow& row, Args args) {
 }
 
 void DataSession::forward_in_order(const Call& call) {
-  ByteBuffer encoded;
-  encode_arguments(encoded, call.args);
+  const ByteBuffer encoded = encoded_arguments(call.args);
   forwarder_.count_forwarded();
   if (cluster_.idle()) pipeline_version_ = placement_.topology().version();
   if (submitted_ > 0 && moved_.empty()) replies().hold();

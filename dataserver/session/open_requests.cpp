@@ -1,6 +1,6 @@
 #include "dataserver/session/open_requests.h"
 
-#include "dataserver/dispatch/replies.h"
+#include "common/command/wait_time.h"
 #include "dataserver/session/merged_replies.h"
 
 namespace ringhold {
@@ -27,10 +27,8 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
 
 // The call may differ from the message: a read has lost its run's stamp, or an ATOMIC was unwrapped.
 OpenRequest::Copy& OpenRequests::keep_copy(Handle handle, const CommandMessage& message, const Call& call) {
-  ByteBuffer encoded;
-  encode_arguments(encoded, call.args);
   OpenRequest::Copy& copy = *(table_[handle].copy = std::make_unique<OpenRequest::Copy>());
-  copy = {message, std::string(encoded.view())};
+  copy = {message, std::string(encoded_arguments(call.args).view())};
   copy.message.arguments = copy.arguments;
   copy.message.session = call.stamp->session;
   return copy;

@@ -3,10 +3,11 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "common/command/wait_time.h"
 #include "common/reactor/draw_id.h"
 #include "common/resp/memory_errors.h"
+#include "common/session/outcome.h"
 #include "dataserver/commands/memory_bound.h"
-#include "dataserver/dispatch/replies.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/transactions/reply_shape.h"
 
@@ -39,10 +40,8 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       senders_{std::move(sender)},
       ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
-  ByteBuffer encoded;
-  encode_arguments(encoded, call.args);
   auto command = std::make_shared<Command>();
-  command->bytes = encoded.view();
+  command->bytes = encoded_arguments(call.args).view();
   INVARIANT(decode_arguments(command->bytes, command->args));
   command_ = std::move(command);
 }

@@ -12,8 +12,7 @@ void StepLog::submit(StepKind kind, std::string body, UnixMs not_before, StepAns
         }));
   }
   raise_archive_time(not_before);
-  ByteBuffer encoded;
-  encode_arguments(encoded, step_arguments(kind, {}, body));
+  const ByteBuffer encoded = encoded_arguments(step_arguments(kind, {}, body));
   submitted_[++next_tag_] = std::move(answered);
   shard_.submit({.command = {.arguments = encoded.view()}, .is_followed = false}, nullptr, *this, next_tag_);
 }

@@ -148,10 +148,8 @@ class Planner {
   }
 
   void probe(const std::vector<std::string_view>& args) {
-    ByteBuffer encoded;
-    encode_arguments(encoded, args);
     plan_.probe_shares.push_back(plan_.share_of(args[1]));
-    plan_.shares[plan_.probe_shares.back()].probes.emplace_back(encoded.view());
+    plan_.shares[plan_.probe_shares.back()].probes.emplace_back(encoded_arguments(args).view());
   }
 
   std::size_t add_to_part(const CommandRow& row, CommandArguments args, std::string_view key) {
