@@ -18,6 +18,8 @@ TypedReply classify_error(std::string_view bytes, std::string_view command) {
       {"-EXECABORT", ErrorKind::kMemoryFull},
       {"-BUSY ", ErrorKind::kScriptRunning},
       {"-MISCONF ", ErrorKind::kDirectoryLost},
+      {"-CLUSTERDOWN", ErrorKind::kShardUnavailable},
+      {"-NOSHARD ", ErrorKind::kShardUnavailable},
       {"-NOSCRIPT", ErrorKind::kScriptMissing},
       {"-ERR Error compiling", ErrorKind::kScriptInvalid},
       {"-ERR Library not found\r", ErrorKind::kLibraryMissing},

@@ -20,7 +20,8 @@ enum class ErrorKind : std::uint8_t {
   kRequestTooLarge,
   kScriptRunning,
   kDirectoryLost,
-  kUnknownCommand,  // the server is of an older release
+  kShardUnavailable,  // only from classify_error(): the router marks its own failures as kOther
+  kUnknownCommand,    // the server is of an older release
   kScriptMissing,
   kScriptInvalid,
   kLibraryMissing,

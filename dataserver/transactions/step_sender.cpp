@@ -1,6 +1,5 @@
 #include "dataserver/transactions/step_sender.h"
 
-#include "common/command/lookup_error.h"
 #include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
@@ -49,10 +48,12 @@ void StepSender::retry_later(std::function<void()> task) {
   if (!retry_timer_->active()) retry_timer_->start(limits::kStepRetryPause);
 }
 
+// The error may come from this server's own log, or inside another's answer, so no link has classified it.
 bool is_passing_failure(const StepAnswer& answer) {
-  const std::string_view error = answer.text;
-  return error.empty() || error == kNoSuchShard || error.starts_with("CLUSTERDOWN") ||
-         error.starts_with("UNCERTAIN");
+  const std::string bytes = encode_error(answer.text);
+  const TypedReply reply = classify_reply(bytes);
+  return answer.text.empty() || reply.error == ErrorKind::kShardUnavailable ||
+         reply.outcome == CommandOutcome::kUnknown;
 }
 
 }  // namespace ringhold
