@@ -10,7 +10,6 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/command/lookup_error.h"
-#include "common/command/wait_time.h"
 
 namespace ringhold {
 

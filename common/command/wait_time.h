@@ -8,13 +8,8 @@
 
 #include "common/base/result.h"
 #include "common/command/command_table.h"
-#include "common/resp/reply_writer.h"
 
 namespace ringhold {
-
-inline std::string_view timeout_reply(RespVersion resp) {
-  return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
-}
 
 // Whether its reply says that there is nothing for it.
 inline bool is_nothing(std::string_view reply) {

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/resp/memory_errors.h"
-#include "common/resp/reply_writer.h"
 
 namespace ringhold {
 

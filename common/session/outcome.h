@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/resp/reply_writer.h"
+
 namespace ringhold {
 
 // A command's own error counts as kNotExecuted, although a script may have written before it. Never retry it.
@@ -45,6 +47,10 @@ inline TypedReply classify_reply(std::string_view bytes, std::string_view comman
 
 // Returns a complete reply, which is the same in RESP2 and RESP3.
 std::string encode_error(std::string_view error);
+
+inline std::string_view timeout_reply(RespVersion resp) {
+  return resp == RespVersion::k3 ? "_\r\n" : "*-1\r\n";
+}
 
 // The end of a command that has no reply from its shard.
 struct CommandFailure {

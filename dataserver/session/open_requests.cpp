@@ -1,6 +1,6 @@
 #include "dataserver/session/open_requests.h"
 
-#include "common/command/wait_time.h"
+#include "common/session/outcome.h"
 #include "dataserver/session/merged_replies.h"
 
 namespace ringhold {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
-#include "common/command/wait_time.h"
 #include "common/reactor/draw_id.h"
 #include "common/resp/memory_errors.h"
 #include "common/session/outcome.h"
