@@ -56,6 +56,7 @@ def searches(plan, files):
     return {
         "style.pragma_once": lambda: without_pragma_once(plan, files),
         "style.no_bugs_in_headers": lambda: headers_with_bugs(plan, files),
+        "style.fmt_join_has_its_header": lambda: joins_without_header(plan, files),
         "style.no_private_key": lambda: matching(plan, files, PRIVATE_KEY),
         "style.no_absolute_path": lambda: matching(plan, files, ABSOLUTE_PATH),
         "style.text_files_end_in_newline": lambda: without_newline(plan, files),
@@ -107,6 +108,12 @@ def without_pragma_once(plan, sources):
         for path in sources
         if path.suffix == ".h" and "#pragma once" not in path.read_text()
     ]
+
+
+def joins_without_header(plan, sources):
+    """Debian 12's fmt declares fmt::join in format.h, but newer versions declare it only in ranges.h."""
+    texts = {path: path.read_text() for path in sources if path.suffix in (".h", ".cpp")}
+    return [str(path.relative_to(plan.root)) for path, text in texts.items() if "fmt::join" in text and "<fmt/ranges.h>" not in text]
 
 
 def headers_with_bugs(plan, sources):

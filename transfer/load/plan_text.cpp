@@ -1,6 +1,7 @@
 #include "transfer/load/plan_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <span>
