@@ -50,7 +50,9 @@ TEST_CASE("waiting: a command that its shard has never answered does not end wit
   w.pass(milliseconds(5));
   REQUIRE(w.shard().commands.size() == 1);
   w.on_router([&] { client->end_wait(1); });
-  w.pass(seconds(1));
+  w.pass(limits::kFirstLookTime);  // a shard is silent for this long if the slot is locked
+  CHECK(w.replies.text[1].empty());
+  w.pass(milliseconds(500));
   CHECK(w.replies.text[1].starts_with("-UNCERTAIN "));
 }
 
