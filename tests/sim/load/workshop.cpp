@@ -130,7 +130,9 @@ class Workshop::Worker final : public Talker {
     if (queue_ == kSorted) command.front() = is_first ? "BZPOPMIN" : "BZPOPMAX";
     if (rng().percent(20))
       command = {queue_ == kSorted ? "BZMPOP" : "BLMPOP", time, "1", key, queue_ == kSorted ? "MIN" : "LEFT"};
-    if (shop_.options_.is_spread) spread(command, time);
+    // A wake-up on a single key must wait for locks. If it does not, the worker gets an error.
+    if (shop_.options_.is_spread && !(shop_.options_.must_be_available && rng().one_in(2)))
+      spread(command, time);
     waits_ = true;
     if (rng().percent(5) && !shop_.is_closing_)
       impatience_->start(std::chrono::milliseconds(rng().between(1, 300)));
