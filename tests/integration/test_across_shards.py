@@ -211,8 +211,10 @@ def a_copy_that_does_not_fit_is_not_called_executed():
 
 @case(slow=True, variants={"refusing": "noeviction", "evicting": "allkeys-lru"})
 def transactions_at_once_share_the_free_memory(eviction):
-    flags = ("--max-memory", "16mb", "--buffer-memory", "32mb", "--eviction", eviction)
-    with ReplicatedCluster(1, 2, flags=flags) as cluster, contextlib.ExitStack() as stack:
+    # They take turns for the memory, which lasts longer than the default deadline on a busy machine.
+    deadline = ("--deadline", "10s")
+    flags = ("--max-memory", "16mb", "--buffer-memory", "32mb", "--eviction", eviction, *deadline)
+    with ReplicatedCluster(1, 2, *deadline, flags=flags) as cluster, contextlib.ExitStack() as stack:
         homes, bitmaps = (keys_of(cluster.owners(), server, 40) for server in ("a1", "b1"))
         clients = [stack.enter_context(cluster.proxy.connect()) for _ in homes]
         for client, home, bitmap in zip(clients, homes, bitmaps):
