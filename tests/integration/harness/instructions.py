@@ -67,6 +67,10 @@ def instructions_per_command(node, counted, command, prepared=(), batches=200, t
                 reply = client.reply()
                 assert not isinstance(reply, ReplyError), reply
 
+    # Under valgrind on a slow machine, ordinary commands would enter the slow log.
+    for one in counted:
+        with one.server.connect("admin", timeout=60) as admin:
+            assert admin.command("CONFIG", "SET", "slowlog-log-slower-than", 60_000_000) == "OK"
     with node.connect(timeout=60) as client:
         for words in prepared:
             client.command(*words)
