@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import tempfile
 import time
 
 import tidy
@@ -66,16 +67,13 @@ def searches(plan, files):
 
 def tracked_files(root):
     """Files of the checkout, without what .gitignore names."""
-    listed = subprocess.run(
-        ["git", "-c", f"safe.directory={root}", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-        cwd=root,
-        capture_output=True,
-        check=False,
-    )
-    if listed.returncode == 0:
-        paths = [root / name for name in sorted(set(listed.stdout.decode().split("\0"))) if name]
-    else:  # an archive rather than a clone
-        paths = [path for path in sorted(root.rglob("*")) if "build" not in path.relative_to(root).parts[:1]]
+    git = ["git", "-c", f"safe.directory={root}"]
+    with tempfile.TemporaryDirectory() as scratch:
+        if not (root / ".git").exists():  # an unpacked archive: git needs a repository to apply .gitignore
+            git += [f"--git-dir={scratch}", f"--work-tree={root}"]
+            subprocess.run([*git, "init"], capture_output=True, check=True)
+        listed = subprocess.run([*git, "ls-files", "-z", "--cached", "--others", "--exclude-standard"], cwd=root, capture_output=True, check=True)
+    paths = [root / name for name in sorted(set(listed.stdout.decode().split("\0"))) if name]
     return [path for path in paths if path.is_file() and not path.is_symlink()]
 
 
