@@ -31,10 +31,10 @@ REQUESTS_MAX = 10_000_000  # of one load generator; it is stopped long before
 
 def groups():
     return [
-        Group(("ringhold", "valkey"), opened({"ringhold": Caches, "valkey": ValkeyCluster}), rows("caches"), rounds_max=3),
-        Group(("ringhold",), opened({"ringhold": Durable}), rows("durable"), rounds_max=3),
-        Group(("ringhold",), opened({"ringhold": Replicated}), rows("replicated"), rounds_max=3),
-        Group(("ringhold",), opened({"ringhold": Loaded}), rows_under_load(), rounds_max=3),
+        Group(("ringhold", "valkey"), opened({"ringhold": Caches, "valkey": ValkeyCluster}), rows("caches")),
+        Group(("ringhold",), opened({"ringhold": Durable}), rows("durable")),
+        Group(("ringhold",), opened({"ringhold": Replicated}), rows("replicated")),
+        Group(("ringhold",), opened({"ringhold": Loaded}), rows_under_load()),
     ]
 
 
