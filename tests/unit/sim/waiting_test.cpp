@@ -51,7 +51,7 @@ TEST_CASE("waiting: a command that its shard has never answered does not end wit
   REQUIRE(w.shard().commands.size() == 1);
   w.on_router([&] { client->end_wait(1); });
   w.pass(limits::kFirstLookTime);  // a shard is silent for this long if the slot is locked
-  CHECK(w.replies.text[1].empty());
+  CHECK(!w.replies.text.contains(1));
   w.pass(milliseconds(500));
   CHECK(w.replies.text[1].starts_with("-UNCERTAIN "));
 }
