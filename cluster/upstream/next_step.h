@@ -46,7 +46,7 @@ enum class NextStep : std::uint8_t {
   kFailUnknown,      // UNCERTAIN
 };
 
-// Who has stamped a request. The stamp of a blocking command counts as its client's.
+// The source of a request's stamp. Blocking commands have kClient, since a retry never replaces their stamp.
 enum class StampOwner : std::uint8_t { kNobody, kRouter, kFlush, kClient };
 
 struct Circumstances {
