@@ -104,7 +104,8 @@ def leaders_disk_fails_to_sync(when):
                 leader.start()
             cluster.wait_whole()
             load.flows()
-            # Whatever it acknowledged is on its disk.
+            # Whatever it acknowledged is on its disk. The restart of a whole shard may outlast a command's deadline.
+            load.may_fail = True
             for server in cluster.servers.values():
                 server.pause()
             for server in cluster.servers.values():
@@ -114,6 +115,7 @@ def leaders_disk_fails_to_sync(when):
             for server in cluster.servers.values():
                 server.wait_ready()
             cluster.wait_whole()
+            load.flows()
         load.check(cluster.proxy)
 
 
