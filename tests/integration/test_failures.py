@@ -45,7 +45,8 @@ class SteadyLoad(Load):
         mine = self.names[number::2]
         client = self.node.redis()
         turn = 0
-        while not self._stop.is_set() and len(self.problems) < 100:
+        # The pause leaves the processors of a small machine to the servers.
+        while not self._stop.wait(0.002) and len(self.problems) < 100:
             turn += 1
             key = mine[turn % len(mine)]
             started = time.monotonic()
