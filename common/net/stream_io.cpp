@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/net/plaintext_hint.h"
 #include "common/net/stream_core.h"
 #include "common/net/uv_stream.h"
 #include "common/net/write_request.h"
@@ -173,6 +174,7 @@ void StreamCore::receive(std::string_view ciphertext) {
   if (session_ == nullptr) {
     session_ = asks_for_certificate_ ? TlsSession::accept(*context_) : TlsSession::accept_anybody(*context_);
     context_.reset();
+    hub_.scratch().append(plaintext_hint(ciphertext));  // if there is one, the handshake fails below
   }
   {
     const SessionUse use(*this);

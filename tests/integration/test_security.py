@@ -2,14 +2,15 @@
 
 import contextlib
 import shutil
-import socket
 import ssl
+from http.client import HTTPConnection
 
 from harness import certs as certificates
 from harness import cluster as cluster_module
 from harness import workspace
 from harness.case import case
 from harness.cluster import Cluster
+from harness.processes import run
 from harness.refusal import BOTH, refused, still_serves
 from harness.resp import Connection, ReplyError
 from harness.wait import eventually
@@ -47,16 +48,17 @@ def bad_certificates(place):
 @case(timeout=60, variants=BOTH)
 def plaintext(place):
     with place() as node:
-        refused(node, None, "tls|plaintext|plain text|http request|wrong version", plain=True)
-        # An HTTP request that lost its way is no TLS either.
-        with socket.create_connection(("127.0.0.1", node.port), 5) as raw:
-            raw.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
-            raw.settimeout(12)
-            answer = b""
-            with contextlib.suppress(ConnectionError):
-                while data := raw.recv(4096):
-                    answer += data
-            assert b"HTTP/1.1 200" not in answer and b"PONG" not in answer
+        said = run(["redis-cli", "-p", node.port, "SET", "k", "v"])
+        assert "redis-cli --tls" in said.stdout and len((said.stdout + said.stderr).strip().splitlines()) == 1, said
+        node.wait_log("did not speak TLS")
+        with Connection(node.port, plain=True) as plain:
+            plain.send(b"SET k v\r\nPING\r\n")
+            assert "ringhold tunnel" in str(plain.reply()) and plain.closed_within(12) and b"PONG" not in plain.buffer
+        with contextlib.closing(HTTPConnection("127.0.0.1", node.port, timeout=12)) as browser:
+            browser.request("PUT", "/key/k", "v")
+            answer = browser.getresponse()
+            assert answer.status == 400 and answer.read().endswith(b"`ringhold dashboard` for a link\n")
+        assert node.redis().dbsize() == 0
         still_serves(node)
 
 

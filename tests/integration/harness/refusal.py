@@ -22,11 +22,11 @@ def proxy(*flags):
 BOTH = {"dataserver": dataserver, "proxy": proxy}
 
 
-def refused(node, context, reason, plain=False):
+def refused(node, context, reason):
     """A connection that must not come to a command, for a reason that the log tells."""
     mark = node.log_size()
     try:
-        connection = Connection(node.port, context, timeout=15, plain=plain)
+        connection = Connection(node.port, context, timeout=15)
     except (ssl.SSLError, ConnectionError):
         pass
     else:
