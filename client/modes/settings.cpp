@@ -1,6 +1,7 @@
 #include "client/modes/settings.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -25,6 +26,26 @@ std::string own_config_file() {
   const std::string home = environment("HOME");
   if (!config.empty()) return config + "/ringhold.toml";
   return home.empty() ? "" : home + "/.config/ringhold.toml";
+}
+
+// Where cluster/up has made certificates for the program at ROOT/bin, ROOT/build/bin or
+// ROOT/build/PRESET/bin; empty if it has not. A third user's folder does not count, since anybody can create
+// one in /tmp.
+std::string local_certs_of(const std::string& program) {
+  constexpr int kLevels = 3;
+  struct stat own {};
+  if (::stat(program.c_str(), &own) != 0) return "";
+  std::filesystem::path root = std::filesystem::path(program).parent_path();
+  for (int level = 0; level < kLevels; ++level) {
+    root = root.parent_path();
+    if (!exists((root / "cluster" / "up").string())) continue;
+    const std::string certs = (root / "certs").string();
+    struct stat folder {};
+    const bool is_trusted =
+        ::lstat(certs.c_str(), &folder) == 0 && (folder.st_uid == own.st_uid || folder.st_uid == ::geteuid());
+    return is_trusted && exists(certs + "/ca.crt") ? certs : "";
+  }
+  return "";
 }
 
 void read_environment(Settings& settings) {
@@ -65,6 +86,11 @@ Settings find_settings() {
   const std::string installed = installed_folder(this_program());
   for (const std::string& file : {own_config_file(), installed + "/client.toml"}) {
     if (settings.config_file.empty() && !file.empty() && exists(file)) settings.config_file = file;
+  }
+  const std::string local = local_certs_of(this_program());
+  if (!local.empty() && !exists(settings.ca_file()) && !exists(settings.cert_file())) {
+    settings.certs = local;
+    settings.local_certs = true;
   }
   // Who stands in the installed folder means that one, too.
   std::error_code other;

@@ -4,7 +4,7 @@
 //
 //   environment   RINGHOLD_ADDR (HOST:PORT), RINGHOLD_CERTS (a folder), RINGHOLD_PASSWORD
 //   file          ~/.config/ringhold.toml ($XDG_CONFIG_HOME), else ETC/client.toml
-//   certificates  certs/ in the working directory, else ETC/certs/
+//   certificates  certs/ in the working directory, else in the checkout or tarball of the client, else in ETC
 //
 // ETC is the folder of an installed client: /etc/ringhold for /usr/bin/ringhold, DIR/etc/ringhold for
 // DIR/bin/ringhold. A client that runs where it was built has none.
@@ -22,6 +22,7 @@ struct Settings {
   std::string config_file;  // empty: there is none
   std::string certs = "certs";
   bool installed_certs = false;  // `certs` is the one of ETC
+  bool local_certs = false;      // `certs` is the one of the client's checkout or tarball
   std::string named_certs;       // RINGHOLD_CERTS
   std::optional<std::string> password;
   std::vector<std::string> arguments;  // what the environment says, as options

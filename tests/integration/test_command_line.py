@@ -1,6 +1,7 @@
 """What an operator may get wrong: one line that says what to do, and the right exit status."""
 
 import os
+import shutil
 import signal
 import socket
 
@@ -118,7 +119,8 @@ def default_certificates_are_missing():
     for program in SERVERS.values():
         result = run([program, "--addr", f"127.0.0.1:{workspace.free_port()}"], cwd=folder)
         assert result.returncode == 1 and "make-certs" in result.stderr, result
-    result = run([workspace.CLIENT, "PING"], cwd=folder)
+    client = shutil.copy2(workspace.CLIENT, workspace.new_folder("bin"))  # away from the checkout's certificates
+    result = run([client, "PING"], cwd=folder)
     assert result.returncode in (1, 2) and "certs/" in result.stderr, result
 
 
