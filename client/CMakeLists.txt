@@ -1,6 +1,7 @@
 add_subdirectory(connection)
 add_subdirectory(text)
 add_subdirectory(editor)
+add_subdirectory(gates)
 add_subdirectory(modes)
 
 add_executable(ringhold main.cpp)

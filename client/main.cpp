@@ -124,6 +124,7 @@ int run_subcommand(const Session& session, const ClientOptions& options) {
       return run_tenant(session, options);
     case SubcommandKind::kRevocation:
       return run_revocation(session, options.command);
+    case SubcommandKind::kDashboard:
     case SubcommandKind::kTunnel:
     case SubcommandKind::kTransfer:
       break;  // run() starts these without a session
@@ -131,11 +132,21 @@ int run_subcommand(const Session& session, const ClientOptions& options) {
   return kExitUsage;
 }
 
+int run_without_session(const ClientOptions& options) {
+  if (options.is(SubcommandKind::kTunnel) && options.tunnel->program.empty()) return run_tunnel(options);
+  const auto credentials = get_credentials(options);
+  if (!credentials) return report(credentials.error());
+  if (options.is(SubcommandKind::kTunnel)) return run_with_tunnel(options, *credentials);
+  if (options.is(SubcommandKind::kDashboard)) return run_dashboard(options, *credentials);
+  return run_transfer(options, *credentials);
+}
+
 // A tunnel and a transfer end in order at a signal, also while their options are still being read.
 void catch_signals_of_subcommand(int argc, char** argv) {
   const CommandWords words = sort_words(argc, argv);
-  if (!words.is(SubcommandKind::kTunnel) && !words.is(SubcommandKind::kTransfer)) return;
-  const bool is_endless = words.is(SubcommandKind::kTunnel) || has_any_option(argc, argv, {"--follow"});
+  if (words.program) return;  // it inherits the signals as this process got them
+  if (!words.listens() && !words.is(SubcommandKind::kTransfer)) return;
+  const bool is_endless = words.listens() || has_any_option(argc, argv, {"--follow"});
   catch_stop_signals(is_endless ? StopMeans::kSuccess : StopMeans::kFailure);
 }
 
@@ -146,11 +157,7 @@ int run(int argc, char** argv) {
   const auto parsed = parse_options(argc, argv);
   if (const int* code = std::get_if<int>(&parsed)) return *code;
   const auto& options = std::get<ClientOptions>(parsed);
-  if (options.tunnel) return run_tunnel(options);
-  if (options.is(SubcommandKind::kTransfer)) {
-    const auto credentials = get_credentials(options);
-    return credentials ? run_transfer(options, *credentials) : report(credentials.error());
-  }
+  if (options.tunnel || options.is(SubcommandKind::kTransfer)) return run_without_session(options);
   const auto session = prepare(options);
   if (!session) return report(session.error());
   if (options.subcommand != nullptr) return run_subcommand(*session, options);

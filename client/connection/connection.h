@@ -11,6 +11,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "client/connection/tls_connection.h"
 #include "common/base/byte_buffer.h"
@@ -68,6 +69,9 @@ class Connection {
   void set_timeout_error(const char* text) { transport_->set_timeout_error(text); }
   // Nothing is waited for beyond it, not even the rest of a reply that is coming.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
+
+  // For a caller that goes on with raw bytes. This object is of no more use. Precondition: no reply is due.
+  std::unique_ptr<TlsConnection> release_transport() { return std::move(transport_); }
 
  private:
   Connection(std::unique_ptr<TlsConnection> transport, const ConnectionOptions& options)

@@ -75,7 +75,7 @@ Result<void> TlsConnection::open(const addrinfo& target, Deadline deadline) {
 
 Result<void> TlsConnection::shake_hands(Deadline deadline) {
   const std::string& host = options_.server_name.empty() ? options_.address.host : options_.server_name;
-  auto session = TlsSession::connect(*context_, {.host = host, .protocol = Protocol::kRedis});
+  auto session = TlsSession::connect(*context_, {.host = host, .protocol = options_.protocol});
   while (true) {
     session->feed(cipher_in_.view());
     auto status = session->handshake(cipher_out_);
@@ -145,6 +145,7 @@ Result<void> TlsConnection::send_some() {
     }
     return describe(fmt::format("the connection broke: {}", std::strerror(code)));
   }
+  if (cipher_out_.capacity() > limits::kMiB) cipher_out_.release_if_empty();
   return {};
 }
 

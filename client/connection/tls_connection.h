@@ -32,6 +32,7 @@ class TlsConnection {
     // While it is true, whatever waits gives up. May be set from a signal handler; may be null.
     const std::atomic<bool>* interrupt = nullptr;
     std::string server_name = {};  // sent as SNI, and expected in the certificate; empty: the address's host
+    Protocol protocol = Protocol::kRedis;
   };
 
   // To the first of the host's addresses that answers. Each has its share of the time, so that one which is

@@ -82,9 +82,13 @@ void take_transfer(const std::vector<std::string>& line, CommandWords& words) {
   words.command = std::move(sorted.passed);
 }
 
-// Behind `tunnel`, --port is the port that it listens on.
+// After `tunnel` and `dashboard`, --port is the port to listen on.
 void take_tunnel(const std::vector<std::string>& line, CommandWords& words) {
   for (std::size_t i = 1; i < line.size(); ++i) {
+    if (line[i] == "--") {
+      words.program.emplace(line.begin() + static_cast<std::ptrdiff_t>(i) + 1, line.end());
+      return;
+    }
     const std::string name = line[i].substr(0, line[i].find('='));
     if (name != "--socket" && name != "--port" && name != "-p") {
       words.options.push_back(line[i]);
@@ -118,7 +122,7 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
     words.command = sort_events_words(line, words.options);
   } else if (words.is(SubcommandKind::kTransfer)) {
     take_transfer(line, words);
-  } else if (words.is(SubcommandKind::kTunnel)) {
+  } else if (words.listens()) {
     take_tunnel(line, words);
   } else if (words.is(SubcommandKind::kCluster)) {
     for (const std::string& word : line) (is_option(word) ? words.options : words.command).push_back(word);

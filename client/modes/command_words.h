@@ -14,15 +14,19 @@ namespace ringhold::client {
 
 struct CommandWords {
   std::vector<std::string> options;
-  // With --eval, its keys and arguments. Empty for `status`; for `tunnel`, its --socket or --port and the
-  // value.
+  // With --eval, its keys and arguments. Empty for `status`; for `tunnel` and `dashboard`, --socket or --port
+  // and the value.
   std::vector<std::string> command;
+  std::optional<std::vector<std::string>> program;  // what follows "--" after `tunnel`
   const Subcommand* subcommand = nullptr;
   bool transfer_help = false;
   std::string misplaced;  // an option before the verb of a transfer that does not say how to connect
   std::string absent;     // the first option that only redis-cli has
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
+  bool listens() const { return is(SubcommandKind::kTunnel) || is(SubcommandKind::kDashboard); }
+  // A tunnel without a program of its own has no secret, so it lends no password.
+  bool is_open_tunnel() const { return is(SubcommandKind::kTunnel) && !program; }
 };
 
 CommandWords sort_words(int argc, const char* const* argv);

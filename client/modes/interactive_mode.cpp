@@ -165,8 +165,7 @@ class Interactive {
       return refuse(typed.words[0],
                     fmt::format("not run: {} cannot be a part of a transaction", typed.subcommand->name));
     if (kind == SubcommandKind::kTunnel) {
-      return complain(
-          "tunnel runs until it is stopped, so start it in a shell: ringhold tunnel --socket PATH");
+      return complain("tunnel runs until it is stopped, so start it in a shell: ringhold tunnel -- COMMAND");
     }
     if (kind == SubcommandKind::kTransfer && connection_.database() != 0 && typed.words.back() != "--help") {
       const std::string warning =

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <string_view>
+#include <system_error>
 
 #include "client/editor/completion.h"
 #include "client/modes/command_words.h"
@@ -50,19 +52,38 @@ std::string summary() {
   return text + kSummaryTail;
 }
 
-Result<TunnelOptions> tunnel_options(const CommandWords& words) {
-  for (const char* name : {"--user", "--pass", "-a", "--password-file", "--database", "-n", "--resp"}) {
-    if (find_last_option(words.options, {name}))
+Result<void> check_tunnel_words(const CommandWords& words) {
+  for (const char* name : {"--user", "--pass", "-a", "--password-file", "--database", "-n"}) {
+    if (words.is_open_tunnel() && find_last_option(words.options, {name}))
       return Error{
-          fmt::format("{} is of no use to 'tunnel': the program sends its own AUTH, SELECT and HELLO", name)};
+          fmt::format("{} needs 'tunnel -- COMMAND'; other programs send their own AUTH and SELECT", name)};
   }
-  if (words.command.size() != 2 || words.command[1].empty())
-    return Error{"'tunnel' needs either --socket PATH or --port PORT"};
-  if (words.command[0] == "--socket") return TunnelOptions{.socket = words.command[1], .port = {}};
-  const auto port = parse_uint64(words.command[1]);
+  if (find_last_option(words.options, {"--resp"}))
+    return Error{
+        fmt::format("--resp is of no use to '{}': its clients send their own HELLO", words.subcommand->name)};
+  const bool has_place = words.command.size() == 2 && !words.command[1].empty();
+  const bool is_on_port = words.command.empty() || (has_place && words.command[0] != "--socket");
+  if (words.is(SubcommandKind::kDashboard)) {
+    if (find_last_option(words.options, {"--database", "-n"}))
+      return Error{"-n is of no use to 'dashboard': choose the database on the page"};
+    if (words.program || !is_on_port)
+      return Error{"'dashboard' takes one --port PORT, and no --socket or COMMAND"};
+  } else if (words.program ? words.program->empty() || !is_on_port : !has_place) {
+    return Error{"'tunnel' needs one of: [--port PORT] -- COMMAND, --socket PATH, --port PORT"};
+  }
+  return {};
+}
+
+Result<TunnelOptions> tunnel_options(const CommandWords& words) {
+  if (const Result<void> checked = check_tunnel_words(words); !checked) return checked.error();
+  if (!words.command.empty() && words.command[0] == "--socket")
+    return TunnelOptions{.socket = words.command[1]};
+  const auto port = parse_uint64(words.command.empty() ? "0" : words.command[1]);
   if (!port || *port > UINT16_MAX)
-    return Error{"--port of 'tunnel' is a number up to 65535; it listens on 127.0.0.1 only"};
-  return TunnelOptions{.socket = {}, .port = static_cast<std::uint16_t>(*port)};
+    return Error{fmt::format("--port of '{}' is a number up to 65535; it listens on 127.0.0.1 only",
+                             words.subcommand->name)};
+  return TunnelOptions{.port = static_cast<std::uint16_t>(*port),
+                       .program = words.program.value_or(std::vector<std::string>())};
 }
 
 // Options that are made into something else when all have been read.
@@ -172,7 +193,11 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
   if (!has_default_certificate(options, settings)) return;
   const bool missing =
       access(settings.cert_file().c_str(), F_OK) != 0 && access(settings.key_file().c_str(), F_OK) != 0;
-  if (!missing && describe_unusable(settings).empty()) return;
+  // The local cluster's certificate would only be refused by a cluster with another CA.
+  std::error_code unreadable;
+  const bool is_foreign = settings.local_certs && !options.names_certificate &&
+                          !std::filesystem::equivalent(options.ca_file, settings.ca_file(), unreadable);
+  if (!missing && !is_foreign && describe_unusable(settings).empty()) return;
   options.cert_file.clear();
   options.key_file.clear();
 }
@@ -205,8 +230,10 @@ Result<void> take_url(const std::vector<std::string>& all, const CommandWords& w
   if (texts.url.empty() && !find_last_option(all, {"-u", "--url"})) return {};
   const auto url = parse_server_url(texts.url);
   if (!url) return Error{"-u: " + url.error().message};
-  if (words.is(SubcommandKind::kTunnel) && (url->password || url->database))
-    return Error{"the URL of 'tunnel' has only host and port: the program sends its own AUTH and SELECT"};
+  if (words.is_open_tunnel() && (url->password || url->database))
+    return Error{
+        "without a COMMAND, the URL of 'tunnel' has only host and port: programs send their own AUTH and "
+        "SELECT"};
   if (words.is(SubcommandKind::kTransfer) && url->database) {
     return Error{fmt::format("the URL of '{}' cannot name a database; its own options select databases",
                              words.command.front())};
@@ -321,7 +348,8 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
   const bool ranks = options.memkeys || options.hotkeys;
   const std::vector<std::string> modes = modes_of(options);
   if (modes.size() > 1) return modes[0] + " and " + modes[1] + " exclude each other";
-  if (!modes.empty() && !evals && (command || status)) return modes[0] + " takes no command";
+  if (!modes.empty() && !evals && (command || words.subcommand != nullptr))
+    return modes[0] + " takes no command";
   if (!evals && find_last_option(words.options, {"--eval"})) return "--eval needs a FILE";
   if (!options.scan && ((options.pattern != "*" && !ranks) || !options.type.empty())) {
     return "--pattern and --type belong to --scan, --pattern also to --memkeys and --hotkeys";
@@ -393,7 +421,7 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   }
   if (const std::string wrong = describe_misuse(options, words); !wrong.empty())
     return line.usage_error(wrong);
-  if (words.is(SubcommandKind::kTunnel)) {
+  if (words.listens()) {
     const auto tunnel = tunnel_options(words);
     if (!tunnel) return line.usage_error(tunnel.error().message);
     options.tunnel = *tunnel;

@@ -16,10 +16,11 @@
 
 namespace ringhold::client {
 
-// Where `ringhold tunnel` listens: at one of the two.
+// Where `ringhold tunnel` or `ringhold dashboard` listens: at the socket or at the port.
 struct TunnelOptions {
   std::string socket;
   std::optional<std::uint16_t> port;
+  std::vector<std::string> program;  // `tunnel -- COMMAND`
 };
 
 struct ClientOptions {
@@ -66,7 +67,7 @@ struct ClientOptions {
   bool checks = false;                                // `status --check`
   bool waits = false;                                 // `cluster apply --wait`
   bool waits_for_removed = false;                     // ... --wait-removed
-  std::optional<TunnelOptions> tunnel;                // `ringhold tunnel`
+  std::optional<TunnelOptions> tunnel;                // `tunnel` and `dashboard`
   std::vector<std::string> command;                   // empty: from stdin
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }

@@ -1,34 +1,23 @@
-// The life of a relay: it reads the program's first line, connects, and copies. It never connects a second
-// time, since a command could then be executed twice. When one side ends, the other still gets all that was
-// sent.
+// The life of a relay: it reads until the gate admits the program, connects, and copies. It never connects a
+// second time, since a command could then be executed twice. When one side ends, the other still gets all
+// that was sent.
 #include "client/modes/tunnel_relay.h"
 
 #include <poll.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
-#include <string_view>
 
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
-#include "common/resp/reply_writer.h"
 #include "common/tls/limits.h"
 
 namespace ringhold::client {
 
 namespace {
-
-// A web page can make a browser send HTTP, TLS or STUN to a local port, with commands in later lines. The
-// last two begin with a control character.
-bool may_come_from_browser(std::string_view first_line) {
-  const auto is_control = [](unsigned char c) { return c < ' ' && c != '\r' && c != '\t'; };
-  return first_line.find(" HTTP/") != std::string_view::npos ||
-         std::any_of(first_line.begin(), first_line.end(), is_control);
-}
 
 // A socket that nothing is wanted of is left out, or its hang-up would end every poll.
 pollfd interest_in(int socket, bool reads, bool writes) {
@@ -38,24 +27,35 @@ pollfd interest_in(int socket, bool reads, bool writes) {
 
 class TunnelRelay {
  public:
-  explicit TunnelRelay(const RelayEnds& ends) : ends_(ends) {}
+  TunnelRelay(const RelayEnds& ends, Gate& gate) : ends_(ends), gate_(gate) {}
 
   Result<void> run() {
-    while (sent_.view().find('\n') == std::string_view::npos) {
-      if (sent_.size() > limits::kInlineBytesMax)
-        return Error{"refused a connection whose first line is too long"};
-      if (!program_sends_ || !wait(interest_in(ends_.program, true, false), {-1, 0, 0})) return {};
+    while (!gate_.has_admitted()) {
+      if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return verdict_;
       read_program();
     }
-    if (may_come_from_browser(sent_.view().substr(0, sent_.view().find('\n'))))
-      return Error{"refused a connection that began as HTTP or TLS: the tunnel takes plain RESP"};
     const auto server = ends_.connect();
-    if (server) return copy(**server);
-    refuse_program(ends_.program, server.error());
-    return server.error();
+    if (!server) {
+      buffers_.to_program.append(gate_.unavailable(server.error()));
+      deliver_rest(buffers_.to_program);
+      return server.error();
+    }
+    buffers_.to_program.append(gate_.greeting());
+    if (!deliver_own_replies()) return verdict_;
+    const Result<void> outcome = copy(**server);
+    return verdict_ ? outcome : verdict_;
   }
 
  private:
+  // Nothing is read meanwhile, so the replies to one read are all that is ever held.
+  bool deliver_own_replies() {
+    while (!buffers_.to_program.empty()) {
+      if (!wait_for_program(false, true)) return false;
+      write_program(buffers_.to_program);
+    }
+    return true;
+  }
+
   Result<void> copy(TlsConnection& server) {
     ByteBuffer& replies = server.input();
     Result<void> outcome = pass_on(server);
@@ -78,9 +78,10 @@ class TunnelRelay {
 
   // The server must hear at once that the program has gone, so that it takes no element for it.
   Result<void> pass_on(TlsConnection& server) {
-    if (!sent_.empty()) {
-      if (const auto queued = server.queue(sent_.view()); !queued) return queued.error();
-      sent_.clear();
+    if (ByteBuffer& commands = buffers_.to_server; !commands.empty()) {
+      if (const auto queued = server.queue(commands.view()); !queued) return queued.error();
+      commands.clear();
+      if (commands.capacity() > limits::kMiB) commands.release_if_empty();
     }
     if (!program_sends_ && !has_said_goodbye_) {
       server.queue_goodbye();
@@ -91,18 +92,27 @@ class TunnelRelay {
 
   // The program may read only when it has written everything, so what it still writes is dropped.
   void deliver_rest(ByteBuffer& replies) {
-    while (!replies.empty() && wait(interest_in(ends_.program, program_sends_, true), {-1, 0, 0})) {
+    while (!replies.empty() && wait_for_program(program_sends_, true)) {
       read_program();
-      sent_.clear();
+      buffers_.to_server.clear();
       write_program(replies);
     }
   }
 
+  // A refusal by the gate counts as the end of the program's input.
   void read_program() {
+    if (!program_sends_) return;
+    ByteBuffer& input = buffers_.from_program;
     const ssize_t got =
-        ::recv(ends_.program, sent_.prepare(limits::kTunnelBufferBytes), limits::kTunnelBufferBytes, 0);
-    if (got > 0) return sent_.commit(static_cast<std::size_t>(got));
-    if (got == 0 || errno != EAGAIN) program_sends_ = false;
+        ::recv(ends_.program, input.prepare(limits::kTunnelBufferBytes), limits::kTunnelBufferBytes, 0);
+    if (got <= 0) {
+      program_sends_ = got < 0 && errno == EAGAIN;
+      return;
+    }
+    input.commit(static_cast<std::size_t>(got));
+    verdict_ = gate_.filter(buffers_);
+    program_sends_ = verdict_.ok();
+    if (input.capacity() > limits::kMiB) input.release_if_empty();
   }
 
   // Replies to a program that has gone are dropped, while its last commands are still passed on.
@@ -113,18 +123,28 @@ class TunnelRelay {
     if (errno != EAGAIN) replies.clear();
   }
 
-  // False if the tunnel ends, or if the server does not answer the goodbye.
+  bool wait_for_program(bool reads, bool writes) {
+    return wait(interest_in(ends_.program, reads, writes), {-1, 0, 0});
+  }
+
+  // False if the tunnel ends, the program is not admitted in time, or the server does not answer the goodbye.
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
-    constexpr auto kCloseTimeoutMs =
-        static_cast<int>(std::chrono::milliseconds(limits::kHalfClosedTimeout).count());
-    const bool awaits_goodbye = program.fd < 0 && server.events == POLLIN;
-    const int ready = ::poll(polled_.data(), polled_.size(), awaits_goodbye ? kCloseTimeoutMs : -1);
+    std::chrono::milliseconds timeout{-1};
+    if (program.fd < 0 && server.events == POLLIN) timeout = limits::kHalfClosedTimeout;
+    if (ends_.admit_by && !gate_.has_admitted()) {
+      timeout =
+          std::chrono::ceil<std::chrono::milliseconds>(*ends_.admit_by - std::chrono::steady_clock::now());
+      if (timeout.count() <= 0) return false;
+    }
+    const int ready = ::poll(polled_.data(), polled_.size(), static_cast<int>(timeout.count()));
     return ready < 0 ? errno == EINTR : ready > 0 && polled_[2].revents == 0;
   }
 
   const RelayEnds& ends_;
-  ByteBuffer sent_;  // by the program, and not passed on yet
+  Gate& gate_;
+  GateBuffers buffers_;
+  Result<void> verdict_;  // of the gate
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;
@@ -132,14 +152,8 @@ class TunnelRelay {
 
 }  // namespace
 
-Result<void> relay_connection(const RelayEnds& ends) {
-  return TunnelRelay(ends).run();
-}
-
-void refuse_program(int socket, const Error& why) {
-  ByteBuffer reply;
-  ReplyWriter(reply, RespVersion::k2).error("ERR ringhold tunnel: " + why.message);
-  (void)::send(socket, reply.view().data(), reply.size(), MSG_NOSIGNAL);
+Result<void> relay_connection(const RelayEnds& ends, Gate& gate) {
+  return TunnelRelay(ends, gate).run();
 }
 
 }  // namespace ringhold::client

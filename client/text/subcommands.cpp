@@ -51,9 +51,15 @@ constexpr Subcommand kSubcommands[] = {
      .needs_admin = true,
      .hint = "file.crt",
      .help = "ringhold [OPTIONS] unrevoke FILE.crt lets it in again\n"},
+    {.name = "dashboard",
+     .kind = SubcommandKind::kDashboard,
+     .help = "ringhold [OPTIONS] dashboard         prints a link to the dashboard for any browser on this "
+             "machine;\n"
+             "                                     --port PORT after it chooses the link's port\n"},
     {.name = "tunnel",
      .kind = SubcommandKind::kTunnel,
-     .help = "ringhold [OPTIONS] tunnel --socket PATH, or --port PORT (on 127.0.0.1)\n"
+     .help = "ringhold [OPTIONS] tunnel -- COMMAND runs a program with a REDIS_URL that needs no TLS\n"
+             "ringhold [OPTIONS] tunnel --socket PATH, or --port PORT (on 127.0.0.1)\n"
              "                                     lets programs without TLS on this machine reach --addr\n"},
     {.name = "backup",
      .kind = SubcommandKind::kTransfer,

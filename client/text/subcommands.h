@@ -15,6 +15,7 @@ enum class SubcommandKind : std::uint8_t {
   kCluster,
   kTenant,
   kRevocation,
+  kDashboard,
   kTunnel,
   kTransfer
 };

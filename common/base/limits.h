@@ -157,6 +157,10 @@ inline constexpr std::size_t kSentinelSubscriptionsMax = 64;
 // `ringhold tunnel` has a thread for each connection, and buffers about this much in each direction.
 inline constexpr std::size_t kTunnelConnectionsMax = 1024;
 inline constexpr std::size_t kTunnelBufferBytes = 64 * kKiB;
+// Clients send a tunnel's secret at once. A connection without it must not keep its thread.
+inline constexpr auto kTunnelAdmissionTimeout = std::chrono::seconds(10);
+// After its program has exited, a tunnel has this long to connect and deliver the last commands.
+inline constexpr auto kTunnelDrainTimeout = std::chrono::seconds(5);
 inline constexpr std::uint32_t kConnectionsMax = 20000;            // --connections-max
 inline constexpr std::uint32_t kConnectionsPerAddressMax = 20000;  // --connections-per-address-max
 // At --health-addr, where anybody may connect: probes and a few Prometheus servers.

@@ -36,6 +36,13 @@ def own_file(text):
     return str(folder)
 
 
+def password_file():
+    path = workspace.new_folder("passwords") / "passwords"
+    path.write_text("default:client:secret\njoe:client:other\n")
+    path.chmod(0o600)
+    return path
+
+
 @case()
 def each_place_in_its_turn():
     """Options, environment, the user's file, the machine's: the first that has an option decides."""
@@ -76,6 +83,31 @@ def certificates_in_the_working_directory_come_first():
         assert client("PING", RINGHOLD_CERTS=str(server.certs.folder), **address).stdout == "PONG\n"
 
 
+@case(variants={"tarball": "bin", "checkout": "build/bin", "preset": "build/dev/bin"})
+def certificates_of_the_local_cluster_are_found_from_any_folder(place):
+    root, elsewhere = workspace.new_folder("root") / "a space", workspace.new_folder("elsewhere")
+    for folder in (place, "cluster"):
+        (root / folder).mkdir(parents=True)
+    (elsewhere / "ringhold").symlink_to(shutil.copy2(workspace.CLIENT, root / place))
+    with standalone("--client-auth", "optional", "--password-file", password_file()) as server:
+
+        def client(*words):
+            return run([elsewhere / "ringhold", "-p", server.port, *words], env=NO_SETTINGS, cwd=elsewhere)
+
+        shutil.copytree(server.certs.folder, root / "certs")
+        assert client("PING").returncode == 1, "a folder of another project does not count"
+        (root / "cluster" / "up").touch()
+        assert client("PING").stdout == "PONG\n"
+        if os.geteuid() == 0:
+            os.chown(root / "certs", 1, 1)
+            assert client("PING").returncode == 1, "nor does that of another user"
+        shutil.rmtree(root / "certs")
+        shutil.copytree(certificates.foreign().folder, root / "certs")
+        assert client("--ca", server.certs.ca, "--user", "joe", "-a", "other", "PING").stdout == "PONG\n"
+        shutil.copytree(server.certs.folder, elsewhere / "certs")
+        assert client("PING").stdout == "PONG\n"
+
+
 @case()
 def missing_certificates_are_told_in_the_words_of_an_installation():
     client = Installed()
@@ -87,10 +119,7 @@ def missing_certificates_are_told_in_the_words_of_an_installation():
 @case()
 def options_of_redis_cli():
     """A command line that was written for redis-cli."""
-    passwords = workspace.new_folder("passwords") / "passwords"
-    passwords.write_text("default:client:secret\njoe:client:other\n")
-    passwords.chmod(0o600)
-    with standalone("--client-auth", "optional", "--password-file", passwords) as server:
+    with standalone("--client-auth", "optional", "--password-file", password_file()) as server:
         certs = server.certs
         port = str(server.port)
         assert run([workspace.CLIENT, *certs.redis_cli_flags(), "-h", "127.0.0.1", "-p", port, "PING"]).stdout == "PONG\n"

@@ -35,7 +35,7 @@ def require():
 
 
 class Browser:
-    """`with Browser(certs) as page: page.open(url)`: one browser with one page. `who` None: without a certificate."""
+    """`with Browser(certs) as page: page.open(url)`: one browser with one page. `who` None: without a certificate. `certs` None: with an empty profile."""
 
     def __init__(self, certs, who="client", width=1280, height=900, dark=False):
         self.certs, self.who = certs, who
@@ -54,7 +54,8 @@ class Browser:
 
     def __enter__(self):
         require()
-        self._make_profile()
+        if self.certs:
+            self._make_profile()
         try:
             self._start()
         except BaseException:

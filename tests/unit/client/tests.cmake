@@ -1,4 +1,4 @@
 add_library(client_test_support STATIC client/scripted_server.cpp)
 target_link_libraries(client_test_support PUBLIC rh_net rh_resp Threads::Threads)
 ringhold_fast_build(cold client_test_support)
-ringhold_unit_test(client LINKS rh_client_connection rh_client_library rh_client_editor client_test_support net_test_support)
+ringhold_unit_test(client LINKS rh_client_connection rh_client_library rh_client_editor rh_client_gates client_test_support net_test_support)

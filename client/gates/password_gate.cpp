@@ -1,0 +1,102 @@
+#include "client/gates/password_gate.h"
+
+#include <vector>
+
+#include "common/base/text.h"
+#include "common/resp/reply_writer.h"
+
+namespace ringhold::client {
+
+namespace {
+
+// The words "AUTH [user] password" of an AUTH or a HELLO; empty if there are none.
+RequestParser::Arguments login_within(RequestParser::Arguments words) {
+  if (equals_ignore_case(words[0], "auth") && (words.size() == 2 || words.size() == 3)) return words;
+  if (!equals_ignore_case(words[0], "hello")) return {};
+  for (std::size_t at = 2; at + 2 < words.size(); at += 2) {  // SETNAME and its value may come first
+    if (equals_ignore_case(words[at], "auth")) return words.subspan(at, 3);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> PasswordGate::filter(GateBuffers& buffers) {
+  while (!buffers.from_program.empty()) {
+    const RequestParser::Status status = parser_.next(buffers.from_program.view());
+    if (status == RequestParser::Status::kNeedMore) break;
+    if (status == RequestParser::Status::kError) return refuse_malformed(buffers);
+    if (const Words words = parser_.args(); !words.empty()) {
+      if (!has_admitted()) {
+        authenticate(words, buffers);
+      } else if (const Result<void> forwarded = forward(words, buffers); !forwarded) {
+        return forwarded.error();
+      }
+    }
+    buffers.from_program.consume(parser_.consumed());
+  }
+  return {};
+}
+
+bool PasswordGate::is_secret(Words login) const {
+  if (login.empty()) return false;
+  const bool is_default_user = login.size() == 2 || login[1].empty() || login[1] == "default";
+  return is_default_user && matches_secret(login.back(), secret_);
+}
+
+void PasswordGate::authenticate(Words words, GateBuffers& buffers) {
+  const Words login = login_within(words);
+  if (!is_secret(login)) {
+    return ReplyWriter(buffers.to_program, RespVersion::k2)
+        .error(login.empty() ? "NOAUTH Authentication required. This tunnel's password is in REDIS_URL."
+                             : "WRONGPASS this tunnel takes only the user and password in REDIS_URL");
+  }
+  if (login.size() == words.size()) {
+    greeting_ = "+OK\r\n";
+  } else {
+    replace_login(words, login, buffers.to_server);
+  }
+  admit();
+  parser_.set_limits({});
+}
+
+Result<void> PasswordGate::forward(Words words, GateBuffers& buffers) {
+  const Words login = login_within(words);
+  // Without credentials the tunnel cannot undo the program's own login, so the server judges the attempt.
+  if (is_secret(login) && (credentials_ || identity_ == Identity::kTunnel)) {
+    replace_login(words, login, buffers.to_server);
+    identity_ = Identity::kTunnel;
+    return {};
+  }
+  if (words.size() == 1 && equals_ignore_case(words[0], "reset")) {
+    identity_ = credentials_ ? Identity::kDropped : Identity::kTunnel;
+  } else if (identity_ == Identity::kDropped) {
+    return Error{"closed a connection that did not log in with the password of REDIS_URL after RESET"};
+  } else if (!login.empty()) {
+    identity_ = Identity::kProgram;
+  }
+  buffers.to_server.append(buffers.from_program.view().substr(0, parser_.consumed()));
+  return {};
+}
+
+void PasswordGate::replace_login(Words words, Words login, ByteBuffer& out) const {
+  std::vector<std::string_view> command(words.data(), login.data());
+  if (credentials_) command.insert(command.end(), {"AUTH", credentials_->user, credentials_->password});
+  command.insert(command.end(), login.data() + login.size(), words.data() + words.size());
+  if (command.empty()) command = {"CLIENT", "CAPA", "tunnel"};  // replies OK, and has no effect
+  ReplyWriter writer(out, RespVersion::k2);
+  writer.array(command.size());
+  for (const std::string_view word : command) writer.bulk(word);
+}
+
+// The server finds the same mistake, and reports it after its earlier replies.
+Error PasswordGate::refuse_malformed(GateBuffers& buffers) const {
+  if (!has_admitted()) {
+    ReplyWriter(buffers.to_program, RespVersion::k2).error(parser_.error());
+  } else if (identity_ != Identity::kDropped) {
+    forward_all(buffers);
+  }
+  return Error{"closed a connection that did not send valid RESP"};
+}
+
+}  // namespace ringhold::client

@@ -1,0 +1,47 @@
+// PasswordGate: admits a program that logs in with the tunnel's secret, by AUTH or HELLO AUTH.
+//
+// The relay's connection has already logged in with `credentials`, if there are any. The gate answers the
+// first AUTH itself. Every other login with the secret becomes one command that has the same reply.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "client/connection/connection.h"
+#include "client/gates/gate.h"
+#include "common/resp/request_parser.h"
+
+namespace ringhold::client {
+
+class PasswordGate final : public Gate {
+ public:
+  PasswordGate(std::string secret, std::optional<Credentials> credentials)
+      : secret_(std::move(secret)), credentials_(std::move(credentials)) {}
+
+  Result<void> filter(GateBuffers& buffers) override;
+  std::string_view greeting() const override { return greeting_; }
+
+ private:
+  // Who the server takes the connection for.
+  enum class Identity {
+    kTunnel,
+    kProgram,  // the program has sent a password of its own
+    kDropped,  // RESET has undone `credentials_`, so a tenant's commands would reach other keys
+  };
+  using Words = RequestParser::Arguments;
+
+  bool is_secret(Words login) const;
+  void authenticate(Words words, GateBuffers& buffers);
+  Result<void> forward(Words words, GateBuffers& buffers);
+  void replace_login(Words words, Words login, ByteBuffer& out) const;
+  Error refuse_malformed(GateBuffers& buffers) const;
+
+  std::string secret_;
+  std::optional<Credentials> credentials_;
+  RequestParser parser_{RequestLimits::before_auth()};
+  Identity identity_ = Identity::kTunnel;
+  std::string_view greeting_;
+};
+
+}  // namespace ringhold::client

@@ -1,0 +1,67 @@
+// Tunnel: accepts plaintext connections on this machine, and relays each to the server on a thread of its
+// own.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <future>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "client/connection/connection.h"
+#include "client/gates/gate.h"
+#include "client/modes/options.h"
+#include "client/modes/tunnel_listener.h"
+
+namespace ringhold::client {
+
+class Tunnel {
+ public:
+  struct Policy {
+    Protocol protocol = Protocol::kRedis;
+    std::optional<Credentials> credentials;
+    std::chrono::milliseconds admission_timeout{0};  // 0: none
+    std::chrono::milliseconds drain_timeout{0};      // how long connections may go on when the tunnel ends
+    std::function<std::unique_ptr<Gate>()> make_gate;
+  };
+
+  // Precondition: options.tunnel
+  Tunnel(const ClientOptions& options, Policy policy) : options_(options), policy_(std::move(policy)) {}
+
+  // After an error, the previous certificate stays in use.
+  Result<void> load_certificate();
+  // Whether the server is there, and accepts the certificate, the credentials and the database.
+  Result<void> check_server() const;
+  Result<void> listen();
+  const std::string& name() const { return listener_.name(); }
+  // Serves until the descriptor becomes readable. Only this function starts threads.
+  void serve_until(int end);
+
+ private:
+  // False if no program was waiting.
+  bool accept();
+  void drain();
+  // The rest may run on any thread.
+  ConnectionOptions connection_options() const;
+  Result<std::unique_ptr<TlsConnection>> connect(const TlsContextPtr& tls) const;
+  void serve(Descriptor program, const TlsContextPtr& tls);
+  void complain(const Error& why);
+
+  const ClientOptions& options_;
+  const Policy policy_;
+  Descriptor stop_{-1};  // nobody reads it, so it stays readable for all threads
+  TunnelListener listener_;
+  TlsContextPtr tls_;
+  std::atomic<bool> is_stopping_ = false;
+  std::mutex complaint_mutex_;
+  std::string complaint_;
+  std::chrono::steady_clock::time_point complained_at_;
+  std::list<std::future<void>> relays_;  // last, since destroying them waits for their threads
+};
+
+}  // namespace ringhold::client
