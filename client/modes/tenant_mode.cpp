@@ -3,7 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
+#include <filesystem>
+#include <system_error>
 
 #include "client/modes/transfer_mode.h"
 #include "common/base/tenants.h"
@@ -40,6 +43,33 @@ bool has_rule(const std::string& line, const std::string& rule) {
   return line.find(" " + rule + " ") != std::string::npos;
 }
 
+std::string shell_word(const std::string& word) {
+  if (to_lower(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789@:/._-") == std::string::npos)
+    return word;
+  std::string text = "'";
+  for (const char c : word) text += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return text + "'";
+}
+
+// Command lines that use the URL. They name the client's certificate, never the administrator's.
+std::string tenant_examples(const std::string& url, const std::string& name, const ClientOptions& options) {
+  const std::filesystem::path folder = std::filesystem::path(options.ca_file).parent_path();
+  std::error_code unreadable;
+  const bool has_client = std::filesystem::exists(folder / "client.crt", unreadable);
+  const std::string stem = (folder / (has_client ? "client" : name)).string();
+  const std::string files = fmt::format(" --cacert {} --cert {} --key {}", shell_word(options.ca_file),
+                                        shell_word(stem + ".crt"), shell_word(stem + ".key"));
+  const std::string server =
+      shell_word(url) + (options.server_name.empty() ? "" : " --sni " + shell_word(options.server_name));
+  return fmt::format(
+      "With this URL, a client also needs the CA, and a certificate unless --client-auth is optional:\n"
+      "  redis-cli -u {0}{1}\n"
+      "A program that knows only REDIS_URL gets both from a tunnel:\n"
+      "  {2} -u {0}{3} tunnel -- COMMAND\n",
+      server, files, shell_word(program_invocation_name),
+      options.names_certificate || !has_client ? files : "");
+}
+
 // Each method returns what to print.
 class TenantCommands {
  public:
@@ -54,7 +84,7 @@ class TenantCommands {
     return line ? define() : line;
   }
 
-  Result<std::string> add(const Address& address) {
+  Result<std::string> add(const ClientOptions& options) {
     const Result<std::string> user = lines_of("LIST", "user " + name_ + " ");
     const Result<std::string> fallback = user ? lines_of("LIST", "user default ") : user;
     if (!fallback) return fallback.error();
@@ -70,11 +100,11 @@ class TenantCommands {
                         is_open ? "nocert" : "cert", "~*", "&*", "+@all"})
                  : password;
     if (!made) return made.error();
+    const std::string url = fmt::format("rediss://{}:{}@{}", name_, password->text, options.address.text());
     return fmt::format(
-        "{0}\nuser      {1}\npassword  {2}  (shown only now)\nurl       rediss://{1}:{2}@{3}\n\n"
-        "redis-cli -u rediss://{1}:{2}@{3} --cacert ca.crt --cert {1}.crt --key {1}.key\n\n"
-        "`make-certs --user {1}` makes that certificate. {4}\n",
-        *line, name_, password->text, address.text(),
+        "{0}\nuser      {1}\npassword  {2}  (shown only now)\nurl       {3}\n\n{4}\n"
+        "`make-certs --user {1}` makes its own certificate. {5}\n",
+        *line, name_, password->text, url, tenant_examples(url, name_, options),
         is_open ? "Without the password it is the user 'default', and may use all\nkeys outside of tenants; "
                   "`ACL SETUSER default off` ends that."
                 : "It also logs in without the password.");
@@ -159,7 +189,7 @@ int run_tenant(const Session& session, const ClientOptions& options) {
   const auto connection = Connection::open(session.tls, session.connection);
   if (!connection) return report(connection.error());
   TenantCommands tenant(**connection, name, std::move(*settings));
-  const Result<std::string> text = verb == "add"      ? tenant.add(session.connection.address)
+  const Result<std::string> text = verb == "add"      ? tenant.add(options)
                                    : verb == "set"    ? tenant.set()
                                    : verb == "remove" ? tenant.remove()
                                    : verb == "drop"   ? tenant.drop(forgets)
