@@ -8,6 +8,8 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/command_table.h"
+#include "common/command/envelopes.h"
+#include "common/command/json_options.h"
 #include "common/command/wait_time.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/backup/restorer.h"
@@ -353,12 +355,29 @@ void ReplicatedStore::set_unit_of_reply(const BatchCommand& command) {
     state_.records().set_unit(command.stamp, unit);
 }
 
+namespace {
+
+// Whether the command, or each one in its envelope, removes all that it returns.
+bool only_pops(const CommandRow& row, std::span<const std::string_view> args) {
+  constexpr std::uint16_t kPopFlags = kKeyAccess | kKeyDelete;
+  bool pops = true;
+  for_each_command(row, args, [&pops](const CommandRow& one, std::span<const std::string_view> words) {
+    const bool may_repeat =
+        one.id == CommandId::kJsonArrpop && words.size() > 2 && may_match_several(words[2]);
+    pops = pops && (one.keys.flags & kPopFlags) == kPopFlags && one.keys.second_flags == 0 && !may_repeat;
+  });
+  return pops;
+}
+
+}  // namespace
+
 // Only this replica's client is concerned, so the decision may go by this replica's memory. What a command
-// has taken out of the store is always delivered: it exists nowhere else.
+// has taken out of the store is always delivered: it exists nowhere else. `paid_bytes` alone does not show
+// that, because a pop from a packed value may free no memory.
 void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker) {
   constexpr std::uint64_t kFraming = 8;  // a small element is so many times larger in a reply
   if (reply_.size() > limits::kSmallReplyBytes && reply_.size() > kFraming * paid_bytes &&
-      ahead_ == nullptr && taker.held_bytes() > limits::kHeldRepliesBytesMax) {
+      ahead_ == nullptr && taker.held_bytes() > limits::kHeldRepliesBytesMax && !only_pops(row, args_)) {
     ReplyWriter error(reply_, RespVersion::k2);
     replace_large_reply(row, error, 0);
   }

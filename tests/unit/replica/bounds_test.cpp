@@ -204,6 +204,16 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     CHECK(count_of(got, "-ERR the reply is too large") == 38);
     CHECK(got.back().starts_with("$80000"));
   }
+  SUBCASE("also if the pop frees no memory") {
+    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    for (int i = 0; i < 40; ++i) apply_one({"RPUSH", "l", std::string(1000, 'j')});
+    std::vector<Words> commands = repeated({"GET", "k"});
+    commands.insert(commands.end(), 4, Words{"LPOP", "l"});
+    commands.insert(commands.end(), 4, Words{"TAKE_TURN", "l", "BLPOP", "l", "0"});
+    commands.insert(commands.end(), 4, transaction({Words{"RPOP", "l"}}));
+    CHECK(count_of(apply(commands), "-ERR the command was executed") == 0);
+    CHECK(apply_one({"LLEN", "l"}) == ":28\r\n");
+  }
 }
 
 TEST_CASE_FIXTURE(BoundedShard,
