@@ -2,6 +2,7 @@
 // function that takes the budget returns early, and its result means nothing.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -28,6 +29,13 @@ class Budget {
   // For memory that was held only for a while.
   std::uint64_t bytes_left() const { return bytes_; }
   void restore_bytes(std::uint64_t bytes) { bytes_ = bytes; }
+  // Leaves at most `count` steps. Returns the others, for give_back_steps().
+  std::uint64_t set_aside_steps_above(std::uint64_t count) {
+    const std::uint64_t others = steps_ - std::min(steps_, count);
+    steps_ -= others;
+    return others;
+  }
+  void give_back_steps(std::uint64_t count) { steps_ += count; }
 
   bool is_spent() const { return lack_ != Lack::kNothing; }
   Lack lack() const { return lack_; }

@@ -27,5 +27,14 @@ inline constexpr std::size_t kPathMatchesMax = 4 * kMiB;
 // that it looks at. That is 32 passes over the largest document, or about a second.
 inline constexpr std::uint64_t kPathStepsMax = 32 * kDocumentBytesMax;
 inline constexpr std::uint64_t kValueSteps = 8;
+// The work of one path follows the size of its document. A path that looks at each value once for each of its
+// parts (selectors, expressions and operands) needs fewer passes than these; one such as `$..*..*..*..*`,
+// which comes to the same values again and again, needs more.
+inline constexpr std::uint64_t kPathPasses = 64;
+inline constexpr std::uint64_t kPassesPerPathPart = 16;
+inline constexpr std::uint64_t kPathPassesMax = 4096;
+// A filter may compare each value with each other. So a path also gets the square of its document's size, up
+// to this: about 10 ms.
+inline constexpr std::uint64_t kPairStepsMax = 2 * kMiB;
 
 }  // namespace ringhold::limits

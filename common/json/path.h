@@ -58,6 +58,8 @@ struct Path {
   // As in Redis, a filter behind a scalar tests that scalar, and an index before the first element means the
   // first. False, as in RFC 9535 and in logs below kLevelOfJsonFilters: neither matches.
   bool is_lenient = true;
+  // Its steps follow the size of the document. False, as in those logs: it may use all of its command's.
+  bool is_bounded = true;
 };
 
 }  // namespace ringhold::json

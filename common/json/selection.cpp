@@ -283,14 +283,43 @@ class Walk {
   std::map<std::size_t, Matches> from_root_;  // by operand: each is evaluated once
 };
 
+std::uint64_t path_steps_max(std::string_view document, const Path& path) {
+  // A path has some work to do even in the smallest document.
+  constexpr std::uint64_t kAddedBytes = 64;
+  const std::uint64_t bytes = document.size() + kAddedBytes;
+  std::uint64_t parts = path.selectors.size() + path.expressions.size();
+  for (const Operand& operand : path.operands) parts += 1 + operand.selectors.size();
+  const std::uint64_t passes =
+      std::min(limits::kPathPasses + limits::kPassesPerPathPart * parts, limits::kPathPassesMax);
+  return passes * bytes + limits::kValueSteps * parts + std::min(bytes * bytes, limits::kPairStepsMax);
+}
+
+// The command goes on to read or change each match. Without repetitions, a byte is in at most one match for
+// each depth.
+std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) {
+  std::uint64_t bytes = 0;
+  for (const Match& match : matches) bytes += match.end - match.at;
+  return bytes - std::min<std::uint64_t>(bytes, (limits::kDocumentDepthMax + 1) * document.size());
+}
+
+Matches walk_within_bound(std::string_view document, const Path& path, Steps steps, Budget& budget) {
+  if (!path.is_bounded) return Walk(document, path, budget).matches_of(steps);
+  const std::uint64_t aside = budget.set_aside_steps_above(path_steps_max(document, path));
+  Matches matches = Walk(document, path, budget).matches_of(steps);
+  // Some callers sort the matches before they look at the budget.
+  if (!budget.step(repeated_bytes(document, matches))) matches.clear();
+  budget.give_back_steps(aside);
+  return matches;
+}
+
 }  // namespace
 
 Matches select(std::string_view document, const Path& path, Budget& budget) {
-  return Walk(document, path, budget).matches_of(path.selectors);
+  return walk_within_bound(document, path, path.selectors, budget);
 }
 
 Matches select_parent(std::string_view document, const Path& path, Budget& budget) {
-  return Walk(document, path, budget).matches_of(Steps(path.selectors).first(path.selectors.size() - 1));
+  return walk_within_bound(document, path, Steps(path.selectors).first(path.selectors.size() - 1), budget);
 }
 
 void sort_by_place(Matches& matches) {

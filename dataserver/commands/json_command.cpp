@@ -35,7 +35,7 @@ bool JsonCommand::is_within_limits() {
 std::optional<json::Path> JsonCommand::parse_path(std::string_view text) {
   Result<json::Path> path = json::Path::parse(text);
   if (path) {
-    path->is_lenient = context.store.level() >= kLevelOfJsonFilters;
+    path->is_lenient = path->is_bounded = context.store.level() >= kLevelOfJsonFilters;
     return std::move(*path);
   }
   fail(fmt::format("ERR JSON path error: {}", path.error().message));

@@ -210,4 +210,29 @@ TEST_CASE("paths: the work follows the size of the document, whatever its depth"
   CHECK(found_in(document, "$..*", Budget(1000)) == "spent");
 }
 
+TEST_CASE("paths: a small document allows little work, whatever its command has left") {
+  const auto times = [](std::size_t count, std::string_view text) {
+    std::string all;
+    while (count-- > 0) all += text;
+    return all;
+  };
+  const std::string deep = times(120, "[") + times(120, "]");
+  for (const std::string& path : {"$" + times(3, "..*") + ".x", "$" + times(16, "[0,0]") + ".x",
+                                  std::string("$..[?(@..[?(@..x)])]"), std::string("$..[?(@..*<$..*)]")})
+    CHECK_MESSAGE(found_in(deep, path) == "spent", path);
+  const std::string wide = "[[\"" + times(10'000, "x") + "\"]]";
+  CHECK(found_in(wide, "$[0,0,0,0,0,0,0,0][0" + times(999, ",0") + "]").substr(0, 9) == "spent");
+
+  const std::string dense =
+      "[" + times(100'000, "1,") + times(2000, times(30, "[") + times(30, "]") + ",") + "1]";
+  for (const std::string& path :
+       {std::string("$..*"), std::string("$..[-1,::2]"), std::string("$..[?(@.a||@<=0)]"),
+        "$[?(@==0" + times(20, "||@<=0") + ")]"}) {
+    CHECK_MESSAGE(found_in(dense, path) != "spent", path);
+    CHECK_MESSAGE(found_in(deep, path) != "spent", path);
+  }
+  const std::string two_lists = "[[" + times(200, "1000,") + "7],[" + times(200, "2000,") + "7]]";
+  CHECK(found_in(two_lists, "$[0][?(@==$[1][*])]") == "7");
+}
+
 }  // namespace ringhold::json

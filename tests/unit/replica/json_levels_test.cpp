@@ -33,4 +33,15 @@ TEST_CASE("filters on scalars, early indexes and packed floats replay as they ra
   }
 }
 
+TEST_CASE("a path that is too costly for its document still replays from an older log") {
+  for (const ReleaseLevel level : {kLevelOfJson, kLevelOfJsonFilters}) {
+    TwoReplicas shard(level);
+    shard.apply_one({"JSON.SET", "k", "$", std::string(60, '[') + std::string(60, ']')});
+    const std::string reply = shard.apply_one(transaction({{"JSON.DEL", "k", "$..*..*..*"}}));
+    CHECK(reply.starts_with(level == kLevelOfJson ? "*1\r\n:1\r\n"
+                                                  : "*1\r\n-ERR the path takes too many steps"));
+    CHECK(shard.agree());
+  }
+}
+
 }  // namespace ringhold::testing
