@@ -20,8 +20,11 @@ inline constexpr int kGatheredWaves = 4;
 // worker acknowledges its reply with its next wake-up before that, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
 inline constinit Knob kUnacknowledgedBytesMax = kMiB;
-// The keys of one BLPOP, XREAD or the like, if they are in several slots: each is a request to its shard.
+// The keys of one BLPOP, XREAD or the like, if they are in several slots: each may be a request.
 inline constexpr std::size_t kSpreadKeysMax = 10'000;
+// Up to this size, such a command asks each shard for all its keys at once. The first of those requests holds
+// the keys twice, and must not be too large where the command is not.
+inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
 // How often such a command looks whether a key that has not answered is to be passed over.
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 

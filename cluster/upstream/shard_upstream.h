@@ -94,6 +94,10 @@ class ShardUpstream final : private PeerLinkHandler {
   bool is_durable() const { return term_ > 0; }
   // Whether all its replicas understand chains.
   bool keeps_reads() const { return is_durable() && log_level_ >= kLevelOfKeptReads; }
+  // False while there is no link to it.
+  bool leader_has_level(ReleaseLevel level) const {
+    return is_open(lanes_.front()) && lanes_.front().link->peer_level() >= level;
+  }
   // Gives the request the next number of this loop's session. Its deadline is set when it is first written.
   void give_stamp(UpstreamRequest& request) {
     request.stamps = &stamps_;

@@ -36,8 +36,7 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
 
 void SpreadWait::begin() {
   has_begun_ = true;
-  for (std::size_t index = 0; index < keys_.size(); ++index)
-    ask(index, blocks() ? OfferMode::kFirst : OfferMode::kLook, index == 0 ? arguments_.view() : "");
+  ask_unasked_keys();
   proceed();
 }
 
@@ -69,11 +68,16 @@ void SpreadWait::withdraw() {
   guard_.end();
   if (timer_ != nullptr) timer_->stop();
   for (std::size_t index = 0; index < keys_.size(); ++index) sender_.cancel_wait(index);
+  for (const auto& [tag, offer] : shard_offers_) sender_.cancel_wait(tag);
 }
 
 // --- what the shards say ---
 
-void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::string_view /*text*/) {
+void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
+  if (tag >= first_shard_tag()) {
+    on_shard_event(tag, channel, text);
+    return proceed();
+  }
   if (tag >= keys_.size() || keys_[tag].state > State::kEmpty) return;
   has_late_offer_ = has_late_offer_ || (keys_[tag].state == State::kEmpty && channel == kKeyIsOffered);
   keys_[tag].state = channel == kKeyIsOffered && row_.is_write() ? State::kOffered : State::kEmpty;
@@ -81,6 +85,10 @@ void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::stri
 }
 
 void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
+  if (tag >= first_shard_tag()) {
+    on_shard_reply(tag, reply);
+    return proceed();
+  }
   const bool is_of_take = tag >= keys_.size();
   Key& key = keys_[tag % keys_.size()];
   if (!is_of_take && key.state > State::kEmpty) return;
@@ -125,6 +133,8 @@ void SpreadWait::serve_first_key() {
   if (taken && keys_[*taken].state == State::kAnswered) return finish(keys_[*taken].reply);
   if (!refusal_.empty()) return finish(refusal_);
   if (std::exchange(has_late_offer_, false)) ask_earlier_keys();
+  end_released_offers();
+  ask_unasked_keys();
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     const Key& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
@@ -139,7 +149,14 @@ void SpreadWait::serve_first_key() {
 void SpreadWait::ask_earlier_keys() {
   const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
-    if (key->state == State::kEmpty) ask_again(static_cast<std::size_t>(key - keys_.begin()));
+    if (key->state != State::kEmpty) continue;
+    if (key->shard_offer == 0) {
+      ask_again(static_cast<std::size_t>(key - keys_.begin()));
+    } else if (shard_offers_.at(key->shard_offer).is_over) {
+      release_key(*key, key->shard_offer, /*is_left_out=*/false);  // that OFFER keeps its claim
+    } else {
+      release_keys(key->shard_offer, /*are_left_out=*/false);
+    }
   }
 }
 
@@ -152,8 +169,7 @@ void SpreadWait::await_namesakes() {
   }
   for (std::size_t index = 0; index < keys_.size() && !woken.empty(); ++index) {
     if (keys_[index].state != State::kEmpty || !woken.contains(commands_.key(index))) continue;
-    keys_[index].state = State::kSilent;
-    asked_at_ = router_.world().clock.turn_time();
+    mark_asked(keys_[index], 0);
     if (args_[args_.size() - keys_.size() + index] != "$") ask_again(index);
   }
 }
@@ -189,7 +205,7 @@ void SpreadWait::wait_on() {
 // The OFFER of a command that does not block has a deadline instead.
 bool SpreadWait::awaits(std::size_t index) {
   if (!blocks()) return true;
-  const auto waited = router_.world().clock.turn_time() - asked_at_;
+  const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
   const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
   if (waited >= limits::kFirstLookTime || (upstream != nullptr && upstream->is_down())) return false;
   if (timer_ == nullptr) timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
@@ -197,22 +213,36 @@ bool SpreadWait::awaits(std::size_t index) {
   return true;
 }
 
-void SpreadWait::ask(std::size_t index, OfferMode mode, std::string_view shown) {
+void SpreadWait::ask(std::size_t index) {
+  const OfferMode mode = keys_[index].was_seen ? OfferMode::kAgain : OfferMode::kFirst;
+  std::vector<std::string_view> args;
+  commands_.append_command(index, args);
+  mark_asked(keys_[index], 0);
+  send_offer(index, blocks() ? mode : OfferMode::kLook, std::move(args), index);
+}
+
+void SpreadWait::mark_asked(Key& key, std::uint64_t shard_offer) {
+  key.state = State::kSilent;
+  key.shard_offer = shard_offer;
+  key.asked_at = router_.world().clock.turn_time();
+}
+
+void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args,
+                            std::uint64_t tag) {
   const CommandRow& row = command_row(CommandId::kOffer);
   const char letter = static_cast<char>(mode);
-  std::vector<std::string_view> args = {row.name, commands_.key(index), {&letter, 1}, shown};
-  commands_.append_command(index, args);
-  keys_[index].state = State::kSilent;
-  asked_at_ = router_.world().clock.turn_time();
+  const std::string_view shown = index == 0 && !std::exchange(is_shown_, true) ? arguments_.view() : "";
+  args.insert(args.begin(), {row.name, commands_.key(index), {&letter, 1}, shown});
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
   command.is_impatient = !blocks();
-  sender_.submit(command, *this, index);
+  sender_.submit(command, *this, tag);
 }
 
 void SpreadWait::ask_again(std::size_t index) {
   sender_.cancel_wait(index);
-  ask(index, OfferMode::kAgain);
+  keys_[index].was_seen = true;
+  ask(index);
   proceed();
 }
 
@@ -222,6 +252,7 @@ void SpreadWait::take(std::size_t index) {
   std::vector<std::string_view> args = {row.name, commands_.key(index)};
   commands_.append_command(index, args);
   keys_[index].state = State::kTaking;
+  keys_[index].shard_offer = 0;
   taking_ = index;
   ClientCommand command{row, args, resp_, role_};
   command.is_impatient = !blocks();
@@ -229,6 +260,7 @@ void SpreadWait::take(std::size_t index) {
   if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
   // A TAKE_TURN claims its element itself. The OFFER's claim has to stand for an ATOMIC.
   if (!moves) sender_.cancel_wait(index);
+  decline_shard_offers();
 }
 
 // Each reply is an array, or in RESP3 a map, of one stream.

@@ -5,6 +5,8 @@
 //          ▲                                                      │ found nothing
 //          └──────────────────────────────────────────────────────┘
 //
+// The keys of one shard share an OFFER where they can: spread_wait_shards.cpp.
+//
 // Its sink only records what comes. It acts in a callback of its own, because the router may be going through
 // the requests that it ends.
 //
@@ -12,6 +14,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -61,12 +64,22 @@ class SpreadWait final : private ReplySink {
     kTaking,    // a take is under way
     kSpent,     // the take has found nothing, and there is no OFFER
     kAnswered,  // with an error, or with elements
+    kUnasked,   // it needs an OFFER
   };
   struct Key {
-    State state = State::kSilent;
+    State state = State::kUnasked;
     std::string reply;
     CommandOutcome outcome = CommandOutcome::kExecuted;
-    bool was_woken = false;  // it was empty before its reply, and await_namesakes() has not seen that
+    bool was_woken = false;         // it was empty before its reply, and await_namesakes() has not seen that
+    bool was_seen = false;          // a shard has looked at it, so another type is no error any more
+    bool is_left_out = false;       // it needs an OFFER of its own
+    std::uint64_t shard_offer = 0;  // the tag of the OFFER that it shares; 0: none
+    MonoTime asked_at{};
+  };
+  struct ShardOffer {
+    std::vector<std::size_t> indexes;  // of its keys; empty once they are released
+    bool has_answered = false;
+    bool is_over = false;  // further events and its reply mean nothing
   };
 
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
@@ -82,7 +95,10 @@ class SpreadWait final : private ReplySink {
   void wait_on();
   // Whether the answer of this silent key is still waited for.
   bool awaits(std::size_t index);
-  void ask(std::size_t index, OfferMode mode, std::string_view shown = {});
+  void ask(std::size_t index);
+  void mark_asked(Key& key, std::uint64_t shard_offer);
+  // `args` is the command in the OFFER, and `index` its first key.
+  void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
   void await_namesakes();
@@ -91,6 +107,18 @@ class SpreadWait final : private ReplySink {
   void finish(std::string_view reply);
   std::uint64_t take_tag(std::size_t index) const { return keys_.size() + index; }
   bool blocks() const { return row_.has(kBlocking); }
+
+  // --- spread_wait_shards.cpp ---
+  std::uint64_t first_shard_tag() const { return 2 * keys_.size(); }
+  void ask_unasked_keys();
+  void ask_shard(std::vector<std::size_t> indexes);
+  void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
+  void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
+  // These make keys that share the OFFER unasked.
+  static void release_key(Key& key, std::uint64_t tag, bool is_left_out);
+  void release_keys(std::uint64_t tag, bool are_left_out);
+  void end_released_offers();
+  void decline_shard_offers();
 
   Router& router_;
   Sender& sender_;
@@ -102,13 +130,15 @@ class SpreadWait final : private ReplySink {
   std::vector<std::string_view> args_;
   KeyByKey commands_;
   std::vector<Key> keys_;
+  std::map<std::uint64_t, ShardOffer> shard_offers_;  // by tag
+  std::uint64_t shard_offers_sent_ = 0;
   std::size_t reply_bytes_ = 0;
   MonoTime began_at_{};                // its place in the queues
-  MonoTime asked_at_{};                // when it last sent OFFERs
   std::optional<std::size_t> taking_;  // the key of the last take, until advance() has seen its reply
   std::string refusal_;
   std::unique_ptr<Timer> timer_;  // runs while it waits for a silent key
   bool has_begun_ = false;
+  bool is_shown_ = false;   // to MONITOR
   bool has_taken_ = false;  // elements
   bool is_ending_ = false;
   bool advances_soon_ = false;

@@ -34,6 +34,7 @@
 //      and a part's share of the reply; geo results without libm; what a load or a dropped tenant deletes is
 //      kept; JSON filters on scalars, indexes before the first element, exact packed floats; XSETID, a
 //      group's lag and HEXPIRE's errors as in Redis 7.4; every Welcome has the advertised address
+//      one OFFER for several keys of a shard; the steps of a JSON path follow the size of its document
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -95,6 +96,7 @@ inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
 inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
 inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
+inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
 inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
 
 inline constexpr ReleaseLevel kOwnLevel = 15;

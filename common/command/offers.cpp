@@ -14,13 +14,17 @@ const CommandRow& blocking_form_of(const CommandRow& row) {
 }
 
 std::optional<OfferMode> offer_mode_named(std::string_view word) {
-  for (const OfferMode mode : {OfferMode::kFirst, OfferMode::kAgain, OfferMode::kLook}) {
+  for (const OfferMode mode : {OfferMode::kFirst, OfferMode::kAgain, OfferMode::kLook, OfferMode::kShard}) {
     if (word.size() == 1 && word.front() == static_cast<char>(mode)) return mode;
   }
   return std::nullopt;
 }
 
 }  // namespace
+
+bool is_shard_offer(const CommandRow& row, std::span<const std::string_view> args) {
+  return row.id == CommandId::kOffer && offer_mode_named(args[2]) == OfferMode::kShard;
+}
 
 WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string_view> args) {
   const bool is_take = row.id == CommandId::kTakeTurn;
@@ -32,8 +36,13 @@ WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string
       (!is_take && !command.offer))
     return {};
   const Result<KeyByKey> keys = KeyByKey::parse(*command.row, inner);
+  if (!keys || keys->size() == 0 || keys->key(0) != args[1]) return {};
+  if (command.offer == OfferMode::kShard) {
+    const bool is_pop = command.row->id == CommandId::kBlpop || command.row->id == CommandId::kBzpopmin;
+    return is_pop ? command : WaitingCommand();
+  }
   const bool stays_in_slot = !is_take || (command.row->is_write() && command.row->keys.second_flags == 0);
-  return keys && keys->size() == 1 && keys->key(0) == args[1] && stays_in_slot ? command : WaitingCommand();
+  return keys->size() == 1 && stays_in_slot ? command : WaitingCommand();
 }
 
 Result<KeyByKey> KeyByKey::parse(const CommandRow& row, std::span<const std::string_view> args) {

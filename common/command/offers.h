@@ -4,7 +4,8 @@
 //   TAKE_TURN key command ...            takes what there is, and does not wait
 //
 // `command` is a blocking command on that key alone; a BLMOVE keeps its destination. `shown` is the client's
-// command for MONITOR, as by encode_arguments, or empty.
+// command for MONITOR, as by encode_arguments, or empty. With OfferMode::kShard, `command` is a BLPOP or
+// BZPOPMIN on several keys, of which `key` is the first.
 #pragma once
 
 #include <cstddef>
@@ -21,12 +22,25 @@ enum class OfferMode : char {
   kFirst = 'f',  // a key of another type is an error
   kAgain = 'a',  // after a take that found nothing, or before one of a later key
   kLook = 'l',   // for a command that does not block: the first answer is the last
+  kShard = 's',  // for the first of several keys that has an element; from kLevelOfShardOffers on
 };
 inline constexpr std::size_t kOfferShownArgument = 3;
 
 // The events of an OFFER. An XREAD takes nothing, so its entries are the OFFER's reply instead.
 inline constexpr std::string_view kKeyIsEmpty = "empty";
 inline constexpr std::string_view kKeyIsOffered = "offered";
+// With OfferMode::kShard, the text of an event is an index among the command's keys. "Empty" is said of all
+// keys before it; "offered" says the same, and ends the wait for all other keys. There are two more events.
+//
+// The key needs an OFFER of its own. Later events do not concern it.
+inline constexpr std::string_view kKeyIsLeftOut = "left-out";
+// Like kKeyIsOffered, and no transaction across shards has been at this shard during the wait.
+inline constexpr std::string_view kKeyIsOfferedWithoutLocks = "offered-without-locks";
+
+inline constexpr std::string_view kMalformedTurn = "ERR malformed turn of a waiting command";
+
+// Such an OFFER is accepted whoever owns or has locked its slots, because it checks that for each key itself.
+bool is_shard_offer(const CommandRow& row, std::span<const std::string_view> args);
 
 struct WaitingCommand {
   const CommandRow* row = nullptr;

@@ -24,18 +24,11 @@ namespace {
 constexpr std::string_view kReplyNotKept =
     "-UNCERTAIN an element was taken for this client, but the reply was lost and is too large to be kept\r\n";
 
-constexpr std::string_view kMalformedTurn = "ERR malformed turn of a waiting command";
-
 QueueName queue_for(const CommandRow& row, std::optional<std::string_view> group, NamedKey key) {
   if (row.group == CommandGroup::kList) return {std::move(key), QueueKind::kList, {}};
   if (row.group == CommandGroup::kSortedSet) return {std::move(key), QueueKind::kSortedSet, {}};
   if (!group || row.is_read_only()) return {std::move(key), QueueKind::kStream, {}};
   return {std::move(key), QueueKind::kStreamGroup, std::string(*group)};
-}
-
-ValueType awaited_type(QueueKind kind) {
-  if (kind == QueueKind::kList) return ValueType::kList;
-  return kind == QueueKind::kSortedSet ? ValueType::kZset : ValueType::kStream;
 }
 
 }  // namespace
@@ -97,8 +90,9 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   const CommandRow& row = *command.row;
   const std::span<const std::string_view> args = command.args;
   std::vector<std::uint32_t> keys;
+  const bool joins_later = command.offer == OfferMode::kShard;
   // An invalid command is executed as sent, and gets its error that way.
-  if (!key_positions(row, args, keys)) keys.clear();
+  if (joins_later || !key_positions(row, args, keys)) keys.clear();
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
   const Stamp stamp = command.offer ? Stamp() : held.stamp;
   // The client may ask again before its old connection is found to be broken.
@@ -136,7 +130,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   }
   by_request_[{&handler, request}] = id;
   if (stamp.session != 0) by_session_[stamp.session] = id;
-  queues_.add(id, held.since, std::move(names));
+  joins_later ? queues_.add_chooser(id, held.since) : queues_.add(id, held.since, std::move(names));
   observe_store();
   return id;
 }
@@ -244,8 +238,10 @@ void BlockedClients::serve_ready_keys() {
     run_wakeups();
   } while (!ready_keys_.empty());
   for (const Id id : std::exchange(decided_, {})) {
-    if (clients_.contains(id) && !queues_.is_woken(id)) answer_first(id, kKeyIsEmpty);
+    if (!clients_.contains(id) || queues_.is_woken(id)) continue;
+    clients_.at(id).is_shard_offer ? look_at_later_keys(id) : answer_first(id, kKeyIsEmpty);
   }
+  run_wakeups();
   is_serving_ = false;
 }
 
@@ -360,17 +356,22 @@ void BlockedClients::run_wakeups() {
 
 bool BlockedClients::put_off(Id id) {
   if (queues_.queues_of(id).empty()) return false;
-  const NamedKey& key = queues_.queues_of(id).front().key;
+  const NamedKey& key = queues_.queues_of(id)[queues_.chosen(id)].key;
   const Slot slot = slot_of(key.name, key.database);
   if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
   queues_.requeue(id);
   const Client& client = clients_.at(id);
-  client.is_cancelled ? finish(id, ReplyStatus::kDone, timeout_reply(client.resp))
-                      : void(put_off_[slot].insert(id));
+  if (client.is_cancelled) {
+    finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
+    return true;
+  }
+  put_off_[slot].insert(id);
+  if (client.is_shard_offer) serve_unlocked_keys(id);
   return true;
 }
 
 void BlockedClients::on_unlocked() {
+  first_id_after_locks_ = next_id_;
   for (auto next = put_off_.begin(); next != put_off_.end();) {
     if (shard_.locks().is_closed(next->first)) {
       ++next;
@@ -441,6 +442,8 @@ void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
                                 ? std::string(errors::kWrongType)
                                 : why_not_waiting(id, *command.row, command.args);
   if (!error.empty()) return finish(id, ReplyStatus::kDone, encode_error(error));
+  client.is_shard_offer = command.offer == OfferMode::kShard;
+  if (client.is_shard_offer) return look_at_keys(id, command);
   const QueueName& name = queues_.queues_of(id).front();
   // A command that does not block ignores claims. If the store is ahead of the log, only its take can tell.
   const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
@@ -456,17 +459,21 @@ void BlockedClients::make_offer(Id id) {
   Client& client = clients_.at(id);
   if (client.is_cancelled || (client.moves && count_elements(queues_.queues_of(id).front()) == 0))
     return on_end(id, CommandEnd::kDone, timeout_reply(client.resp), {});
-  client.owes_first_answer = client.has_claim = true;
+  client.owes_first_answer = false;
+  client.has_claim = true;
+  client.is_shard_offer ? offer_chosen_key(id) : send_event(client, kKeyIsOffered);
   ++claimed_[queues_.queues_of(id).front()].count;
-  answer_first(id, kKeyIsOffered);
   claims_.emplace_back(world_.clock.turn_time() + limits::kOfferTime, id);
   if (!claims_timer_->active()) claims_timer_->start(limits::kOfferTime);
 }
 
 void BlockedClients::answer_first(Id id, std::string_view event) {
   Client& client = clients_.at(id);
-  if (!std::exchange(client.owes_first_answer, false)) return;
-  outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, {}, event});
+  if (std::exchange(client.owes_first_answer, false)) send_event(client, event);
+}
+
+void BlockedClients::send_event(const Client& client, std::string_view event, std::string text) {
+  outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, std::move(text), event});
   notify_soon();
 }
 
@@ -543,6 +550,11 @@ void BlockedClients::return_unserved() {
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
     if (is_taking(id)) continue;
+    if (leads && client.is_shard_offer) {
+      // Its sender divides the keys among the shards again.
+      if (!owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
+      continue;
+    }
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(client.arguments, args));
     Call call{.row = find_command(args).row, .args = args, .database = client.database};
@@ -577,7 +589,7 @@ void BlockedClients::notify_soon() {
       const Outcome outcome = std::move(outcomes_.front());
       outcomes_.pop_front();
       outcome.event.empty() ? outcome.handler->on_wait_ended(outcome.request, outcome.status, outcome.reply)
-                            : outcome.handler->on_message({outcome.request}, outcome.event, {});
+                            : outcome.handler->on_message({outcome.request}, outcome.event, outcome.reply);
     }
     if (life.expired()) return;
     outcome_bytes_ = 0;

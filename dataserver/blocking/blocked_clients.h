@@ -13,7 +13,7 @@
 // elements to (effects.h), the wake-ups follow it in the log immediately, so no other client sees the
 // elements. Otherwise they follow after its execution.
 //
-// A client whose keys are in several slots waits by an OFFER for each (common/command/offers.h). Its wake-up
+// A client whose keys are in several slots waits by OFFERs (common/command/offers.h). Its wake-up
 // takes nothing: it tells the client, and claims the element until the OFFER ends.
 #pragma once
 
@@ -86,6 +86,9 @@ class BlockedClients final : public HeldRequests,
     bool owes_first_answer = false;
     bool moves = false;  // its take would fail on a key of another type
     bool has_claim = false;
+    bool is_shard_offer = false;
+    std::size_t next_key = 0;                   // the first that such an OFFER has not looked at
+    std::vector<std::size_t> key_indexes = {};  // among its keys, for each of its queues
   };
   // The offers of a queue's elements.
   struct Claims {
@@ -96,7 +99,7 @@ class BlockedClients final : public HeldRequests,
     HeldRequestHandler* handler;
     std::uint64_t request;
     ReplyStatus status;
-    std::string reply;
+    std::string reply;            // or the text of the event
     std::string_view event = {};  // if there is one, the request goes on
   };
 
@@ -130,6 +133,7 @@ class BlockedClients final : public HeldRequests,
   void begin_offer(Id id, const WaitingCommand& command);
   void make_offer(Id id);
   void answer_first(Id id, std::string_view event);
+  void send_event(const Client& client, std::string_view event, std::string text = {});
   void end_claim(Id id);
   void end_old_claims();
   // Whether something may be taken for the client, so that it has to wait for that outcome.
@@ -139,6 +143,15 @@ class BlockedClients final : public HeldRequests,
   void notify_soon();
   void observe_store();
 
+  // --- shard_offers.cpp ---
+  void look_at_keys(Id id, const WaitingCommand& command);
+  // Returns false if the key has an element for the client, or may have one when a claim ends.
+  bool look_at_key(Id id, Client& client, const QueueName& name, std::size_t index);
+  void look_at_later_keys(Id id);
+  void serve_unlocked_keys(Id id);
+  void offer_chosen_key(Id id);
+  bool owns_queues_of(Id id) const;
+
   World world_;
   LocalShard& shard_;
   Store& store_;
@@ -146,6 +159,7 @@ class BlockedClients final : public HeldRequests,
   WaitQueues queues_;
   std::map<Id, Client> clients_;  // ids ascend in the order of arrival
   Id next_id_ = 1;
+  Id first_id_after_locks_ = 0;  // earlier clients have waited during a step of a transaction across shards
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
   std::map<std::uint64_t, Id> by_session_;  // by the session of their stamps
   std::vector<NamedKey> ready_keys_;        // keys with waiting clients and new elements

@@ -5,44 +5,92 @@
 namespace ringhold {
 
 void WaitQueues::add(Id id, UnixMs since, std::vector<QueueName> names) {
-  enqueue(id, clients_.emplace(id, Client{since, std::move(names)}).first->second);
+  Client& client = clients_[id] = {.since = since, .names = std::move(names)};
+  client.memberships.reserve(client.names.size());
+  for (const QueueName& name : client.names) enter(id, client, name);
 }
 
-void WaitQueues::enqueue(Id id, const Client& client) {
-  for (std::size_t at = 0; at < client.names.size(); ++at)
-    queues_[client.names[at]].waiting.emplace(std::pair(client.since, id), at);
+void WaitQueues::add_chooser(Id id, UnixMs since) {
+  clients_[id] = {.since = since, .chooses = true};
+}
+
+bool WaitQueues::join(Id id, const QueueName& name) {
+  Client& client = clients_.at(id);
+  if (!enter(id, client, name)) return false;
+  client.names.push_back(name);
+  return true;
+}
+
+bool WaitQueues::enter(Id id, Client& client, const QueueName& name) {
+  const auto queue = queues_.try_emplace(name).first;
+  Waiting& others = queue->second.waiting;
+  const auto place = others.emplace_hint(others.end(), std::pair(client.since, id), client.waits_in);
+  if (place->second != client.waits_in) return false;
+  client.memberships.push_back({queue, place});
+  ++client.waits_in;
+  ++queue->second.clients;
+  return true;
+}
+
+void WaitQueues::leave(const Membership& membership) {
+  if (--membership.queue->second.clients == 0) queues_.erase(membership.queue);
+}
+
+void WaitQueues::stop_waiting_from(Client& client, std::size_t index) {
+  while (client.waits_in > index) {
+    const Membership& membership = client.memberships[--client.waits_in];
+    membership.queue->second.waiting.erase(membership.place);
+  }
 }
 
 void WaitQueues::remove(Id id) {
-  const Client client = std::move(clients_.extract(id).mapped());
-  for (const QueueName& name : client.names) {
-    const auto queue = queues_.find(name);
-    queue->second.waiting.erase({client.since, id});
-    if (queue->second.waiting.empty() && queue->second.woken == 0) queues_.erase(queue);
-  }
+  Client& client = clients_.at(id);
+  stop_waiting_from(client, 0);
+  for (const Membership& membership : client.memberships) leave(membership);
+  clients_.erase(id);
 }
 
 void WaitQueues::wake(Id id) {
   Client& client = clients_.at(id);
   client.is_woken = true;
-  for (const QueueName& name : client.names) {
-    Queue& queue = queues_.at(name);
-    queue.waiting.erase({client.since, id});
-    ++queue.woken;
-  }
+  stop_waiting_from(client, 0);
+  for (const Membership& membership : client.memberships) ++membership.queue->second.claims;
   woken_.push_back(id);
 }
 
+WaitQueues::Queue* WaitQueues::wake_front(Queue& queue) {
+  const auto [place, index] =
+      broken(Bug::kNewestServedFirst) ? *queue.waiting.rbegin() : *queue.waiting.begin();
+  const Id id = place.second;
+  Client& client = clients_.at(id);
+  if (!client.chooses) {
+    wake(id);
+    return nullptr;
+  }
+  Queue* given_up = nullptr;
+  if (std::exchange(client.is_woken, true)) {
+    given_up = &client.memberships[client.waits_in].queue->second;
+    --given_up->claims;
+  } else {
+    woken_.push_back(id);
+  }
+  stop_waiting_from(client, index);
+  ++queue.claims;
+  return given_up;
+}
+
 void WaitQueues::wake_first(const QueueName& name, std::size_t count) {
-  const Waiting& clients = waiting(name);
-  for (; count > 0 && !clients.empty(); --count)
-    wake((broken(Bug::kNewestServedFirst) ? *clients.rbegin() : *clients.begin()).first.second);
+  const auto found = queues_.find(name);
+  for (; count > 0 && found != queues_.end() && !found->second.waiting.empty(); --count) {
+    for (Queue* queue = &found->second; queue != nullptr && !queue->waiting.empty();)
+      queue = wake_front(*queue);
+  }
 }
 
 void WaitQueues::wake_for(const QueueName& name, std::size_t elements) {
-  const auto queue = queues_.find(name);
-  if (queue != queues_.end() && queue->second.woken < elements)
-    wake_first(name, elements - queue->second.woken);
+  const auto queue = elements == 0 ? queues_.end() : queues_.find(name);
+  if (queue != queues_.end() && queue->second.claims < elements)
+    wake_first(name, elements - queue->second.claims);
 }
 
 std::optional<WaitQueues::Id> WaitQueues::next_woken() {
@@ -55,8 +103,24 @@ std::optional<WaitQueues::Id> WaitQueues::next_woken() {
 void WaitQueues::requeue(Id id) {
   Client& client = clients_.at(id);
   client.is_woken = false;
-  for (const QueueName& name : client.names) --queues_.at(name).woken;
-  enqueue(id, client);
+  for (const std::size_t first = client.waits_in; client.waits_in < client.names.size(); ++client.waits_in) {
+    Membership& membership = client.memberships[client.waits_in];
+    Queue& queue = membership.queue->second;
+    if (!client.chooses || client.waits_in == first) --queue.claims;
+    membership.place =
+        queue.waiting.emplace_hint(queue.waiting.begin(), std::pair(client.since, id), client.waits_in);
+  }
+}
+
+void WaitQueues::keep_only_chosen(Id id) {
+  Client& client = clients_.at(id);
+  const Membership kept = client.memberships[client.waits_in];
+  stop_waiting_from(client, 0);
+  for (const Membership& membership : client.memberships) {
+    if (membership.queue != kept.queue) leave(membership);
+  }
+  client.memberships.assign(1, kept);
+  client.names.assign(1, kept.queue->first);
 }
 
 const WaitQueues::Waiting& WaitQueues::waiting(const QueueName& name) const {

@@ -105,7 +105,7 @@ bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) 
     call = {inner.row, inner.args, call.database, call.resp, call.stamp, call.sender};
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
-  if (!shard_.locks().blocks(call)) return false;
+  if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
   requests_.await_locks(message, call);
   return true;
 }

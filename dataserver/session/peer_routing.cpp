@@ -5,6 +5,7 @@
 
 #include "common/acl/limits.h"
 #include "common/base/bug.h"
+#include "common/command/offers.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/session/peer_session.h"
 
@@ -54,7 +55,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (!call.slot && row.routing == Routing::kKeys && message.version.is_none() &&
       placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
     return refuse(kCrossSlot);
-  return serves_keys(message, call) || send_back(ReplyStatus::kNotOwner);
+  return serves_keys(message, call) || is_shard_offer(row, call.args) || send_back(ReplyStatus::kNotOwner);
 }
 
 // Whether the sender has allowed a command by users that have changed since. It checks the command again with

@@ -2,11 +2,13 @@
 
 import itertools
 import json
+import re
+import select
 import threading
 import time
 
 import redis
-from harness.case import case, note
+from harness.case import case, expect_limit, note
 from harness.cluster import Cluster, entry, keys_of
 from harness.relay import Relay
 from harness.replicas import SLOWER, ReplicatedCluster
@@ -33,6 +35,16 @@ def wait_blocked(node, count):
 def key_of_each_shard(cluster):
     owners = [owner[0] for owner in cluster.owners()]
     return [keys_of(owners, shard, 1)[0] for shard in sorted(set(owners))]
+
+
+def interleaved_keys(cluster, count):
+    """So many keys of each shard; neighbours are on different shards."""
+    owners = [owner[0] for owner in cluster.owners()]
+    return [key for keys in zip(*(keys_of(owners, shard, count) for shard in sorted(set(owners)))) for key in keys]
+
+
+def upstream_requests(client):
+    return int(re.search(rb"^ringhold_upstream_requests_total (\d+)", client.command("METRICS"), re.MULTILINE)[1])
 
 
 def play(node, database, protocol):
@@ -77,6 +89,71 @@ def the_first_key_wins_if_a_transaction_fills_two(place):
             wait_blocked(cluster.proxy, 1)
             client.pipeline().rpush(second, "low").rpush(first, "high").execute()
             assert waiter.reply() == [first.encode(), b"high"] and client.lpop(second) == "low"
+
+
+@case(variants=PLACES)
+def a_job_costs_a_request_for_each_shard_and_none_for_each_queue(place):
+    with place() as cluster, cluster.proxy.connect() as client:
+        queues, workers = interleaved_keys(cluster, 17), {}
+        for _ in range(10):
+            worker = cluster.proxy.connect()
+            worker.send_command("BRPOP", *queues, 0)
+            workers[worker.socket] = worker
+        wait_blocked(cluster.proxy, len(workers))
+        for burst in (1, len(queues)):
+            before, taken = upstream_requests(client), []
+            for start in range(0, len(queues), burst):
+                client.send(b"".join(encode("LPUSH", queue, "job") for queue in queues[start:start + burst]))
+                for _ in range(burst):
+                    assert client.reply() == 1
+                    ready = select.select(list(workers), [], [], 10)[0]
+                    assert ready, "no worker has got the job"
+                    taken.append(workers[ready[0]].reply()[0].decode())
+                    workers[ready[0]].send_command("BRPOP", *queues, 0)
+            each = (upstream_requests(client) - before) / len(queues)
+            note(f"bursts of {burst}: {each:.1f} requests for a job")
+            # A push, three offers and a take. On a busy machine claims expire, and some takes find nothing.
+            assert sorted(taken) == sorted(queues) and each < 12, each
+            expect_limit(each < 6, each)
+
+
+@case(slow=True, variants=PLACES)
+def many_keys_of_each_shard_keep_their_order(place):
+    with place() as cluster, cluster.proxy.connect() as waiter, cluster.proxy.connect() as later, cluster.proxy.redis() as client:
+        keys = interleaved_keys(cluster, 2)
+        for key in keys:
+            client.zadd(key, {"job": 1})
+        assert str(waiter.command("BLPOP", "none", *keys, 0)).startswith("WRONGTYPE")
+        assert [waiter.command("BZPOPMAX", *keys, *keys, 0.001)[0].decode() for _ in keys] == keys
+        keys.append(f"{{{keys[0]}}}:same-slot")
+        for first, second in itertools.combinations(keys, 2):
+            waiter.send_command("BLPOP", *keys, 0)
+            wait_blocked(cluster.proxy, 1)
+            client.pipeline().rpush(second, "low").rpush(first, "high").execute()
+            assert waiter.reply() == [first.encode(), b"high"] and client.lpop(second) == "low"
+        for count, one in enumerate((waiter, later), 1):
+            one.send_command("BLPOP", *keys, 0)
+            wait_blocked(cluster.proxy, count)
+        for one, key in ((waiter, keys[4]), (later, keys[0])):
+            client.rpush(key, "job")
+            assert one.reply() == [key.encode(), b"job"]
+
+
+@case(slow=True)
+def a_locked_key_hides_no_other_key_of_its_shard():
+    with Cluster(2, *PATIENT, dataserver_flags=PATIENT) as cluster, cluster.proxy.connect() as holder, cluster.proxy.connect() as client:
+        home, locked, _, free = interleaved_keys(cluster, 2)
+        assert [client.command("RPUSH", key, 1, 2) for key in (locked, free)] == [2, 2]
+        holder.send_command("EVAL", "redis.log(redis.LOG_WARNING, 'spinning') while true do end", 2, home, locked)
+        cluster["a"].wait_log("spinning")
+        cluster["a"].pause()
+        try:
+            assert client.command("BLPOP", free, locked, 0) == [free.encode(), b"1"]
+            expect_limit(client.command("BLPOP", locked, free, 0) == [free.encode(), b"2"], "the script had ended before the pause")
+        finally:
+            cluster["a"].resume()
+        assert isinstance(holder.reply(), Exception)
+        assert client.command("BLPOP", locked, free, 0)[0] == locked.encode()
 
 
 @case()

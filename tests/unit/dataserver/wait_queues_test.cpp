@@ -40,6 +40,32 @@ TEST_CASE_FIXTURE(QueuesFixture, "WaitQueues: no second client is woken for a cl
   CHECK(take_woken() == Ids{3});
 }
 
+TEST_CASE_FIXTURE(QueuesFixture, "WaitQueues: a chooser claims one element, of its earliest queue") {
+  for (WaitQueues::Id id = 1; id <= 2; ++id) {
+    queues.add_chooser(id, 0);
+    CHECK((queues.join(id, a) && queues.join(id, b) && !queues.join(id, a)));
+  }
+  for (const bool is_in_order : {true, false}) {
+    queues.wake_for(is_in_order ? a : b, 1);
+    queues.wake_for(is_in_order ? b : a, 1);
+    queues.wake_for(a, 1);
+    REQUIRE(take_woken() == Ids{1, 2});
+    CHECK(queues.chosen(1) == 0);
+    CHECK(queues.chosen(2) == 1);
+    queues.requeue(2);
+    queues.requeue(1);
+  }
+  queues.remove(2);
+  queues.wake_for(b, 1);
+  REQUIRE(take_woken() == Ids{1});
+  queues.keep_only_chosen(1);
+  CHECK(!queues.has_key(a.key));
+  CHECK(queues.queues_of(1) == std::vector{b});
+  queues.requeue(1);
+  queues.remove(1);
+  CHECK(queues.empty());
+}
+
 TEST_CASE_FIXTURE(QueuesFixture, "WaitQueues: a client with several keys wakes once and claims at each") {
   queues.add(1, 0, {a, b});
   queues.add(2, 0, {b});

@@ -1,0 +1,118 @@
+// SpreadWait: the keys of one shard share an OFFER (OfferMode::kShard). Its events set the same states of the
+// keys as OFFERs of their own would.
+#include <algorithm>
+#include <utility>
+
+#include "cluster/upstream/limits.h"
+#include "cluster/upstream/router.h"
+#include "cluster/upstream/spread_wait.h"
+#include "common/base/text.h"
+#include "common/command/wait_time.h"
+#include "common/resp/memory_errors.h"
+
+namespace ringhold {
+
+// Keys after one that is offered do not matter until its take has found nothing.
+void SpreadWait::ask_unasked_keys() {
+  using ShardKeys = std::pair<const ShardUpstream*, std::vector<std::size_t>>;
+  const bool may_share =
+      blocks() && row_.group != CommandGroup::kStream && arguments_.size() <= limits::kShardOfferBytesMax;
+  std::vector<ShardKeys> shards;
+  for (std::size_t index = 0; index < keys_.size() && keys_[index].state != State::kOffered; ++index) {
+    if (keys_[index].state != State::kUnasked) continue;
+    const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
+    if (!may_share || keys_[index].is_left_out || upstream == nullptr ||
+        !upstream->leader_has_level(kLevelOfShardOffers)) {
+      ask(index);
+      continue;
+    }
+    auto shard = std::ranges::find(shards, upstream, &ShardKeys::first);
+    if (shard == shards.end()) shard = shards.insert(shard, {upstream, {}});
+    shard->second.push_back(index);
+  }
+  for (ShardKeys& shard : shards)
+    shard.second.size() == 1 ? ask(shard.second.front()) : ask_shard(std::move(shard.second));
+}
+
+// The shard needs only the keys and their type, so the simplest pop stands for the client's command.
+void SpreadWait::ask_shard(std::vector<std::size_t> indexes) {
+  const std::uint64_t tag = first_shard_tag() + shard_offers_sent_++;
+  const std::size_t first = indexes.front();
+  const CommandId pop = row_.group == CommandGroup::kList ? CommandId::kBlpop : CommandId::kBzpopmin;
+  std::vector<std::string_view> args = {command_row(pop).name};
+  for (const std::size_t index : indexes) {
+    args.push_back(commands_.key(index));
+    mark_asked(keys_[index], tag);
+  }
+  args.emplace_back("0");
+  shard_offers_[tag].indexes = std::move(indexes);
+  send_offer(first, OfferMode::kShard, std::move(args), tag);
+}
+
+// After a change of leader the OFFER is sent again as it was, so it may name keys that have left it.
+void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text) {
+  ShardOffer& offer = shard_offers_.at(tag);
+  if (offer.is_over) return;
+  offer.has_answered = true;
+  const std::size_t at = parse_uint64(text).value_or(SIZE_MAX);
+  if (at >= offer.indexes.size() + (event == kKeyIsEmpty ? 1 : 0))
+    return release_keys(tag, /*are_left_out=*/true);
+  if (event == kKeyIsLeftOut) return release_key(keys_[offer.indexes[at]], tag, /*is_left_out=*/true);
+  for (const std::size_t index : std::span(offer.indexes).first(at)) {
+    if (keys_[index].shard_offer != tag) continue;
+    keys_[index].state = State::kEmpty;
+    keys_[index].was_seen = true;
+  }
+  if (event == kKeyIsEmpty) return;
+  Key& key = keys_[offer.indexes[at]];
+  if (key.shard_offer != tag) return release_keys(tag, /*are_left_out=*/false);
+  has_late_offer_ = has_late_offer_ || (key.state == State::kEmpty && event == kKeyIsOffered);
+  key.state = State::kOffered;
+  key.was_seen = offer.is_over = true;
+}
+
+// Nil: one of its keys has moved. It is malformed to a new leader of an older release.
+void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
+  ShardOffer& offer = shard_offers_.at(tag);
+  if (offer.is_over) return;
+  if (!reply.is_error() || text_of_error(reply.bytes) == kMalformedTurn)
+    return release_keys(tag, /*are_left_out=*/reply.is_error());
+  offer.is_over = true;
+  // The command ends at that key at the latest, so the later ones need no answer.
+  const auto first = std::ranges::find(keys_, tag, &Key::shard_offer);
+  if (first != keys_.end()) keep_reply(*first, reply);
+}
+
+void SpreadWait::release_key(Key& key, std::uint64_t tag, bool is_left_out) {
+  if (key.shard_offer != tag) return;
+  key.state = State::kUnasked;
+  key.shard_offer = 0;
+  key.is_left_out = is_left_out;
+}
+
+void SpreadWait::release_keys(std::uint64_t tag, bool are_left_out) {
+  ShardOffer& offer = shard_offers_.at(tag);
+  offer.is_over = true;
+  for (const std::size_t index : std::exchange(offer.indexes, {}))
+    release_key(keys_[index], tag, are_left_out);
+}
+
+void SpreadWait::end_released_offers() {
+  for (auto next = shard_offers_.begin(); next != shard_offers_.end();) {
+    const auto offer = next++;
+    if (!offer->second.indexes.empty()) continue;
+    sender_.cancel_wait(offer->first);
+    shard_offers_.erase(offer);
+  }
+}
+
+// A take nearly always succeeds, so the other elements go to other clients without waiting for its commit. A
+// silent shard keeps its OFFER: a new one would be waited for again.
+void SpreadWait::decline_shard_offers() {
+  for (const auto& [tag, offer] : shard_offers_) {
+    if (offer.has_answered) release_keys(tag, /*are_left_out=*/false);
+  }
+  end_released_offers();
+}
+
+}  // namespace ringhold
