@@ -23,13 +23,14 @@ constexpr MovedPage kMovedPages[] = {{"replicas.md", "replication"},
 
 // A page may do what it needs and nothing else, whatever text gets into it: it runs only files of this
 // server, and cannot turn text into markup. No other page can frame it, or keep a handle to its window.
+// Its URL may contain the secret of a gateway, so it is never sent as a Referer.
 constexpr std::string_view kPageHeaders =
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'\r\n"
     "X-Frame-Options: DENY\r\n"
     "Cross-Origin-Opener-Policy: same-origin\r\n"
-    "Referrer-Policy: same-origin\r\n";
+    "Referrer-Policy: no-referrer\r\n";
 // An SVG that is opened by itself is a document, too.
 constexpr std::string_view kPictureHeaders =
     "Content-Security-Policy: default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'\r\n";
@@ -71,7 +72,7 @@ std::optional<HttpAnswer> manual_answer(std::string_view name, const HttpPages& 
   const std::string file = is_file ? std::string(name) : std::string(name.empty() ? "index" : name) + ".md";
   for (const MovedPage& moved : kMovedPages) {
     if (file != moved.from || pages.manual_file == nullptr) continue;
-    const std::string path = fmt::format("{}{}{}", kManualPrefix, moved.to, is_file ? ".md" : "");
+    const std::string path = fmt::format("{}{}", moved.to, is_file ? ".md" : "");
     return HttpAnswer{.status = 301,
                       .body = fmt::format("this page is now {}\n", path),
                       .more = fmt::format("Location: {}\r\n", path)};

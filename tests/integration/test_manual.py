@@ -60,7 +60,7 @@ def can_be_read_without_the_internet():
         page.wait("document.querySelector('#memory-bound')?.getBoundingClientRect().top < 100", "the heading is in sight")
         enter(page, "#search", "undo flush")
         shows(page, "#results", "undo-flush")
-        assert page.evaluate("document.querySelectorAll('#results a[href^=\"/docs/backups#\"]').length")
+        assert page.evaluate("document.querySelectorAll('#results a[href^=\"./backups#\"]').length")
         assert not page.problems, page.problems
         assert all(address.startswith((root, "data:")) for address in page.requests), page.requests
         assert curl(cluster.proxy, "/docs/nothing").status == 404 and curl(cluster["a"], "/docs/").status == 404
@@ -77,4 +77,4 @@ def earlier_addresses_lead_to_the_present_pages():
             page.wait(f"document.querySelector('main h1')?.textContent === {title!r}", f"{old} shows {new}")
             if "#" not in old:
                 moved = once(cluster.proxy, "GET", f"/docs/{old}.md")
-                assert (moved.status, dict(moved.fields)["location"]) == (301, f"/docs/{new}.md")
+                assert (moved.status, dict(moved.fields)["location"]) == (301, f"{new}.md")

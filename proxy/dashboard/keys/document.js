@@ -3,6 +3,7 @@
 import {fromText, percentEncoded, toText} from '../lib/bytes.js';
 import {action, el, notice, put, quiet} from '../lib/dom.js';
 import {bytes, whole} from '../lib/format.js';
+import {urlOf} from '../lib/root.js';
 import {call} from '../net/databases.js';
 import {askForDocument} from './forms.js';
 import {EDITED_BYTES_MAX, choiceButtons, indentedJson} from './value.js';
@@ -51,7 +52,7 @@ function nodeOf(label, text, room) {
 
 // `opened`: see OpenKey. Returns {node, load}.
 export function documentView(opened) {
-  const {db, key} = opened, formats = el('span'), content = el('div'), address = '/key/' + percentEncoded(key) + '?db=' + db;
+  const {db, key} = opened, formats = el('span'), content = el('div'), address = urlOf('/key/' + percentEncoded(key) + '?db=' + db);
   // Browsers take "." and ".." for folders, and a request's head is limited.
   const hasAddress = key !== '.' && key !== '..' && key.length <= 8192;
   let format = 'Tree';
@@ -59,7 +60,7 @@ export function documentView(opened) {
   const read = async () => {
     const reply = await call(db, 'JSON.GET', key);
     if (typeof reply === 'string') return toText(reply);
-    const response = reply !== null && hasAddress ? await fetch(location.origin + address, {cache: 'no-store'}) : null;
+    const response = reply !== null && hasAddress ? await fetch(address, {cache: 'no-store'}) : null;
     return response?.ok ? response.text() : null;
   };
   const load = async () => {

@@ -39,7 +39,7 @@ export function stringView(opened) {
   };
   // Browsers take "." and ".." for folders, and a request's head is limited.
   const download = key === '.' || key === '..' || key.length > 8192 ? null
-    : el('a', {href: '/key/' + percentEncoded(key) + '?db=' + db, download: key.replace(/[^\w.-]/g, '_').slice(0, 100) || 'value', class: 'small'}, 'Download');
+    : el('a', {href: 'key/' + percentEncoded(key) + '?db=' + db, download: key.replace(/[^\w.-]/g, '_').slice(0, 100) || 'value', class: 'small'}, 'Download');
   const tools = el('div', {class: 'row spread tools'}, formats, el('span', {class: 'row'}, download, action('Edit', () => opened.change(edit))));
   return {load, node: el('div', {}, tools, content, pager)};
 }

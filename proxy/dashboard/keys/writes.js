@@ -42,7 +42,7 @@ function changeListItem(db, key, {index, value: old}, commands) {
 export const setListItem = (db, key, item, value) => changeListItem(db, key, item, [['LSET', key, item.index, value]]);
 // No command removes by index, so the item is first replaced by a value that no other has.
 export function removeListItem(db, key, item) {
-  const mark = 'ringhold-deleted-' + crypto.randomUUID();
+  const mark = 'ringhold-deleted-' + crypto.getRandomValues(new Uint32Array(4)).join('-');  // randomUUID needs HTTPS
   return changeListItem(db, key, item, [['LSET', key, item.index, mark], ['LREM', key, 1, mark]]);
 }
 

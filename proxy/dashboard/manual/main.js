@@ -15,7 +15,7 @@ function showNavigation(front, titles, present) {
       const name = pageOfLink(link);
       if (!titles.has(name) || named.has(name)) continue;
       named.add(name);
-      nodes.push(el('a', {href: '/docs/' + name, 'aria-current': name === present ? 'page' : null}, titles.get(name)));
+      nodes.push(el('a', {href: './' + name, 'aria-current': name === present ? 'page' : null}, titles.get(name)));
     }
   }
   put($('contents'), ...nodes);
@@ -40,7 +40,7 @@ function showAnchor() {
 
 async function showManual() {
   try {
-    const titles = await readTitles(), name = location.pathname.slice('/docs/'.length) || FRONT;
+    const titles = await readTitles(), name = location.pathname.split('/').pop() || FRONT;
     const [blocks, contents] = await Promise.all([renderPage(name), renderPage(FRONT)]);
     showNavigation(contents, titles, name);
     put($('page'), ...blocks);
@@ -57,5 +57,5 @@ async function showManual() {
 }
 
 // Copies of an earlier alerts.yml link to this section. The proxy cannot redirect it: it never sees a fragment.
-if (location.pathname + location.hash === '/docs/operations#resize') history.replaceState(null, '', '/docs/resizing');
+if ((location.pathname + location.hash).endsWith('/operations#resize')) history.replaceState(null, '', 'resizing');
 showManual();

@@ -9,7 +9,7 @@ export const anchorOf = text => text.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu
 function targetOf(link) {
   if (/^https?:\/\//.test(link) || link.startsWith('#')) return link;
   const found = /^([\w-]+)\.(md|yml|json)(#.*)?$/.exec(link);
-  return found && '/docs/' + found[1] + (found[2] === 'md' ? '' : '.' + found[2]) + (found[3] ?? '');
+  return found && './' + found[1] + (found[2] === 'md' ? '' : '.' + found[2]) + (found[3] ?? '');
 }
 // `code`, [text](link), ![text](picture), **bold**, *emphasis*, \escapes
 const INLINE = /(`+)(.+?)\1|!\[([^\]]*)\]\(([^)]*)\)|\[((?:[^\]`]|`[^`]*`)+)\]\(([^)\s]+)\)|\*\*(.+?)\*\*|(?<![\w*])\*([^*\s][^*]*)\*|\\([!-\/:-@[-`{-~])/s;
@@ -20,7 +20,7 @@ function inline(text) {
     if (found.index) nodes.push(text.slice(0, found.index));
     text = text.slice(found.index + all.length);
     if (code !== undefined) nodes.push(el('code', {}, code));
-    else if (picture !== undefined) nodes.push(/^images\/[\w.-]+$/.test(source) ? el('img', {src: '/docs/' + source, alt: picture}) : el('em', {}, picture));
+    else if (picture !== undefined) nodes.push(/^images\/[\w.-]+$/.test(source) ? el('img', {src: './' + source, alt: picture}) : el('em', {}, picture));
     else if (words !== undefined) nodes.push(...(targetOf(link) ? [el('a', {href: targetOf(link)}, ...inline(words))] : inline(words)));
     else if (bold !== undefined) nodes.push(el('strong', {}, ...inline(bold)));
     else if (emphasis !== undefined) nodes.push(el('em', {}, ...inline(emphasis)));

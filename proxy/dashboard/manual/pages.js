@@ -1,17 +1,18 @@
 // Fetches the manual's pages.
 
 import {el} from '../lib/dom.js';
+import {urlOf} from '../lib/root.js';
 import {renderBlocks} from './markdown.js';
 
 export async function readPage(name) {
-  const answer = await fetch(location.origin + '/docs/' + name + '.md');
+  const answer = await fetch(urlOf('/docs/' + name + '.md'));
   if (!answer.ok) throw new Error('The proxy answered with HTTP ' + answer.status + '.');
   return answer.text();
 }
 export const renderPage = async name => renderBlocks((await readPage(name)).split('\n'));
 
 // The page that a link leads to; null for other links.
-export const pageOfLink = link => /^\/docs\/([\w-]+)(#|$)/.exec(link.getAttribute('href'))?.[1] ?? null;
+export const pageOfLink = link => /^\.\/([\w-]+)(#|$)/.exec(link.getAttribute('href'))?.[1] ?? null;
 // Name → title.
 export async function readTitles() {
   const links = el('div', {}, ...await renderPage('index')).querySelectorAll('a');

@@ -31,7 +31,7 @@ export async function searchManual(pages, typed) {
   found.sort((a, b) => sum(b.scores) - sum(a.scores));
   return found.slice(0, RESULTS_SHOWN).map(({name, page, heading, text}) => {
     const from = Math.max(0, text.toLowerCase().indexOf(words[0]) - 70);
-    return el('li', {}, el('a', {href: '/docs/' + name + '#' + anchorOf(heading)}, page === heading ? page : page + ' › ' + heading),
+    return el('li', {}, el('a', {href: './' + name + '#' + anchorOf(heading)}, page === heading ? page : page + ' › ' + heading),
       el('p', {}, (from ? '… ' : '') + shorten(text.slice(from), 220)));
   });
 }

@@ -1,6 +1,7 @@
 // One RESP connection to the proxy, in a WebSocket. The proxy treats it as any other client of the same user.
 
 import {toArray} from '../lib/bytes.js';
+import {urlOf} from '../lib/root.js';
 import {loggedIn} from './http.js';
 import {ReplyError, ReplyReader, encodeCommand} from './resp.js';
 
@@ -11,7 +12,7 @@ export class Connection {
   // `onPush` gets what no command waits for.
   static async open({limits = DATA_LIMITS, onPush = _ => {}, onClose = () => {}} = {}) {
     await loggedIn();
-    const socket = new WebSocket('wss://' + location.host + '/resp'), timer = setTimeout(() => socket.close(), CONNECT_MS);
+    const socket = new WebSocket(urlOf('/resp').replace('http', 'ws')), timer = setTimeout(() => socket.close(), CONNECT_MS);
     await new Promise((resolve, reject) => {
       socket.onopen = resolve;
       socket.onclose = () => reject(new Error('The connection failed: the proxy is not reachable from here, or does not admit this user.'));

@@ -4,6 +4,7 @@ import {page} from '../cluster/state.js';
 import {toText} from '../lib/bytes.js';
 import {el, notice} from '../lib/dom.js';
 import {sum} from '../lib/format.js';
+import {PREFIX} from '../lib/root.js';
 import {addressOf} from '../lib/router.js';
 import {Connection} from './connection.js';
 import {ReplyError} from './resp.js';
@@ -71,7 +72,8 @@ export async function readReach() {
 export function oneRedisNotice(view) {
   const keys = sum((page.cluster?.shards ?? []).flatMap(shard => shard.databases ?? []).filter(one => one.database === 'one-redis').map(one => one.keys));
   if (!keys || reach.isStandalone) return null;
+  const isDirect = location.protocol === 'https:' && !PREFIX;
   const href = 'https://' + location.hostname + ':' + reach.oneRedisPort + '/' + addressOf(view);
   return notice('info', 'Applications at the ', el('code', {}, '--one-redis'), ' address have a database of their own, which is not shown here. ',
-    reach.oneRedisPort ? el('a', {href}, 'Open it on port ' + reach.oneRedisPort) : 'Open this page at that address.');
+    isDirect && reach.oneRedisPort ? el('a', {href}, 'Open it on port ' + reach.oneRedisPort) : 'Open this page at that address.');
 }

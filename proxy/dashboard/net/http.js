@@ -1,5 +1,7 @@
 // Reads the proxy's status pages.
 
+import {urlOf} from '../lib/root.js';
+
 const TIMEOUT_MS = 2500;
 
 // The first request has no time limit, since the browser may be asking its user for a password. All others wait for its answer.
@@ -8,8 +10,7 @@ export const loggedIn = () => firstAnswer;
 
 async function fetchText(path, signal) {
   try {
-    // With the origin, since a relative address would have the password that the page's own may have.
-    const answer = await fetch(location.origin + path, {signal, cache: 'no-store'}), text = await answer.text();
+    const answer = await fetch(urlOf(path), {signal, cache: 'no-store'}), text = await answer.text();
     if (answer.ok) return text;
     const why = answer.status === 401 || answer.status === 403 ? ': this client may not read it' : answer.status >= 500 ? ': ' + text.trim() : '';
     throw Object.assign(new Error(path.split('?')[0] + ' was answered with HTTP ' + answer.status + why), {status: answer.status});

@@ -28,7 +28,7 @@ const showAlerts = once(list => JSON.stringify(list), list => {
   $('alerts').replaceChildren(...list.map(one => el('div', {class: one.bad ? 'alert bad' : 'alert', role: one.bad ? 'alert' : 'status'},
     shape(one.bad ? 'down' : 'other'), el('h2', {}, one.title), ...one.lines.map(line => el('p', {}, line)),
     one.file ? el('p', {class: 'more mono'}, one.file) : null, one.more ? el('p', {class: 'more'}, one.more) : null,
-    one.page ? el('p', {class: 'more'}, el('a', {href: '/docs/' + one.page}, 'What to do')) : null)));
+    one.page ? el('p', {class: 'more'}, el('a', {href: 'docs/' + one.page}, 'What to do')) : null)));
   // Several clusters stand in several tabs, and of a narrow tab only the icon is seen.
   document.title = (list.length ? '⚠ ' : '') + location.host + ' – Ringhold';
   setAttr($('icon'), 'href', list.length ? ICON_OF_TROUBLE : ICON);

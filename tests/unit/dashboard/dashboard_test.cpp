@@ -51,9 +51,9 @@ TEST_CASE("the dashboard in the program is its folder, byte for byte") {
 TEST_CASE("the dashboard asks nobody for anything but its proxy, and never takes text for markup") {
   for (const auto& file : files_below("proxy/dashboard")) {
     CAPTURE(file.first);
-    for (const char* word :
-         {"src=\"http", "href=\"http", "from 'http", "//cdn", "@import", "url(http", "innerHTML", "outerHTML",
-          "insertAdjacentHTML", "document.write", "eval(", "new Function"}) {
+    for (const char* word : {"src=\"http", "href=\"http", "from 'http", "//cdn", "@import", "url(http",
+                             "innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "href=\"/",
+                             "src=\"/", "href: '/", "src: '/", "wss:", "eval(", "new Function"}) {
       CAPTURE(word);
       CHECK(file.second.find(word) == std::string::npos);
     }
