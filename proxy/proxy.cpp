@@ -8,6 +8,7 @@
 #include "cluster/upstream/script_texts.h"
 #include "common/base/check.h"
 #include "common/base/log.h"
+#include "common/http/socket_tickets.h"
 #include "common/process/run_id.h"
 #include "common/reactor/beat.h"
 #include "proxy/control.h"
@@ -24,6 +25,7 @@ class Proxy::Impl final : private WorkerHost {
                                         options_.acl_file, options_.keeps_events}) {
     INVARIANT(!worker_worlds.empty());
     scripts_.count_in(world_.network.memory());
+    options_.pages.tickets = &tickets_;
     WorkerHost& host = *this;
     const auto count = static_cast<std::uint32_t>(worker_worlds.size());
     for (std::uint32_t i = 0; i < count; ++i) {
@@ -264,6 +266,7 @@ class Proxy::Impl final : private WorkerHost {
   AclLog acl_log_;
   TenantMeters tenant_meters_;
   Pause pause_;
+  SocketTickets tickets_;
   OneAtATime gatherings_;
   WaitWatch wait_watch_;
   WaitReport waits_{world_.clock};  // of the control loop

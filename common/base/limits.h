@@ -426,6 +426,11 @@ inline constinit Knob kSlowReplyBytesMin = kMiB;
 inline constinit Knob kSlowReplyPieceBytes = 64 * kKiB;
 
 // --- HTTP ---
+// A page uses its ticket for a WebSocket at once, and opens one socket for each database. Beyond these
+// numbers, the oldest ticket is dropped.
+inline constexpr auto kSocketTicketLifetime = std::chrono::seconds(10);
+inline constexpr std::size_t kSocketTicketsPerLoginMax = 32;
+inline constexpr std::size_t kSocketTicketsMax = 512;
 // A request line and its header fields: room for a key of 10 KB with every byte percent-encoded, and cookies.
 inline constexpr std::size_t kHttpHeadBytesMax = 64 * kKiB;
 // The first line of a chunk, with its extensions, which are ignored, and the trailer after the last chunk.

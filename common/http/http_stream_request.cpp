@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/http/http_stream.h"
 #include "common/http/response.h"
+#include "common/http/socket_tickets.h"
 #include "common/resp/error_kinds.h"
 
 namespace ringhold {
@@ -54,6 +55,9 @@ void HttpStream::take_head() {
 void HttpStream::carry_out() {
   if (plan_.database && plan_.database != database_) return select(*plan_.database);
   if (plan_.answer.status == kSwitchingProtocols) return begin_tunnel();
+  if (plan_.issues_ticket)
+    plan_.answer.body = options_.pages.tickets->issue({peer().key_hash, authorization_}, world_.rng,
+                                                      world_.clock.turn_time());
   if (!plan_.is_command) return refuse_and_skip(plan_.answer);
   const std::size_t bytes_max = plan_.takes_body ? options_.body_bytes_max : limits::kHttpSkippedBytesMax;
   const std::uint64_t announced = parser_.request().content_length.value_or(0);
@@ -85,7 +89,12 @@ void HttpStream::refuse_and_skip(const HttpAnswer& what) {
 
 // The answer, if this client may not go on.
 std::optional<HttpAnswer> HttpStream::authenticate() {
-  asked_ = parser_.request().field("authorization");
+  std::optional<std::string> redeemed;
+  if (!plan_.ticket.empty() && options_.pages.tickets != nullptr)
+    redeemed = options_.pages.tickets->redeem(plan_.ticket, peer().key_hash, world_.clock.turn_time());
+  if (!redeemed && plan_.needs_ticket)
+    return refusal(403, "the ticket was used, has expired, or is for another proxy or certificate");
+  asked_ = redeemed.value_or(parser_.request().field("authorization"));
   if (asked_ != authorization_ || is_login_stale_) {
     auto command = asked_.empty() ? std::vector<std::string>{"RESET"} : auth_command(asked_);
     if (!command)

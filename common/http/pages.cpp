@@ -10,7 +10,6 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kDashboardPrefix = "/dashboard/";
 constexpr std::string_view kManualPrefix = "/docs/";
 // Pages of earlier releases, whose addresses may be in bookmarks and runbooks.
 struct MovedPage {

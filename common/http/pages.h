@@ -8,6 +8,8 @@
 
 namespace ringhold {
 
+inline constexpr std::string_view kDashboardPrefix = "/dashboard/";
+
 // The answer to a GET of `path`; nullopt if that is not the address of such a page or of its files.
 std::optional<HttpAnswer> page_answer(std::string_view path, const HttpPages& pages);
 

@@ -11,6 +11,7 @@
 #include "common/http/etag.h"
 #include "common/http/pages.h"
 #include "common/http/response.h"
+#include "common/http/socket_tickets.h"
 #include "common/http/url.h"
 #include "common/http/websocket.h"
 
@@ -70,22 +71,28 @@ bool is_safe(const HttpRequest& request) {
   return request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS";
 }
 
+// A gateway may have rewritten Host, so the browser's own word counts first.
+bool has_other_origin(const HttpRequest& request) {
+  const std::string origin = request.field("origin");
+  return !origin.empty() && request.field("sec-fetch-site") != "same-origin" &&
+         !equals_ignore_case(origin, "https://" + request.field("host"));
+}
+
 // Why a request is refused for the page that it comes from; empty if it is not. A browser sends its user's
 // certificate and password with whatever page asks for it. Even a picture or a script that fails to load
 // would tell that page whether a key exists, so all it may do is link to what is not a key.
-std::string_view why_foreign(const HttpRequest& request, std::string_view path) {
+std::string_view why_foreign(const HttpRequest& request, std::string_view path, bool has_ticket) {
   const std::string site = request.field("sec-fetch-site");
-  const std::string origin = request.field("origin");
   const bool is_other_site = site == "cross-site" || site == "same-site";
-  const bool is_other_origin =
-      !origin.empty() && !equals_ignore_case(origin, "https://" + request.field("host"));
+  const bool is_other_origin = has_other_origin(request);
   if (!is_safe(request) || path == kTunnelPath) {
-    return is_other_site || is_other_origin
+    return is_other_site || (is_other_origin && !has_ticket)
                ? "requests that change something are refused from pages of other sites"
                : "";
   }
-  // A gateway in front may have rewritten Host, so the browser's own word counts first.
-  if (site.empty() ? !is_other_origin : !is_other_site) return "";
+  // Over plain HTTP to a gateway, browsers load modules with Origin but without Sec-Fetch-Site. The page's
+  // sources are no secret.
+  if (site.empty() ? !is_other_origin || path.starts_with(kDashboardPrefix) : !is_other_site) return "";
   const bool is_link =
       request.field("sec-fetch-mode") == "navigate" && request.field("sec-fetch-dest") == "document";
   if (is_link && !path.starts_with(kKeyPrefix) && !path.starts_with(kMemoryPrefix)) return "";
@@ -214,8 +221,15 @@ bool lists_token(std::string_view list, std::string_view token) {
   return false;
 }
 
+std::string_view ticket_of(const HttpTarget& target) {
+  for (const auto& [name, value] : target.queries) {
+    if (name == "ticket" && target.path == kTunnelPath) return value;
+  }
+  return {};
+}
+
 // The opening handshake of a WebSocket (RFC 6455, 4.2).
-HttpPlan plan_tunnel(const HttpRequest& request) {
+HttpPlan plan_tunnel(const HttpRequest& request, std::string_view ticket) {
   if (request.method != "GET") return refuse_method(request, "GET, OPTIONS");
   if (request.minor_version == 0 || !lists_token(request.field("upgrade"), "websocket") ||
       !lists_token(request.field("connection"), "upgrade") ||
@@ -233,6 +247,10 @@ HttpPlan plan_tunnel(const HttpRequest& request) {
               .content_type = "",
               .more = fmt::format("Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: {}\r\n",
                                   *accept)});
+  plan.ticket = ticket;
+  // Behind a load balancer, another proxy may have issued it. A complete handshake does without.
+  plan.needs_ticket = has_other_origin(request) ||
+                      (SocketTickets::has_password(ticket) && request.field("authorization").empty());
   plan.database = 0;
   return plan;
 }
@@ -296,6 +314,7 @@ HttpPlan plan_page(const HttpRequest& request, const HttpTarget& target, const H
   const std::string_view path = target.path;
   std::optional<HttpPlan> plan = path == "/events" ? plan_events(target) : plan_report(path);
   if (auto page = plan ? std::nullopt : page_answer(path, pages)) plan = answer(std::move(*page));
+  if (path == "/ticket" && pages.tickets != nullptr) plan.emplace().issues_ticket = true;
   if (!plan && path == "/") plan = answer({.body = std::string(kPaths)});
   if (!plan) return refuse(404, fmt::format("there is nothing at {}; see /", printable(path)));
   if (request.method != "GET" && request.method != "HEAD")
@@ -324,10 +343,12 @@ HttpPlan plan_request(const HttpRequest& request, const HttpPages& pages) {
   if (request.has("expect") && !equals_ignore_case(request.field("expect"), "100-continue")) {
     return refuse(417, "the only supported expectation is 100-continue");
   }
-  if (const std::string_view why = why_foreign(request, target->path); !why.empty()) return refuse(403, why);
+  const std::string_view ticket = ticket_of(*target);
+  if (const std::string_view why = why_foreign(request, target->path, !ticket.empty()); !why.empty())
+    return refuse(403, why);
   if (pages.is_health_only) return plan_health_only(request, target->path);
   if (target->path.starts_with(kKeyPrefix)) return plan_key(request, *target);
-  if (target->path == kTunnelPath) return plan_tunnel(request);
+  if (target->path == kTunnelPath) return plan_tunnel(request, ticket);
   return plan_page(request, *target, pages);
 }
 

@@ -13,6 +13,8 @@
 
 namespace ringhold {
 
+class SocketTickets;
+
 // How to convert a command's reply to a response.
 enum class ReplyForm : std::uint8_t {
   kRead,      // REST GET: [type, tag, milliseconds left, value]; without the value: not modified. With RANGE:
@@ -49,6 +51,9 @@ struct HttpPlan {
   ReplyForm form = ReplyForm::kRead;
   std::optional<std::uint8_t> database;  // the command's database; nullopt if it has no keys
   bool needs_role = true;                // false: also allowed without authentication
+  bool issues_ticket = false;            // the answer's body is a new ticket
+  std::string ticket;         // from /resp?ticket=; if it is valid, it replaces the Authorization header
+  bool needs_ticket = false;  // refuse the request unless the ticket is valid
 };
 
 // The error for a PUT whose body is only a part of the value.
@@ -63,6 +68,7 @@ struct HttpPages {
   Files manual_file = nullptr;
   // For --health-addr: there is nothing but health and metrics, and anybody may ask for these.
   bool is_health_only = false;
+  SocketTickets* tickets = nullptr;  // null: there is no /ticket
 };
 
 // A plan with an answer of 400 and above refuses the request. After an answer of 101, the connection carries

@@ -4,7 +4,7 @@ import struct
 
 from harness.case import case
 from harness.cluster import Cluster
-from harness.http import connect, error_line, request_bytes
+from harness.http import connect, error_line, once, request_bytes
 from harness.users import ask, define, over_http
 from harness.wait import eventually
 
@@ -34,9 +34,9 @@ def expect(connection, expected):
     assert received == expected, bytes(received[:200])
 
 
-def tunnel(node, fields=()):
+def tunnel(node, fields=(), target="/resp"):
     connection = connect(node)
-    connection.send(request_bytes("GET", "/resp", fields=[*HANDSHAKE, *fields]))
+    connection.send(request_bytes("GET", target, fields=[*HANDSHAKE, *fields]))
     answer = connection.head()
     assert (answer.status, answer.field("Sec-WebSocket-Accept")) == (101, "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="), answer
     return connection
@@ -91,6 +91,43 @@ def has_the_rights_of_its_user_and_no_other_origin():
         for fields, status in ((over_http("shop", "wrong"), 401), ([("Origin", "https://localhost:1")], 403), ([("Origin", "null")], 403)):
             with connect(cluster.proxy) as connection:
                 error_line(connection.request("GET", "/resp", fields=[*HANDSHAKE, *fields]), status)
+
+
+@case()
+def a_ticket_replaces_the_password_and_the_origin():
+    gateway = [("Origin", "https://gateway.example")]
+    with Cluster(1) as cluster:
+        define(cluster.proxy, "shop on >secret ~shop:* +@all")
+
+        def with_ticket(fields):
+            answer = once(cluster.proxy, "GET", "/ticket", fields=fields)
+            assert answer.status == 200, answer
+            return "/resp?ticket=" + answer.text
+
+        def opens_as(user, target, fields):
+            with tunnel(cluster.proxy, fields, target) as connection:
+                connection.send(frame(b"ACL WHOAMI\r\n"))
+                expect(connection, f"${len(user)}\r\n{user}\r\n".encode())
+
+        def is_refused(status, target, fields=(), who="client"):
+            error_line(once(cluster.proxy, "GET", target, fields=[*HANDSHAKE, *fields], who=who), status)
+
+        opens_as("default", "/resp", [*gateway, ("Sec-Fetch-Site", "same-origin")])
+        is_refused(401, "/ticket", over_http("shop", "wrong"))
+        is_refused(403, "/ticket", gateway)
+        target = with_ticket(over_http("shop"))
+        is_refused(403, target, who="admin")
+        is_refused(403, target, [("Sec-Fetch-Site", "cross-site")])
+        opens_as("shop", target, gateway)
+        # Now it is as unknown as the ticket of another proxy.
+        is_refused(403, target)
+        is_refused(403, target, [*gateway, *over_http("shop")])
+        opens_as("shop", target, over_http("shop"))
+        # A ticket does not borrow the password that a browser adds, and does not outlive its own.
+        opens_as("default", with_ticket([]), [*gateway, *over_http("shop")])
+        target = with_ticket(over_http("shop"))
+        define(cluster.proxy, "shop off")
+        is_refused(401, target)
 
 
 @case()

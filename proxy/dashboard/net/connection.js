@@ -2,22 +2,37 @@
 
 import {toArray} from '../lib/bytes.js';
 import {urlOf} from '../lib/root.js';
-import {loggedIn} from './http.js';
+import {ask} from './http.js';
 import {ReplyError, ReplyReader, encodeCommand} from './resp.js';
 
 const CONNECT_MS = 10000;
+const CONNECT_TRIES = 5;  // a load balancer may choose a proxy that does not know the ticket
 const DATA_LIMITS = {stringBytes: 4 << 20, replyBytes: 32 << 20, elements: 500000};
+
+// Resolves to null if it fails; browsers do not say why.
+function trySocket(url, timeoutMs) {
+  const socket = new WebSocket(url), timer = setTimeout(() => socket.close(), timeoutMs);
+  return new Promise(resolve => {
+    socket.onopen = () => resolve(socket);
+    socket.onclose = () => resolve(null);
+  }).finally(() => clearTimeout(timer));
+}
+
+// The ticket carries the page's login. During an upgrade, a proxy may not issue tickets yet.
+async function openSocket() {
+  const ticket = await ask('/ticket', CONNECT_MS).catch(error => { if (error.status === 404) return ''; throw error; });
+  const url = urlOf('/resp?ticket=' + encodeURIComponent(ticket)).replace('http', 'ws'), deadline = performance.now() + CONNECT_MS;
+  for (let tries = 0; tries < CONNECT_TRIES && performance.now() < deadline; ++tries) {
+    const socket = await trySocket(url, deadline - performance.now());
+    if (socket) return socket;
+  }
+  throw new Error('The proxy answers, but its WebSocket does not open. A gateway must forward the Upgrade header, and keep a browser at one proxy.');
+}
 
 export class Connection {
   // `onPush` gets what no command waits for.
   static async open({limits = DATA_LIMITS, onPush = _ => {}, onClose = () => {}} = {}) {
-    await loggedIn();
-    const socket = new WebSocket(urlOf('/resp').replace('http', 'ws')), timer = setTimeout(() => socket.close(), CONNECT_MS);
-    await new Promise((resolve, reject) => {
-      socket.onopen = resolve;
-      socket.onclose = () => reject(new Error('The connection failed: the proxy is not reachable from here, or does not admit this user.'));
-    }).finally(() => clearTimeout(timer));
-    return new Connection(socket, limits, onPush, onClose);
+    return new Connection(await openSocket(), limits, onPush, onClose);
   }
 
   constructor(socket, limits, onPush, onClose) {

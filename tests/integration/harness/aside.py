@@ -10,14 +10,14 @@ from harness.case import Skip, only_for_slow_cases
 
 
 @functools.cache
-def program(name, package):
+def program(name, package, place="bin"):
     """The path of program `name`: installed, or unpacked from `package` into build/aside, where it is kept."""
     only_for_slow_cases(name)
     found = shutil.which(name)
     if found:
         return found
     folder = workspace.ROOT / "build" / "aside" / package
-    path = folder / "usr" / "bin" / name
+    path = folder / "usr" / place / name
     if not path.exists():
         unpack(package, folder)
     return str(path)

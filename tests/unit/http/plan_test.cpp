@@ -116,6 +116,7 @@ TEST_CASE("http: a page of another site neither changes nor reads anything") {
   for (const Fields& fields : others) {
     CHECK(plan_of(request("PUT", "/key/a", fields)) == "403");
     CHECK(plan_of(request("DELETE", "/key/a", fields)) == "403");
+    CHECK(plan_of(request("DELETE", "/key/a?ticket=1", fields)) == "403");
     for (const char* path : {"/key/a", "/cluster", "/", "/resp"})
       CHECK(plan_of(request("GET", path, fields)) == "403");
   }
@@ -124,6 +125,7 @@ TEST_CASE("http: a page of another site neither changes nor reads anything") {
         "GET", path,
         {{"sec-fetch-site", "cross-site"}, {"sec-fetch-mode", "navigate"}, {"sec-fetch-dest", destination}}));
   };
+  CHECK(plan_of(request("GET", "/dashboard/main.js", {{"origin", "http://gateway"}})) == "200");
   CHECK(link("/", "document") == "200");
   CHECK(link("/docs/a", "document") == "200");
   CHECK(link("/", "iframe") == "403");
