@@ -229,6 +229,8 @@ void ProxyAdminCommands::answer_status(const Question& asked) {
     ready ? writer.simple("READY") : writer.error("NOTREADY " + ready.error().message);
   } else if (asked.row.id == CommandId::kMemberList) {
     write_member_list(writer, *asked.status, views(asked.args));
+  } else if (asked.args.size() == 3 && equals_ignore_case(asked.args[2], "history")) {
+    writer.bulk(worker_.host().history().json(worker_.world().clock.turn_time()));
   } else {
     const auto arg_views = views(asked.args);
     ClusterCommandContext context = cluster_context(asked.row, arg_views, writer);

@@ -28,6 +28,7 @@
 #include "proxy/key_use.h"
 #include "proxy/proxy_events.h"
 #include "proxy/servers_file_keeper.h"
+#include "proxy/traffic_history.h"
 
 namespace ringhold {
 
@@ -60,6 +61,8 @@ class Control final : private PeerLinkHandler {
   ProxyEvents* events() const { return events_.get(); }
   // Call it every limits::kPingInterval.
   void review_servers();
+  // What the leaders have last reported; without latencies.
+  TrafficHistory::Shards shard_counters() const;
   const TopologyPtr& topology() const { return topology_.current(); }
 
   // Called when a data server has reported its figures, with the totals of all shards.

@@ -111,6 +111,19 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   if (link.up() && ahead > limits::kClockSkewMax.count()) status.time_ahead_ms = ahead;
 }
 
+TrafficHistory::Shards Control::shard_counters() const {
+  TrafficHistory::Shards counters;
+  if (topology() == nullptr) return counters;
+  for (const Shard& shard : topology()->shards) {
+    const auto leader = servers_.find(leader_or_first(reconciler_.servers(), shard));
+    if (leader == servers_.end() || !leader->second.pong) continue;
+    const KeyFigures use = use_.of(shard.name);
+    counters[shard.name] = {leader->first, leader->second.counted_at, leader->second.counted_ops, use.hits,
+                            use.misses};
+  }
+  return counters;
+}
+
 // A shard that is down cannot report why its slots do not move.
 void Control::add_removed_without_leader(ClusterStatus& status) const {
   std::set<std::string> names;

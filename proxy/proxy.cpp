@@ -77,6 +77,7 @@ class Proxy::Impl final : private WorkerHost {
     facts_.clients_max = options_.connections_max;
     facts_.run_id = make_run_id(world_.rng);
     report_waits();
+    if (options_.pages.dashboard_file != nullptr) history_timer_->start(limits::kPingInterval);
     return address;
   }
 
@@ -169,6 +170,22 @@ class Proxy::Impl final : private WorkerHost {
     waits_timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
   }
 
+  // Adds the reports of the workers from `first` on to `sum`, and then returns to the control loop.
+  void gather_traffic(std::size_t first, const std::shared_ptr<WorkerReport>& sum) {
+    if (first == workers_.size()) return world_.scheduler.post([this, sum] { record_traffic(*sum); });
+    workers_[first]->post([this, first, sum] {
+      sum->add(workers_[first]->report({.stats = true}));
+      gather_traffic(first + 1, sum);
+    });
+  }
+
+  void record_traffic(WorkerReport& sum) {
+    TrafficHistory::Shards shards = control_.shard_counters();
+    for (auto& [name, shard] : shards) shard.latency = sum.upstream.shards[name].latency.buckets;
+    history_.add(world_.clock.turn_time(), sum.own.stats, std::move(shards));
+    history_timer_->start(limits::kTrafficHistoryInterval);
+  }
+
   ClusterStatus status() const {
     ClusterStatus status = control_.status();
     add_long_waits(status, facts_.advertise.text(), /*shard=*/"", wait_watch_.waits());
@@ -243,6 +260,7 @@ class Proxy::Impl final : private WorkerHost {
   Pause& pause() override { return pause_; }
   OneAtATime& gatherings() override { return gatherings_; }
   WaitWatch& wait_watch() override { return wait_watch_; }
+  const TrafficHistory& history() const override { return history_; }
   StoreFigures cluster_figures() const override {
     const std::scoped_lock lock(figures_mutex_);
     StoreFigures since_reset = figures_;
@@ -271,6 +289,9 @@ class Proxy::Impl final : private WorkerHost {
   WaitWatch wait_watch_;
   WaitReport waits_{world_.clock};  // of the control loop
   const std::unique_ptr<Timer> waits_timer_ = world_.scheduler.make_timer([this] { report_waits(); });
+  TrafficHistory history_;
+  const std::unique_ptr<Timer> history_timer_ =
+      world_.scheduler.make_timer([this] { gather_traffic(0, std::make_shared<WorkerReport>()); });
   std::vector<std::unique_ptr<Worker>> workers_;
   mutable std::mutex figures_mutex_;
   StoreFigures figures_;

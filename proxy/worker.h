@@ -29,6 +29,7 @@
 #include "proxy/one_at_a_time.h"
 #include "proxy/proxy.h"
 #include "proxy/sentinel_port.h"
+#include "proxy/traffic_history.h"
 
 namespace ringhold {
 
@@ -81,6 +82,7 @@ class WorkerHost {
   // For gathering the reports of all workers, each of which may have a copy of every client's state.
   virtual OneAtATime& gatherings() = 0;
   virtual WaitWatch& wait_watch() = 0;
+  virtual const TrafficHistory& history() const = 0;
 };
 
 class Worker final : private SessionOwner {

@@ -431,6 +431,10 @@ inline constinit Knob kSlowReplyPieceBytes = 64 * kKiB;
 inline constexpr auto kSocketTicketLifetime = std::chrono::seconds(10);
 inline constexpr std::size_t kSocketTicketsPerLoginMax = 32;
 inline constexpr std::size_t kSocketTicketsMax = 512;
+// What a proxy keeps for the dashboard's charts. The bytes last for an hour with 100 shards.
+inline constexpr auto kTrafficHistoryInterval = std::chrono::seconds(10);
+inline constexpr auto kTrafficHistoryAge = std::chrono::hours(1);
+inline constexpr std::size_t kTrafficHistoryBytesMax = 2 * kMiB;
 // A request line and its header fields: room for a key of 10 KB with every byte percent-encoded, and cookies.
 inline constexpr std::size_t kHttpHeadBytesMax = 64 * kKiB;
 // The first line of a chunk, with its extensions, which are ignored, and the trailer after the last chunk.

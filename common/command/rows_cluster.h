@@ -236,9 +236,9 @@ inline constexpr CommandRow kClusterRows[] = {
      .routing = Routing::kCluster,
      .group = CommandGroup::kCluster,
      .since = kOurs,
-     .syntax = "[SLOTS]",
-     .summary = "Describes the cluster as a JSON document, for `ringhold status`. SLOTS: lists each shard's "
-                "slots instead.",
+     .syntax = "[SLOTS | HISTORY]",
+     .summary = "Describes the cluster as JSON. SLOTS: each shard's slots instead. HISTORY: a proxy's last "
+                "hour of traffic.",
      .complexity = "O(N) where N is the number of servers."},
     {.name = "cluster|undrain",
      .id = CommandId::kClusterUndrain,

@@ -314,6 +314,8 @@ HttpPlan plan_page(const HttpRequest& request, const HttpTarget& target, const H
   const std::string_view path = target.path;
   std::optional<HttpPlan> plan = path == "/events" ? plan_events(target) : plan_report(path);
   if (auto page = plan ? std::nullopt : page_answer(path, pages)) plan = answer(std::move(*page));
+  if (path == "/history" && pages.dashboard_file != nullptr)
+    plan = command({"CLUSTER", "STATUS", "HISTORY"}, ReplyForm::kJson);
   if (path == "/ticket" && pages.tickets != nullptr) plan.emplace().issues_ticket = true;
   if (!plan && path == "/") plan = answer({.body = std::string(kPaths)});
   if (!plan) return refuse(404, fmt::format("there is nothing at {}; see /", printable(path)));

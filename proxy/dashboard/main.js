@@ -7,7 +7,6 @@ import {activityView} from './activity/view.js';
 import {backupsView} from './backups/view.js';
 import {turn, turnLater} from './cluster/poll.js';
 import {onRedraw, page, redraw} from './cluster/state.js';
-import {restoreHistory, storeHistory} from './cluster/timeline.js';
 import {consoleView} from './console/view.js';
 import {eventsView} from './events/view.js';
 import {keysView} from './keys/view.js';
@@ -57,8 +56,6 @@ $('pause').addEventListener('click', () => {
   turn();
 });
 addEventListener('hashchange', followAddress);
-addEventListener('pagehide', storeHistory);
 document.addEventListener('visibilitychange', () => turnLater(0));
-restoreHistory();
 redraw();
 turn();

@@ -333,47 +333,20 @@ def what_is_kept_is_bounded():
         assert told == 200, told
 
 
-@case(full_only=True)
-def charts_outlive_a_reload():
-    with made_up(names_of(3)) as (page, mock):
-        page.wait("timeline.length > 3", "samples")
-        before = page.evaluate("[timeline[0].t, timeline.length]")
-        reload(page, mock)
-        page.wait(f"timeline.length > {before[1]}", "the old samples and new ones")
-        assert page.evaluate("timeline[0].t") == before[0]
-        assert page.evaluate("timeline[0].shards.get('b').ops > 0")
-        hits = page.evaluate("timeline.slice(3).map(one => one.hit)")
-        assert all(rate and 0.88 < rate < 0.98 for rate in hits), hits
-        # What is stored has a bound: shards by the hundred are left out. Nonsense is ignored; another cluster has nothing to do with it.
-        size = "sessionStorage.getItem(STORE).length"
-        page.evaluate("(() => { const shards = new Map(Array.from({length: 500}, (_, i) => ['shard-' + i, timeline[0].shards.get('b')]));"
-                      "for (const one of timeline) one.shards = shards;"
-                      "while (timeline.length < 800) timeline.unshift({...timeline[0], t: timeline[0].t - 1000});"
-                      "storeHistory(); })()")  # fmt: skip
-        assert 10_000 < page.evaluate(size) < 200_000, page.evaluate(size)
-        for nonsense in ("'{'", "'null'", "JSON.stringify({version: 1, samples: [[null, [], []], 5]})",
-                         "sessionStorage.getItem(STORE).replace(/\"cluster\":\"[^\"]*/, '\"cluster\":\"other')"):  # fmt: skip
-            page.evaluate(f"removeEventListener('pagehide', storeHistory), storeHistory(), sessionStorage.setItem(STORE, {nonsense})")
-            reload(page, mock)
-            page.wait("timeline.length > 0", "a sample")
-            assert page.evaluate("timeline.length") < 5, nonsense
-        check_clean(page, mock.url)
-
-
 @case(slow=True)
-def charts_without_storage():
-    with made_up(names_of(3)) as (page, mock):
-        page.wait("timeline.length > 1", "samples")
-        page.evaluate("(() => { sessionStorage.clear(); for (let size = 1 << 22; size; size >>= 1)"
-                      "{ try { for (let i = 0;; ++i) sessionStorage.setItem('x' + size + ' ' + i, 'x'.repeat(size)); } catch {} } })()")  # fmt: skip
-        page.evaluate("storeHistory()")
-        assert page.evaluate("sessionStorage.getItem(STORE)") is None, "the storage is full"
+def charts_begin_with_the_past_hour():
+    with made_up(names_of(2)) as (page, mock):
+        mock.state.history = [{"age_ms": 3595_000 - 10_000 * i, "p50": 0.001, "p99": 0.002, "received": 5, "sent": 6,
+                               "shards": [[name, 70, 3 * i, i, 0.001, 0.002] for name in "ab"]} for i in range(360)]  # fmt: skip
         reload(page, mock)
-        forbidden = "Object.defineProperty(window, 'sessionStorage', {get() { throw new DOMException('no', 'SecurityError'); }})"
-        page.call("Page.addScriptToEvaluateOnNewDocument", source=forbidden)
-        reload(page, mock)
-        page.evaluate("storeHistory()")
-        page.wait("timeline.length > 2", "the charts go on")
+        shows(page, "#charts", "−60 min")
+        assert page.evaluate("(({ops, hit, p99}) => [ops, hit, p99])(timeline[100])") == [140, 0.75, 0.002]
+        line = page.evaluate("document.querySelector('[data-chart=ops] .line').getAttribute('d')")
+        assert line.split("M")[1].count("L") > 350, "the line has gaps"
+        # As after a while in a hidden tab.
+        page.evaluate("void (timeline.length = page.coarse = 100)")
+        page.wait("timeline.length > 350", "the gap is filled")
+        assert page.evaluate("timeline.length < 400 && timeline.every((one, i) => !i || one.t > timeline[i - 1].t)")
         check_clean(page, mock.url)
 
 

@@ -1,5 +1,6 @@
 """GET /resp: RESP in a WebSocket, and what else the dashboard asks of a proxy."""
 
+import json
 import struct
 
 from harness.case import case
@@ -136,3 +137,19 @@ def a_proxy_lists_the_slots_of_each_shard():
         reply, owners = ask(cluster.proxy, "CLUSTER STATUS SLOTS"), cluster.owners()
         assert reply == [part for name in "ab" for part in (name.encode(), [slot for slot in range(16384) if owners[slot] == name])]
         assert "syntax error" in str(ask(cluster.proxy, "CLUSTER STATUS what"))
+
+
+@case(slow=True)
+def a_proxy_keeps_its_traffic_while_no_page_is_open():
+    with Cluster(1) as cluster:
+        client = cluster.proxy.redis()
+
+        def sample_with_a_shard():
+            assert client.set("k", "v") and client.get("k") and not client.get("none")
+            return next((sample for sample in json.loads(once(cluster.proxy, "GET", "/history").text) if sample["shards"]), None)
+
+        sample = eventually(sample_with_a_shard, "a sample", timeout=40, interval=0.2)
+        (name, *figures), = sample["shards"]
+        assert name == "a" and all(figures) and all(sample[key] for key in ("p50", "p99", "received", "sent")), sample
+        define(cluster.proxy, "shop on >secret ~* +@read")
+        error_line(once(cluster.proxy, "GET", "/history", fields=over_http("shop")), 403)

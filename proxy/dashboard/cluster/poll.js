@@ -6,16 +6,14 @@ import {ask} from '../net/http.js';
 import {noteChanges, tell} from './notes.js';
 import {parseMetrics, total, withoutMonitoring} from './prometheus.js';
 import {POLL_MS, page, redraw} from './state.js';
-import {WINDOW_MS, remember, scrapes, timeline} from './timeline.js';
+import {COARSE_MS, WINDOW_MS, fillGap, remember, scrapes, timeline} from './timeline.js';
 
-const HIDDEN_POLL_MS = 10000;
+const HIDDEN_POLL_MS = 10000, HISTORY_MS = 30000;
 export const REFUSED_POLL_MS = 30000;  // each refusal is a line in the proxy's log
 
 function takeCluster(cluster) {
   if (!cluster || !Array.isArray(cluster.shards)) throw new Error('/cluster is not what this page understands');
   cluster.shards.sort((a, b) => collator.compare(a.name, b.name));
-  if (page.storedOf !== undefined && page.storedOf !== cluster.cluster) timeline.length = page.coarse = 0;  // another cluster's
-  page.storedOf = undefined;
   noteChanges(page.cluster, cluster);
   page.cluster = cluster;
   if (page.picked !== null && !cluster.shards.some(shard => shard.name === page.picked)) page.picked = null;
@@ -38,6 +36,11 @@ function noteRise(metrics, name, level, what, thing) {
   const more = total(metrics, name) - total(page.metrics, name);
   if (more > 0) tell(level, plural(more, thing) + ' ' + what);
 }
+async function readHistory(from, to) {
+  const history = await ask('/history', HISTORY_MS).then(JSON.parse).catch(() => []);  // without it, the charts have a gap
+  fillGap(history, from, to);
+  redraw();
+}
 async function pollCluster() {
   const hidden = document.hidden;
   const [cluster, metrics] = await Promise.allSettled([ask('/cluster'), hidden ? null : ask('/metrics')]);
@@ -47,7 +50,9 @@ async function pollCluster() {
   const t = Date.now();
   page.metricsError = metrics.status === 'rejected' ? metrics.reason.message : '';
   if (metrics.status === 'fulfilled') takeMetrics(metrics.value, t);
+  const last = timeline.at(-1)?.t ?? 0;
   remember(t);
+  if (t - last > COARSE_MS) readHistory(last, t);
 }
 // False if the user has no tenant.
 async function pollTenant() {

@@ -2,8 +2,8 @@
 
 export const SLOTS = 16384, POLL_MS = 1000;
 export const page = {cluster: null, tenant: null, metrics: null, metricsError: '', lostAt: 0, lostWhy: '', isRefused: false, answeredAt: 0,
-              paused: false, picked: null, hoverAt: null, range: 300000, sort: {key: 'name', down: false}, all: false,
-              coarse: 0, storedAt: 0, storedOf: undefined};
+              paused: false, picked: null, hoverAt: null, range: 3600000, sort: {key: 'name', down: false}, all: false,
+              coarse: 0};
 
 const painters = [];
 export function onRedraw(paint) { painters.push(paint); }

@@ -1,7 +1,7 @@
 // The charts over time.
 
 import {POLL_MS, page, redraw} from '../cluster/state.js';
-import {apart, edge, shown, timeline} from '../cluster/timeline.js';
+import {apart, edge, isGap, shown, timeline} from '../cluster/timeline.js';
 import {$, draw, el, setAttr, setText} from '../lib/dom.js';
 import {NONE, bytes, clamp, clock, isNumber, percent, rate, seconds, short} from '../lib/format.js';
 import {pick} from './ring.js';
@@ -64,16 +64,16 @@ function hover(chart, event) {
 }
 function nearest(samples, t) {
   const best = samples.reduce((a, b) => !a || Math.abs(b.t - t) < Math.abs(a.t - t) ? b : a, null);
-  return best && Math.abs(best.t - t) < apart(t) ? best : null;
+  return best && Math.abs(best.t - t) < apart(best) ? best : null;
 }
-// A line breaks where nothing was measured: a hidden tab, a proxy that was away, no commands.
+// A line breaks where nothing was measured: a proxy that was away, no commands.
 function linePath(points) {
   let path = '', before = null;
-  for (const [x, y, t] of points) {
+  for (const [x, y, sample] of points) {
     if (y === null) { before = null; continue; }
-    path += (before === null || t - before > apart(before) ? 'M' : 'L') + x.toFixed(1) + ' ' + y.toFixed(1);
+    path += (before === null || isGap(before, sample) ? 'M' : 'L') + x.toFixed(1) + ' ' + y.toFixed(1);
     if (before === null) path += 'h.01';
-    before = t;
+    before = sample;
   }
   return path;
 }
@@ -83,7 +83,7 @@ function areaPath(points, floor) {
   const end = () => { if (run.length > 1) parts.push('M' + run[0][0].toFixed(1) + ' ' + floor +
     run.map(([x, y]) => 'L' + x.toFixed(1) + ' ' + y.toFixed(1)).join('') + 'V' + floor + 'Z'); run = []; };
   for (const point of points) {
-    if (point[1] === null || run.length && point[2] - run[run.length - 1][2] > apart(run[run.length - 1][2])) end();
+    if (point[1] === null || run.length && isGap(run[run.length - 1][2], point[2])) end();
     if (point[1] !== null) run.push(point);
   }
   end();
@@ -120,7 +120,7 @@ function showChart(chart) {
       draw('text', {class: 'when', x: middle, y: height - 4, 'text-anchor': 'middle'}, clock(focus.t)));
   }
   chart.series.forEach((series, i) => {
-    const points = samples.map((sample, at) => [x(sample.t), values[i][at] === null ? null : y(values[i][at]), sample.t]);
+    const points = samples.map((sample, at) => [x(sample.t), values[i][at] === null ? null : y(values[i][at]), sample]);
     if (series.area) nodes.push(draw('path', {class: 'area', d: areaPath(points, floor)}));
     nodes.push(draw('path', {class: 'line ' + series.cls, d: linePath(points)}));
     const shown = focus ? series.read(focus, name) : values[i][values[i].length - 1];

@@ -1,7 +1,7 @@
 // The table of shards.
 
 import {isUp, page, redraw, replicasOf, stateOf} from '../cluster/state.js';
-import {edge, shown, timeline} from '../cluster/timeline.js';
+import {COARSE_MS, edge, shown, timeline} from '../cluster/timeline.js';
 import {$, draw, el, setAttr, setText, shape} from '../lib/dom.js';
 import {bytes, clamp, collator, count, isNumber, percent, rate, seconds} from '../lib/format.js';
 import {colour} from './colours.js';
@@ -73,10 +73,11 @@ function sparkline(node, name) {  // at most 60 points of the time that the char
     if (at >= 0 && isNumber(ops)) bins[Math.min(at, 59)] = Math.max(bins[Math.min(at, 59)] ?? 0, ops);
   }
   const top = Math.max(1, ...bins.filter(isNumber));
-  let path = '', last = -9;
+  const gap = 2 + 60 * COARSE_MS / range;
+  let path = '', last = -Infinity;
   bins.forEach((value, i) => {
     if (value === null) return;
-    path += (i - last > 2 ? 'M' : 'L') + (i * 90 / 59 + 1).toFixed(1) + ' ' + (20 - 18 * value / top).toFixed(1) + (i - last > 2 ? 'h.01' : '');
+    path += (i - last > gap ? 'M' : 'L') + (i * 90 / 59 + 1).toFixed(1) + ' ' + (20 - 18 * value / top).toFixed(1) + (i - last > gap ? 'h.01' : '');
     last = i;
   });
   node.replaceChildren(draw('path', {class: 'axis', d: 'M0 21.500H92'}), draw('path', {class: 'line', d: path}));

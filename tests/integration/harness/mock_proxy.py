@@ -87,6 +87,7 @@ class State:
         self.followers = 0  # of each shard
         self.behind = 0  # bytes of the log that they have yet to get
         self.slowlog = [[2, int(self.started), 31_400, ["HGETALL", "cart:17"], "10.0.0.7:50123", "shop"]]
+        self.history = []
         self.busykeys = [1000, 12, [["cart:17", 0, 130], ["session:8", 0, 21], ["once", 3, 1]]]
         self.clients = [
             f"id={number} addr=10.0.0.{number}:50123 laddr=10.0.0.1:9443 fd=-1 name=shop age=4000 idle=2 flags=N db=0 tot-mem={900 * number} "
@@ -236,7 +237,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.answer(200, "application/json", json.dumps(state.cluster()).encode())
             elif self.path == "/metrics":
                 self.answer(200, "text/plain; version=0.0.4", state.metrics().encode())
-            elif self.path in ("/slowlog", "/busykeys"):
+            elif self.path in ("/slowlog", "/busykeys", "/history"):
                 self.answer(200, "application/json", json.dumps(getattr(state, self.path[1:])).encode())
             elif self.path == "/clients":
                 self.answer(200, "text/plain; charset=utf-8", "".join(line + "\n" for line in state.clients).encode())

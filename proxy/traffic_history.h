@@ -1,0 +1,58 @@
+// TrafficHistory: the rates and latencies of the last hour, with which the dashboard's charts begin.
+//
+// Owned by Proxy. The control loop adds to it, and the workers read it; thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "common/process/stats.h"
+#include "common/reactor/address.h"
+
+namespace ringhold {
+
+struct ShardCounters {
+  Address leader;
+  MonoTime reported_at{};  // when the leader reported `commands`
+  std::uint64_t commands = 0;
+  std::uint64_t hits = 0;
+  std::uint64_t misses = 0;
+  LatencyBuckets latency{};  // as this proxy has seen it
+};
+
+class TrafficHistory {
+ public:
+  using Shards = std::map<std::string, ShardCounters>;
+
+  // Adds a sample of what has happened since the last call. `stats` is the sum over all workers.
+  void add(MonoTime now, const ServerStats& stats, Shards shards);
+  // The oldest sample first. Latencies are in seconds, rates per second, and unknown figures null:
+  // [{"age_ms", "p50", "p99", "received", "sent", "shards": [[name, ops, hits, misses, p50, p99], ...]}, ...]
+  std::string json(MonoTime now) const;
+
+ private:
+  // Without monitoring commands.
+  struct Counters {
+    MonoTime at;
+    std::uint64_t received = 0;
+    std::uint64_t sent = 0;
+    LatencyHistogram latency;
+    Shards shards;
+  };
+  struct Sample {
+    MonoTime at;
+    std::string fields;  // JSON already, so that a reply only copies it
+  };
+  static std::string fields_between(const Counters& before, const Counters& after);
+
+  mutable std::mutex mutex_;
+  std::optional<Counters> last_;
+  std::deque<Sample> samples_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace ringhold
