@@ -52,6 +52,33 @@ def why_a_queue_is_stuck():
         cluster["b"].start()
 
 
+# Holds each SCAN after a search's first until release() is called, as a large database would.
+SLOW_SCANS = """import('./dashboard/net/connection.js').then(({Connection: {prototype}}) => {
+  const {send} = prototype, released = new Promise(done => { window.release = done; });
+  prototype.send = async function(words) {
+    if (words[0] === 'SCAN' && words[1] !== '0') await released;
+    return send.call(this, words);
+  };
+})"""
+
+
+@case(timeout=120)
+def queues_are_shown_while_the_search_goes_on():
+    with Cluster(1) as cluster, dashboard(cluster) as page:
+        cluster.proxy.redis(db=1).eval("for i = 1, 1500 do redis.call('rpush', 'large:' .. i, 'x') end", 0)
+        cluster.proxy.redis(db=2).rpush("small", "x", "y")
+        page.evaluate(SLOW_SCANS)
+        go(page, "queues")
+        shows(page, "#queue-list", "small", "large:")
+        shows(page, "#queue-count", "Searching")
+        click(page, "Stop")
+        shows(page, "#queue-count", "that were searched")
+        page.evaluate("release()")
+        click(page, "Search again")
+        shows(page, "#queue-count", "the 50 longest of 1,501")
+        check_clean(page, url_of(cluster.proxy.port))
+
+
 @case(timeout=120)
 def who_flushed_a_database_before_the_page_was_opened():
     with ReplicatedCluster(1) as cluster:

@@ -13,51 +13,69 @@ import {clientText, placeOfWait, readBlocked} from './blocked.js';
 import {bySeverity, watchOf} from './watch.js';
 
 const QUEUES_MS = 2000, SEARCH_MS = 30000;
+const QUEUE_TYPES = ['stream', 'list'];
 const CANDIDATES_MAX = 2000;  // of each type in a database
 const QUEUES_WATCHED = 50, WAITS_SHOWN = 50;
-const sought = {queues: [], total: 0, isComplete: true, errors: [], listing: null, dueAt: 0, isRunning: false, round: 0};
+const sought = {queues: [], total: 0, isComplete: true, errors: [], listings: [], dueAt: 0, isRunning: false, round: 0};
 
-async function searchDatabase(db, isCurrent) {
-  const found = [];
-  for (const type of ['stream', 'list']) {
-    if (!isCurrent()) break;
-    const listing = sought.listing = new Listing({db, type});
-    await listing.run(CANDIDATES_MAX, () => showSearch(percent(listing.part, 0) + ' of database ' + db));
-    if (listing.error) throw listing.error;
-    const keys = [...listing.keys].slice(0, CANDIDATES_MAX);
-    const lengths = await Promise.all(keys.map(key => call(db, KEY_TYPES[type].length, key).catch(() => null)));
-    found.push(...keys.map((key, i) => ({db, key, type, length: lengths[i], isOfAll: listing.isDone})).filter(one => one.length !== null));
-  }
-  return found;
+// Passes the queues of each step to `onFound`, with their lengths.
+async function searchType(db, type, onFound) {
+  const listing = new Listing({db, type}), steps = [];
+  const measure = key => call(db, KEY_TYPES[type].length, key).then(length => [{db, key, type, length}], () => []);
+  let seen = 0;
+  sought.listings.push(listing);
+  await listing.run(CANDIDATES_MAX, () => {
+    const keys = [...listing.keys].slice(seen, CANDIDATES_MAX);
+    seen += keys.length;
+    if (keys.length) steps.push(Promise.all(keys.map(measure)).then(queues => onFound(queues.flat())));
+    showSearch(percent(listing.part, 0) + ' of database ' + db);
+  });
+  await Promise.all(steps);
+  return listing;
 }
 
-// A search that takes long is repeated only when the user asks for it.
+// Each type has its own places: streams are few, and can be stuck at any length. A later entry for a key replaces an earlier one.
+function watchLongest(queues) {
+  const distinct = [...new Map(queues.map(one => [one.db + ' ' + one.key, one])).values()];
+  sought.queues = QUEUE_TYPES.flatMap(type => distinct.filter(one => one.type === type).sort((a, b) => b.length - a.length).slice(0, QUEUES_WATCHED));
+  return distinct.length;
+}
+
+// The smallest first. While a shard is down, its keys are not counted.
+function databasesToSearch() {
+  const isCounted = !page.cluster?.shards.some(isDown);
+  return reach.databases.filter(one => one.keys !== 0 || !isCounted && one.db === 0).sort((a, b) => a.keys - b.keys);
+}
+
+// A search that takes long is repeated only when the user asks for it. The queues of the last search stay until it ends.
 async function searchQueues() {
   const round = ++sought.round, isCurrent = () => round === sought.round, begin = Date.now(), found = [], errors = [];
-  Object.assign(sought, {isRunning: true, dueAt: Infinity});
+  const onFound = queues => {
+    if (!isCurrent()) return;
+    const areFirst = !sought.queues.length;
+    found.push(...queues);
+    watchLongest([...sought.queues, ...queues]);
+    sought.total = found.length;
+    if (areFirst) queuePoller.start();
+  };
+  Object.assign(sought, {isRunning: true, dueAt: Infinity, listings: []});
   showSearch('');
   await Promise.allSettled([readReach(), readOwners()]);
-  // While a shard is down, its keys are not counted.
-  const isCounted = !page.cluster?.shards.some(isDown);
-  for (const {db} of reach.databases.filter(one => one.keys !== 0 || !isCounted && one.db === 0)) {
-    try {
-      found.push(...await searchDatabase(db, isCurrent));
-    } catch (error) {
-      if (!error.isRefusal || !errors.length && db === 0) errors.push('Database ' + db + ' cannot be searched: ' + error.message);
-      if (!error.isRefusal) found.push(...sought.queues.filter(queue => queue.db === db));
-    }
+  for (const {db} of databasesToSearch()) {
     if (!isCurrent()) return;
+    const listings = await Promise.all(QUEUE_TYPES.map(type => searchType(db, type, onFound))), error = listings.find(one => one.error)?.error;
+    if (error && (!error.isRefusal || db === 0)) errors.push('Database ' + db + ' cannot be searched: ' + error.message);
+    if (error && !error.isRefusal) found.push(...sought.queues.filter(queue => queue.db === db));
   }
-  // Streams are few, and can be stuck at any length.
-  const longest = type => found.filter(one => one.type === type).sort((a, b) => b.length - a.length).slice(0, QUEUES_WATCHED);
-  Object.assign(sought, {queues: [...longest('stream'), ...longest('list')], total: found.length, isComplete: found.every(one => one.isOfAll), errors,
+  if (!isCurrent()) return;
+  Object.assign(sought, {total: watchLongest(found), isComplete: sought.listings.every(one => one.isDone || one.error), errors,
     isRunning: false, dueAt: Date.now() - begin < 1000 || errors.length ? Date.now() + SEARCH_MS : Infinity});
   showSearch('');
   queuePoller.start();
 }
 function stopSearch() {
   ++sought.round;
-  sought.listing?.stop();
+  for (const listing of sought.listings) listing.stop();
   Object.assign(sought, {isRunning: false, isComplete: sought.isComplete && !sought.isRunning});
   showSearch('');
 }
