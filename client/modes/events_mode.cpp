@@ -52,6 +52,7 @@ std::string event_line(const Json& event, bool colours) {
   line += fmt::format("; by user '{}'", text_of(by, "user"));
   if (const std::string name = text_of(by, "certificate"); !name.empty())
     line += ", certificate '" + name + "'";
+  if (const std::string name = text_of(by, "name"); !name.empty()) line += ", client '" + name + "'";
   return line + ", from " + text_of(by, "address") + "\n";
 }
 

@@ -13,6 +13,7 @@ namespace {
 constexpr std::string_view kEventFileMagic = "RHEVENT1";
 constexpr std::uint8_t kIsUncertain = 1;
 constexpr std::uint8_t kHasCaller = 2;
+constexpr std::uint8_t kHasCallerName = 4;
 // The end of the year 9999: sums and differences of times cannot overflow.
 constexpr std::uint64_t kEventTimeMax = 253'402'300'799'999;
 
@@ -37,19 +38,22 @@ ClusterEvent read_event(WireReader& in) {
   if ((flags & kHasCaller) == 0) return event;
   EventCaller& by = event.by.emplace();
   for (std::string* text : {&by.user, &by.certificate, &by.address}) *text = in.bytes();
+  if ((flags & kHasCallerName) != 0) by.name = in.bytes();
   return event;
 }
 
 }  // namespace
 
 std::string encode_event(const ClusterEvent& event) {
+  const bool has_name = event.by && !event.by->name.empty();
   ByteBuffer fields;
   WireWriter out(fields);
   out.u64(event.id);
   out.u64(event.series);
   out.u8(static_cast<std::uint8_t>(event.kind));
   out.u8(static_cast<std::uint8_t>(event.severity));
-  out.u8(static_cast<std::uint8_t>((event.is_uncertain ? kIsUncertain : 0) | (event.by ? kHasCaller : 0)));
+  out.u8(static_cast<std::uint8_t>((event.is_uncertain ? kIsUncertain : 0) | (event.by ? kHasCaller : 0) |
+                                   (has_name ? kHasCallerName : 0)));
   for (const UnixMs time : {event.time, event.last}) out.varint(static_cast<std::uint64_t>(time));
   for (const std::uint64_t number : {event.count, event.client, event.amount}) out.varint(number);
   out.varint(event.tenant_id);
@@ -58,6 +62,7 @@ std::string encode_event(const ClusterEvent& event) {
   if (event.by) {
     for (const std::string* text : {&event.by->user, &event.by->certificate, &event.by->address})
       out.bytes(*text);
+    if (has_name) out.bytes(event.by->name);
   }
   ByteBuffer record;
   WireWriter(record).bytes(fields.view());

@@ -21,7 +21,7 @@ std::uint64_t series_by_content(const ClusterEvent& event) {
 bool has_same_origin(const ClusterEvent& a, const ClusterEvent& b) {
   if (a.client != 0 || b.client != 0 || !a.by || !b.by) return a.client == b.client;
   const auto host = [](std::string_view address) { return address.substr(0, address.rfind(':')); };
-  return host(a.by->address) == host(b.by->address);
+  return host(a.by->address) == host(b.by->address) && a.by->name == b.by->name;
 }
 
 }  // namespace

@@ -37,7 +37,8 @@ EventJson caller_json(const std::optional<EventCaller>& by) {
   if (!by) return nullptr;
   return {{"user", escape_controls(by->user)},
           {"certificate", text_or_null(by->certificate)},
-          {"address", escape_controls(by->address)}};
+          {"address", escape_controls(by->address)},
+          {"name", text_or_null(by->name)}};
 }
 
 EventJson event_json(const ClusterEvent& event, bool shows_servers) {

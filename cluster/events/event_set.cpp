@@ -22,13 +22,15 @@ void shorten_texts(ClusterEvent& event) {
   for (std::string* name : {&event.database, &event.shard, &event.tenant, &event.via})
     shorten_text(*name, limits::kEventNameBytesMax);
   if (!event.by) return;
-  for (std::string* name : {&event.by->user, &event.by->certificate, &event.by->address})
+  for (std::string* name : {&event.by->user, &event.by->certificate, &event.by->address, &event.by->name})
     shorten_text(*name, limits::kEventNameBytesMax);
 }
 
-// The higher version of an event wins: more repeats, a known caller, the first witness.
+// The higher version of an event wins: more repeats, a known caller, its name (which older releases drop),
+// the first witness.
 auto rank_of_version(const ClusterEvent& event, std::string_view record) {
-  return std::tuple(event.count, event.by.has_value(), -event.time, record);
+  return std::tuple(event.count, event.by.has_value(), event.by && !event.by->name.empty(), -event.time,
+                    record);
 }
 
 bool is_newer_event(const ClusterEvent* a, const ClusterEvent* b) {

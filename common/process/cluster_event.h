@@ -32,6 +32,7 @@ struct EventCaller {
   std::string user;
   std::string certificate;  // its name; empty: none
   std::string address;      // HOST:PORT
+  std::string name = {};    // CLIENT SETNAME
   bool operator==(const EventCaller&) const = default;
 };
 

@@ -71,7 +71,10 @@ std::optional<ClusterEvent> command_event(const CommandRow& row, std::span<const
 }
 
 EventCaller event_caller(const ClientState& client) {
-  return {client.user, client.certificate_name, client.address.text()};
+  // A name can be as long as a value. This is more than an event keeps, so that the event marks the cut.
+  constexpr std::size_t kCopiedBytesMax = 256;
+  return {client.user, client.certificate_name, client.address.text(),
+          client.name.substr(0, kCopiedBytesMax)};
 }
 
 }  // namespace ringhold

@@ -84,9 +84,9 @@ def who_flushed_a_database_before_the_page_was_opened():
     with ReplicatedCluster(1) as cluster:
         define(cluster.proxy, "<b>intern</b> on >secret ~* +@all")
         intern = AsUser(cluster.proxy, "<b>intern</b>").redis(db=3)
-        assert intern.set("k", "v") and intern.flushdb()
+        assert intern.client_setname("cleanup") and intern.set("k", "v") and intern.flushdb()
         with dashboard(cluster) as page:
-            shows(page, "#recent", "FLUSHDB", "by user <b>intern</b>", "from 127.0.0.1:")
+            shows(page, "#recent", "FLUSHDB", "by user <b>intern</b>", "as client cleanup from 127.0.0.1:")
             go(page, "keys", db=3)
             shows(page, "#key-flush", "FLUSHDB", "<b>intern</b>")
             click(page, "All flushes")

@@ -49,6 +49,7 @@ def who_flushed_is_known_whatever_way_it_came(make):
         define(cluster.proxy, "alice on >secret ~* &* +@all")
         script = ["EVAL", "return redis.call('flushdb')", 0]
         with second_proxy(cluster) as there, logged_in(there.proxy, "alice") as alice, logged_in(there.proxy, "shop") as shop:
+            send_all(alice, "CLIENT SETNAME cleanup")
             send_all(alice, "SELECT 1", "FLUSHDB", "SELECT 2", "MULTI", "FLUSHDB", "EXEC", "MULTI", "SELECT 3", "FLUSHDB", "EXEC", "SELECT 4", script)
             # None of these flushes anything.
             send_all(alice, "SELECT 9", "FLUSHDB NOW", "MULTI", "FLUSHDB", "DISCARD", "MULTI", "FLUSHDB NOW", "EXEC", "MULTI", "FLUSHDB", "NONSENSE", "EXEC")
@@ -56,7 +57,7 @@ def who_flushed_is_known_whatever_way_it_came(make):
             assert shop.command("FLUSHALL") == "OK"
             eventually(lambda: any("script" in event["text"] and event["by"] for event in events(there.proxy)), "the script's client is known")
         with logged_in(server, "alice") as direct:
-            send_all(direct, "FLUSHDB", "SELECT 5", "FLUSHDB", "SELECT 6", script)
+            send_all(direct, "CLIENT SETNAME " + "x" * 999, "FLUSHDB", "SELECT 5", "FLUSHDB", "SELECT 6", script)
         assert ask(cluster.proxy, "FLUSHALL", "client") == "OK"
         expected = [f"FLUSHDB of database {rest}" for rest in (
             "1", "2, in a transaction", "3, in a transaction", "4, in a script", "0, only at shard 'a'", "5", "6, in a script")]
@@ -66,6 +67,8 @@ def who_flushed_is_known_whatever_way_it_came(make):
         cluster.proxy.start()
         found = expect(cluster.proxy, "flush", *expected)
         assert [event["by"]["user"] for event in found] == ["alice"] * 7 + ["shop", "default"]
+        assert [event["by"]["name"] for event in found] == ["cleanup"] * 4 + ["x" * 125 + "..."] * 3 + [None] * 2
+        assert "client 'cleanup', from" in cluster.proxy.ringhold("events").stdout
         assert [event["database"] for event in found] == [*"1234056", "all", "all"]
         for event in found:
             assert event["by"]["certificate"] == "ringhold-client" and event["by"]["address"].startswith("127.0.0.1:") and not event["uncertain"], event

@@ -31,7 +31,8 @@ export function withNotes({events, error = null}) {
 
 function whoDidIt({by}) {
   if (!by) return [];
-  return ['by user ', el('b', {}, by.user), ...(by.certificate ? [' with certificate ', el('b', {}, by.certificate)] : []), ' from ', el('b', {}, by.address)];
+  return ['by user ', el('b', {}, by.user), ...(by.certificate ? [' with certificate ', el('b', {}, by.certificate)] : []),
+    ...(by.name ? [' as client ', el('b', {}, by.name)] : []), ' from ', el('b', {}, by.address)];
 }
 export function eventItem({t, level, text, event = null}) {
   const who = event ? whoDidIt(event) : [];

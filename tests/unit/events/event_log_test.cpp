@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <random>
 
+#include "cluster/events/event_codec.h"
 #include "cluster/events/limits.h"
 #include "cluster/events/server_watch.h"
 #include "tests/unit/events/event_fixture.h"
@@ -25,6 +26,9 @@ TEST_CASE("events: frequent repeats are counted, until there is a pause or anoth
   ClusterEvent next = flush_by("app");
   SUBCASE("a pause") {
     w.pass(61'000);
+  }
+  SUBCASE("another name") {
+    next.by->name = "cleanup";
   }
   SUBCASE("another host") {
     next.by->address = "10.0.0.8:50123";
@@ -146,6 +150,19 @@ TEST_CASE("events: a new proxy records what has changed while none was watching"
   w.pass(500);
   second.reviews(second.server(true));
   CHECK(texts_in(second.log).front() == "db:1 of shard 'a' is back");
+}
+
+TEST_CASE("events: the client's name outlasts a copy from a release that drops it") {
+  // A record begins with its length, so comparing the bytes would prefer either version.
+  for (std::size_t length = 1; length < limits::kEventNameBytesMax; ++length) {
+    const ClusterEvent nameless = flush_by(std::string(100, 'u'));
+    ClusterEvent named = nameless;
+    named.by->name.assign(length, 'n');
+    EventSet set;
+    set.merge(*decode_events(encode_event(nameless) + encode_event(named) + encode_event(nameless)),
+              /*are_own=*/false);
+    CHECK(set.newest_first().front()->by == named.by);
+  }
 }
 
 }  // namespace
