@@ -17,7 +17,7 @@ namespace {
 
 // For a typographic quote or a no-break space, Lua says only "user_script:3: unexpected symbol".
 void explain_lookalike(const std::string& path, std::string_view script, std::string_view error) {
-  if (classify_uncoded(error) != UncodedError::kScriptSyntax) return;
+  if (kind_of_error(error) != ErrorKind::kScriptInvalid) return;
   for (std::size_t number = 1; !script.empty(); ++number) {
     const std::string_view line = ringhold::take_line(script);
     if (error.find(fmt::format("user_script:{}:", number)) == std::string_view::npos) continue;

@@ -139,7 +139,7 @@ bool may_bear_password(std::string_view line) {
 }
 
 void hide_echoed_url(ReplyValue& reply) {
-  if (!is_uncoded(reply, UncodedError::kUnknownCommand)) return;
+  if (!has_kind(reply, ErrorKind::kUnknownCommand)) return;
   // The server shortens long arguments, so the '@' behind a password may be missing.
   const std::size_t scheme = reply.text.find("://");
   if (scheme != std::string::npos) reply.text.replace(scheme, std::string::npos, "://...'");

@@ -121,10 +121,10 @@ bool HttpStream::translate_preparation() {
   const std::string text(reply.substr(0, end));
   output().consume(end + 2);
   const bool is_refused = text.starts_with('-');
-  const int status = text.starts_with("-NOPERM ")                                                      ? 403
-                     : is_refused && classify_uncoded(text.substr(1)) == UncodedError::kNoSuchDatabase ? 400
-                     : selecting_ || text.starts_with("-CLUSTERDOWN ")                                 ? 503
-                                                                                                       : 401;
+  const int status = text.starts_with("-NOPERM ")                                                ? 403
+                     : is_refused && kind_of_error(text.substr(1)) == ErrorKind::kNoSuchDatabase ? 400
+                     : selecting_ || text.starts_with("-CLUSTERDOWN ")                           ? 503
+                                                                                                 : 401;
   if (const auto selected = std::exchange(selecting_, std::nullopt)) {
     if (!is_refused) database_ = *selected;
     is_refused ? refuse_and_skip(refusal(status, std::string_view(text).substr(1))) : carry_out();

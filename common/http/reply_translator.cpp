@@ -31,8 +31,9 @@ int status_of_error(std::string_view text) {
   for (const auto& [word, status] : kStatuses) {
     if (text.starts_with(word)) return status;
   }
-  const UncodedError kind = classify_uncoded(text);
-  return kind == UncodedError::kNoCluster ? 403 : kind == UncodedError::kTooLarge ? 413 : 500;
+  const ErrorKind kind = kind_of_error(text);
+  if (kind == ErrorKind::kTooLarge || kind == ErrorKind::kRequestTooLarge) return 413;
+  return kind == ErrorKind::kNoCluster ? 403 : 500;
 }
 
 // Lists and hashes come as items, and become JSON here.

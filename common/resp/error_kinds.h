@@ -1,56 +1,91 @@
-// Classifies the errors that come from another process.
+// Classifies errors by their text, which begins with the code: no '-', no CRLF.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
+#include "common/resp/memory_errors.h"
 #include "common/resp/reply_parser.h"
 
 namespace ringhold {
 
-// Whether the reply is an error whose first word is `code`.
+inline std::string_view code_of_error(std::string_view error) {
+  return error.substr(0, error.find(' '));
+}
+inline std::string_view without_code(std::string_view error) {
+  return error.substr(error.find(' ') + 1);
+}
 inline bool has_code(const ReplyValue& reply, std::string_view code) {
-  return reply.is_error() && std::string_view(reply.text).substr(0, reply.text.find(' ')) == code;
+  return reply.is_error() && code_of_error(reply.text) == code;
 }
 
-// Redis and released versions of Ringhold give these errors no code of their own, so only the sentence
-// identifies them. Give a new error a code instead.
-enum class UncodedError : std::uint8_t {
+// The errors that some code treats specially.
+enum class ErrorKind : std::uint8_t {
+  kNone,
   kOther,
+  kMemoryFull,
+  kBuffersFull,
+  kRequestTooLarge,  // for a server's --buffer-memory
+  kTooLarge,         // for any other limit
+  kScriptRunning,
+  kDirectoryLost,
+  kShardUnavailable,  // the router marks its own failures as kOther
   kUnknownCommand,
   kUnknownSubcommand,
+  kScriptMissing,
+  kScriptInvalid,
+  kLibraryMissing,
+  kOutOfRange,
   kNoSuchDatabase,
   kNoCluster,
-  kTooLarge,
   kTooManyClients,
   kNoPasswordSet,
   kSaveFailed,
-  kScriptSyntax,
   kValueLost,
-  kTargetFull
+  kTargetFull,
+  kOutdatedPart,  // never from a shard: see Scatter::outdated
 };
 // LoadJob::error after an eviction or a flush in a merge. Loading again helps.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
 
-inline UncodedError classify_uncoded(std::string_view error) {
-  if (error.ends_with(kLoadValueLost)) return UncodedError::kValueLost;
-  if (error.ends_with(kTargetIsFull)) return UncodedError::kTargetFull;
-  if (!error.starts_with("ERR ")) return UncodedError::kOther;
-  const auto is = [error](std::string_view start) { return error.substr(4).starts_with(start); };
-  if (is("unknown command")) return UncodedError::kUnknownCommand;
-  if (is("unknown subcommand")) return UncodedError::kUnknownSubcommand;
-  if (is("DB index")) return UncodedError::kNoSuchDatabase;
-  if (is("This instance has cluster support disabled")) return UncodedError::kNoCluster;
-  if (is("string exceeds ") || is("a command to a shard ") || is("Protocol error: "))
-    return UncodedError::kTooLarge;
-  if (is("max number")) return UncodedError::kTooManyClients;
-  if (is("AUTH <password> called without any password")) return UncodedError::kNoPasswordSet;
-  if (is("BGSAVE")) return UncodedError::kSaveFailed;
-  return is("Error compiling script") ? UncodedError::kScriptSyntax : UncodedError::kOther;
+// The first match counts. Redis and released versions of Ringhold give many errors no code of their own, so
+// only the sentence identifies them. Give a new error a code instead.
+inline ErrorKind kind_of_error(std::string_view error) {
+  static constexpr std::pair<std::string_view, ErrorKind> kPrefixes[] = {
+      {text_of_error(kNoBufferMemory), ErrorKind::kBuffersFull},
+      {text_of_error(kRequestBeyondBufferMemory), ErrorKind::kRequestTooLarge},
+      {"OOM", ErrorKind::kMemoryFull},
+      {"EXECABORT", ErrorKind::kMemoryFull},
+      {"BUSY ", ErrorKind::kScriptRunning},
+      {"MISCONF ", ErrorKind::kDirectoryLost},
+      {"CLUSTERDOWN", ErrorKind::kShardUnavailable},
+      {"NOSHARD ", ErrorKind::kShardUnavailable},
+      {"NOSCRIPT", ErrorKind::kScriptMissing},
+      {"ERR Error compiling", ErrorKind::kScriptInvalid},
+      {"ERR Library not found", ErrorKind::kLibraryMissing},
+      {"ERR value is out of range", ErrorKind::kOutOfRange},
+      {"ERR unknown command", ErrorKind::kUnknownCommand},
+      {"ERR unknown subcommand", ErrorKind::kUnknownSubcommand},
+      {"ERR DB index", ErrorKind::kNoSuchDatabase},
+      {"ERR This instance has cluster support disabled", ErrorKind::kNoCluster},
+      {"ERR string exceeds ", ErrorKind::kTooLarge},
+      {"ERR a command to a shard ", ErrorKind::kTooLarge},
+      {"ERR Protocol error: ", ErrorKind::kTooLarge},
+      {"ERR max number", ErrorKind::kTooManyClients},
+      {"ERR AUTH <password> called without any password", ErrorKind::kNoPasswordSet},
+      {"ERR BGSAVE", ErrorKind::kSaveFailed}};
+  for (const auto& [prefix, kind] : kPrefixes) {
+    if (error.starts_with(prefix)) return kind;
+  }
+  if (error.ends_with(kLoadValueLost)) return ErrorKind::kValueLost;
+  if (error.ends_with(kTargetIsFull)) return ErrorKind::kTargetFull;
+  return error.find("script shebang") != std::string_view::npos ? ErrorKind::kScriptInvalid
+                                                                : ErrorKind::kOther;
 }
-inline bool is_uncoded(const ReplyValue& reply, UncodedError kind) {
-  return reply.is_error() && classify_uncoded(reply.text) == kind;
+inline bool has_kind(const ReplyValue& reply, ErrorKind kind) {
+  return reply.is_error() && kind_of_error(reply.text) == kind;
 }
 
 }  // namespace ringhold

@@ -6,30 +6,13 @@
 #include <string>
 #include <string_view>
 
+#include "common/resp/error_kinds.h"
 #include "common/resp/reply_writer.h"
 
 namespace ringhold {
 
 // A command's own error counts as kNotExecuted, although a script may have written before it. Never retry it.
 enum class CommandOutcome : std::uint8_t { kExecuted, kNotExecuted, kUnknown };
-
-// The errors that some code treats specially.
-enum class ErrorKind : std::uint8_t {
-  kNone,
-  kOther,
-  kMemoryFull,
-  kBuffersFull,
-  kRequestTooLarge,
-  kScriptRunning,
-  kDirectoryLost,
-  kShardUnavailable,  // only from classify_error(): the router marks its own failures as kOther
-  kUnknownCommand,    // the server is of an older release
-  kScriptMissing,
-  kScriptInvalid,
-  kLibraryMissing,
-  kOutOfRange,
-  kOutdatedPart,  // never from a shard: see Scatter::outdated
-};
 
 struct TypedReply {
   std::string_view bytes;  // one complete RESP reply
@@ -39,7 +22,7 @@ struct TypedReply {
   bool is_error() const { return error != ErrorKind::kNone; }
 };
 
-// `command` is the name of the command that was sent.
+// `command` is the name of the command that was sent. kUnknownCommand means that the server lacks this one.
 TypedReply classify_error(std::string_view bytes, std::string_view command);
 inline TypedReply classify_reply(std::string_view bytes, std::string_view command = {}) {
   return bytes.starts_with('-') ? classify_error(bytes, command) : TypedReply{bytes};

@@ -200,7 +200,7 @@ std::uint64_t SlotMigrator::bytes_of_set() const {
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
   const auto leader = leaders_.find(asked_);
   return mover_.set() != nullptr && leader != leaders_.end() &&
-         classify_uncoded(leader->second->why_unanswered()) == UncodedError::kTargetFull &&
+         kind_of_error(leader->second->why_unanswered()) == ErrorKind::kTargetFull &&
          bytes_of_set() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
 }
 

@@ -60,7 +60,7 @@ Result<bool> Cluster::is_one_redis() {
     return Error{
         "this user needs the command ASKING or INFO, which tell the address of --one-redis from the main "
         "one"};
-  return is_uncoded(*reply, UncodedError::kNoCluster) ||
+  return has_kind(*reply, ErrorKind::kNoCluster) ||
          reply->text.find("cluster_enabled:0") != std::string::npos;
 }
 
@@ -74,7 +74,7 @@ Error explain(const ReplyValue& reply, const ShardName& shard) {
     return Error{fmt::format(
         "this needs the role admin: give such a certificate (--cert, --key) or user (--user); {} says: {}",
         subject(shard), reply.text)};
-  if (is_uncoded(reply, UncodedError::kUnknownCommand))
+  if (has_kind(reply, ErrorKind::kUnknownCommand))
     return Error{fmt::format(
         "{} is not a Ringhold that has backups and imports: upgrade all servers and proxies first",
         subject(shard))};

@@ -100,7 +100,7 @@ Error ShardFeed::on_error(const ReplyValue& reply, bool is_first) {
         "or give up with --abort",
         shard_.name)};
   }
-  has_lost_steps_ = has_code(reply, kLoadOutOfOrder) || is_uncoded(reply, UncodedError::kValueLost);
+  has_lost_steps_ = has_code(reply, kLoadOutOfOrder) || has_kind(reply, ErrorKind::kValueLost);
   if (has_code(reply, kLoadDisplaced)) {
     ShardLink link(cluster_, shard_);
     const Result<ShardInfo> info = link.info();

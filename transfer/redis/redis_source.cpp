@@ -97,16 +97,16 @@ Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
     return Error{reply.error().message + (options_.url.with_tls ? "; it may need a certificate of this client"
                                                                 : "; if that port uses TLS, say rediss://")};
   if (!reply->is_error() || has_code(*reply, "NOPERM")) return {};
-  const bool is_turned_away = has_code(*reply, "DENIED") || is_uncoded(*reply, UncodedError::kTooManyClients);
+  const bool is_turned_away = has_code(*reply, "DENIED") || has_kind(*reply, ErrorKind::kTooManyClients);
   if (is_turned_away || (!password && !has_code(*reply, "NOAUTH")))
     return node.refusal("the connection", *reply);
   is_locked_out_ = true;
   const std::string who = fmt::format("{}{}", is_sentinel ? "the sentinel " : "", node.address().text());
   if (!password) return Error{who + " needs a password: `ringhold import --help` says how to give it"};
   return Error{fmt::format("{} has refused the password{}", who,
-                           is_uncoded(*reply, UncodedError::kNoPasswordSet) ? ": it has none"
-                           : user.empty()                                   ? ""
-                                                                            : " or the user")};
+                           has_kind(*reply, ErrorKind::kNoPasswordSet) ? ": it has none"
+                           : user.empty()                              ? ""
+                                                                       : " or the user")};
 }
 
 // --- the masters ---

@@ -68,7 +68,7 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
     if (const std::optional<std::uint64_t> offset = parse_uint64(line.substr(at)))
       return Answer{true, {std::string(line.substr(kCopy.size(), kReplicationIdBytes)), *offset}};
   }
-  has_save_failed_ = classify_uncoded(line.substr(1)) == UncodedError::kSaveFailed;
+  has_save_failed_ = kind_of_error(line.substr(1)) == ErrorKind::kSaveFailed;
   is_hopeless_ = !has_save_failed_ && !is_passing_refusal(line);
   return Error{
       fmt::format("{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),

@@ -106,7 +106,7 @@ Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view 
   const std::string_view words[] = {"LOAD", "READ", name.id, what, key};
   Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowPatience);
   if (!reply) return reply;
-  if (is_uncoded(*reply, UncodedError::kUnknownSubcommand))
+  if (has_kind(*reply, ErrorKind::kUnknownSubcommand))
     return Error{fmt::format(
         "the source has combined keys of several slots, which shard '{}' cannot follow: upgrade it",
         name.name)};

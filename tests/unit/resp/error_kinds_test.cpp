@@ -12,13 +12,19 @@ TEST_CASE("error kinds: a code is the whole first word of an error") {
 }
 
 TEST_CASE("error kinds: the sentences of released servers keep their meaning") {
-  CHECK(classify_uncoded("10.0.0.1:7000: the memory of b is full (--max-memory)") ==
-        UncodedError::kTargetFull);
-  CHECK(classify_uncoded("ERR key 'k': a large value was removed while its parts were arriving") ==
-        UncodedError::kValueLost);
-  CHECK(classify_uncoded("ERR unknown subcommand 'unknown command'") == UncodedError::kUnknownSubcommand);
-  CHECK(classify_uncoded("ERR no such key 'DB index'") == UncodedError::kOther);
-  CHECK(classify_uncoded("ERR") == UncodedError::kOther);
+  CHECK(kind_of_error("10.0.0.1:7000: the memory of b is full (--max-memory)") == ErrorKind::kTargetFull);
+  CHECK(kind_of_error("ERR key 'k': a large value was removed while its parts were arriving") ==
+        ErrorKind::kValueLost);
+  CHECK(kind_of_error("ERR unknown subcommand 'unknown command'") == ErrorKind::kUnknownSubcommand);
+  CHECK(kind_of_error("ERR no such key 'DB index'") == ErrorKind::kOther);
+  CHECK(kind_of_error("ERR") == ErrorKind::kOther);
+}
+
+TEST_CASE("error kinds: a whole sentence counts before its first words") {
+  CHECK(kind_of_error(text_of_error(kNoBufferMemory)) == ErrorKind::kBuffersFull);
+  CHECK(kind_of_error("OOM command not allowed") == ErrorKind::kMemoryFull);
+  CHECK(kind_of_error(text_of_error(kRequestBeyondBufferMemory)) == ErrorKind::kRequestTooLarge);
+  CHECK(kind_of_error("ERR a command to a shard has too many arguments") == ErrorKind::kTooLarge);
 }
 
 }  // namespace
