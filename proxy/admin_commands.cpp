@@ -15,6 +15,7 @@
 #include "common/base/text.h"
 #include "common/process/metrics_text.h"
 #include "common/process/standalone.h"
+#include "common/resp/error_kinds.h"
 #include "proxy/worker.h"
 
 namespace ringhold {
@@ -187,7 +188,7 @@ void ProxyAdminCommands::change(const Question& asked, const ClusterChange& chan
     ReplyWriter writer(out, client_.version);
     if (!outcome.ok()) {
       const std::string& why = outcome.error().message;
-      writer.error(why.starts_with(kTryAgain) ? why : "ERR " + why);
+      writer.error(code_of_error(why) == kTryAgain ? why : "ERR " + why);
     } else {
       asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow
           ? writer.bulk(*outcome)

@@ -17,6 +17,7 @@
 #include "client/text/move_view.h"
 #include "client/text/status_fields.h"
 #include "common/base/text.h"
+#include "common/resp/error_kinds.h"
 
 namespace ringhold::client {
 
@@ -163,7 +164,6 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
 // Repeats the command while it is answered with TRYAGAIN.
 int drain(const Session& session, Connection& connection, const std::vector<std::string>& words) {
   constexpr int kLooksMax = 5 * 60 * 1000 / kLookPauseMs;
-  constexpr std::string_view kTryAgain = "TRYAGAIN ";
   catch_interrupts();
   std::string why;
   {
@@ -171,8 +171,8 @@ int drain(const Session& session, Connection& connection, const std::vector<std:
     for (int looks = 0; looks < kLooksMax && !interrupted(); ++looks) {
       const auto reply = connection.call(words);
       if (!reply) return report(reply.error());
-      if (reply->is_error() && !reply->text.starts_with(kTryAgain)) return report(Error{reply->text});
-      why = reply->is_error() ? printable(reply->text.substr(kTryAgain.size()), kSentenceBytesMax) : "";
+      if (reply->is_error() && !has_code(*reply, "TRYAGAIN")) return report(Error{reply->text});
+      why = reply->is_error() ? printable(without_code(reply->text), kSentenceBytesMax) : "";
       if (why.empty()) break;
       line.say("", why);
       (void)::poll(nullptr, 0, kLookPauseMs);

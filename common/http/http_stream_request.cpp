@@ -9,6 +9,7 @@
 #include "common/http/response.h"
 #include "common/http/socket_tickets.h"
 #include "common/resp/error_kinds.h"
+#include "common/resp/reply_writer.h"
 
 namespace ringhold {
 
@@ -17,15 +18,10 @@ namespace {
 // In front of a body that comes in chunks: for the words of its command, unless the key is long.
 constexpr std::size_t kRoomForCommand = 512;
 
-void append_bulk(ByteBuffer& out, std::string_view bytes) {
-  out.append(fmt::format("${}\r\n", bytes.size()));
-  out.append(bytes);
-  out.append("\r\n");
-}
-
-void append_command(ByteBuffer& out, const std::vector<std::string>& words) {
-  out.append(fmt::format("*{}\r\n", words.size()));
-  for (const std::string& word : words) append_bulk(out, word);
+void append_command(ByteBuffer& out, const std::vector<std::string>& words, std::size_t later_words = 0) {
+  ReplyWriter writer(out, RespVersion::k2);
+  writer.array(words.size() + later_words);
+  for (const std::string& word : words) writer.bulk(word);
 }
 
 // "Basic BASE64(user:password)" as AUTH's arguments.
@@ -118,31 +114,30 @@ bool HttpStream::translate_preparation() {
   const std::string_view reply = output().view();
   const std::size_t end = reply.find("\r\n");
   if (end == std::string_view::npos) return false;
-  const std::string text(reply.substr(0, end));
+  const bool is_refused = reply.starts_with('-');
+  const std::string text(reply.substr(1, end - 1));
   output().consume(end + 2);
-  const bool is_refused = text.starts_with('-');
-  const int status = text.starts_with("-NOPERM ")                                                ? 403
-                     : is_refused && kind_of_error(text.substr(1)) == ErrorKind::kNoSuchDatabase ? 400
-                     : selecting_ || text.starts_with("-CLUSTERDOWN ")                           ? 503
-                                                                                                 : 401;
-  if (const auto selected = std::exchange(selecting_, std::nullopt)) {
-    if (!is_refused) database_ = *selected;
-    is_refused ? refuse_and_skip(refusal(status, std::string_view(text).substr(1))) : carry_out();
+  const std::optional<std::uint8_t> selected = std::exchange(selecting_, std::nullopt);
+  if (is_refused) {
+    const ErrorKind kind = kind_of_error(text);
+    const int status = code_of_error(text) == "NOPERM"                    ? 403
+                       : kind == ErrorKind::kNoSuchDatabase               ? 400
+                       : selected || kind == ErrorKind::kShardUnavailable ? 503
+                                                                          : 401;
+    if (!selected) is_login_stale_ = true;
+    refuse_and_skip(refusal(status, text));
     return true;
   }
-  if (is_refused) {
-    is_login_stale_ = true;
-    refuse_and_skip(refusal(status, std::string_view(text).substr(1)));
+  if (selected) {
+    database_ = selected;
+    carry_out();
     return true;
   }
   authorization_ = asked_;
   if (database_ != 0) database_.reset();  // the user's tenant may lack it
   if (asked_.empty()) database_ = 0;      // after RESET
-  if (const auto refused = refusal_if_unauthenticated()) {
-    refuse_and_skip(*refused);
-  } else {
-    carry_out();
-  }
+  const auto refused = refusal_if_unauthenticated();
+  refused ? refuse_and_skip(*refused) : carry_out();
   return true;
 }
 
@@ -169,9 +164,8 @@ void HttpStream::take_body(std::string_view piece) {
 
 // The command but for its last words, up to where the bytes of the body begin.
 void HttpStream::begin_command(ByteBuffer& out, std::uint64_t body_bytes) const {
-  out.append(fmt::format("*{}\r\n", plan_.before.size() + 1 + plan_.after.size()));
-  for (const std::string& word : plan_.before) append_bulk(out, word);
-  out.append(fmt::format("${}\r\n", body_bytes));
+  append_command(out, plan_.before, 1 + plan_.after.size());
+  ReplyWriter(out, RespVersion::k2).bulk_head(body_bytes);
 }
 
 // A body that has come in chunks becomes the session's input as it is: its command is written in front of it,
@@ -212,7 +206,7 @@ void HttpStream::finish_request() {
       take_chunks();
     }
     input().append("\r\n");
-    for (const std::string& word : plan_.after) append_bulk(input(), word);
+    for (const std::string& word : plan_.after) ReplyWriter(input(), RespVersion::k2).bulk(word);
   }
   translator_.begin(plan_.form, context(wants_close()));
   give_to_session();
@@ -220,8 +214,7 @@ void HttpStream::finish_request() {
 
 // Whether the reply says that the data server knows no ranges: then the same is asked without one.
 bool HttpStream::ask_for_whole() {
-  constexpr std::string_view kUnknownWords = "-ERR syntax error\r\n";
-  if (plan_.range_words == 0 || output().view() != kUnknownWords) return false;
+  if (plan_.range_words == 0 || output().view() != kSyntaxErrorReply) return false;
   output().clear();
   plan_.before.resize(plan_.before.size() - std::exchange(plan_.range_words, 0));
   append_command(input(), plan_.before);

@@ -46,6 +46,8 @@ enum class ErrorKind : std::uint8_t {
   kTargetFull,
   kOutdatedPart,  // never from a shard: see Scatter::outdated
 };
+// How an older server replies to an option that it does not know.
+inline constexpr std::string_view kSyntaxErrorReply = "-ERR syntax error\r\n";
 // LoadJob::error after an eviction or a flush in a merge. Loading again helps.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";

@@ -14,6 +14,7 @@
 #include "common/command/wait_time.h"
 #include "common/process/client_names.h"
 #include "common/process/own_reply.h"
+#include "common/resp/error_kinds.h"
 #include "common/resp/memory_errors.h"
 
 namespace ringhold {
@@ -443,9 +444,8 @@ void RequestRunner::refuse(const CommandRow* row, std::string_view error) {
   // The stamp was meant for this command. On the next one it could pass for a repetition.
   client_.stamp = {};
   std::string aborted;
-  if (row != nullptr && row->id == CommandId::kExec && !error.starts_with("NOAUTH ")) {
-    if (constexpr std::string_view kCode = "ERR "; error.starts_with(kCode))
-      error.remove_prefix(kCode.size());
+  if (row != nullptr && row->id == CommandId::kExec && code_of_error(error) != "NOAUTH") {
+    if (code_of_error(error) == "ERR") error = without_code(error);
     if (transactions_ != nullptr) transactions_->end();
     aborted = fmt::format("EXECABORT Transaction discarded because of: {}", error);
     error = aborted;

@@ -17,10 +17,9 @@ constexpr std::size_t kReplicationLineBytesMax = 1024;
 // The newest Valkey whose RDB is read.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
-bool is_passing_refusal(std::string_view line) {
-  const std::string_view code = line.substr(0, line.find(' '));
-  return code == "-LOADING" || code == "-NOMASTERLINK" || code == "-MASTERDOWN" || code == "-TRYAGAIN" ||
-         code == "-BUSY";
+bool is_passing_refusal(std::string_view code) {
+  return code == "LOADING" || code == "NOMASTERLINK" || code == "MASTERDOWN" || code == "TRYAGAIN" ||
+         code == "BUSY";
 }
 
 }  // namespace
@@ -69,7 +68,7 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
       return Answer{true, {std::string(line.substr(kCopy.size(), kReplicationIdBytes)), *offset}};
   }
   has_save_failed_ = kind_of_error(line.substr(1)) == ErrorKind::kSaveFailed;
-  is_hopeless_ = !has_save_failed_ && !is_passing_refusal(line);
+  is_hopeless_ = !has_save_failed_ && !is_passing_refusal(code_of_error(line.substr(1)));
   return Error{
       fmt::format("{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
                   is_hopeless_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "
