@@ -563,16 +563,9 @@ void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args) {
   std::size_t bytes = kLengthBytesMax;
   for (const std::string_view arg : args) bytes += arg.size() + (arg.size() < 0x80U ? 1 : kLengthBytesMax);
   char* const start = out.prepare(bytes);
-  char* at = start;
-  const auto put_varint = [&at](std::size_t value) {
-    for (; value >= 0x80U; value >>= 7U) *at++ = static_cast<char>(value | 0x80U);
-    *at++ = static_cast<char>(value);
-  };
-  put_varint(args.size());
-  for (const std::string_view arg : args) {
-    put_varint(arg.size());
-    at = std::copy(arg.begin(), arg.end(), at);
-  }
+  char* at = store_varint(start, args.size());
+  for (const std::string_view arg : args)
+    at = std::copy(arg.begin(), arg.end(), store_varint(at, arg.size()));
   out.commit(static_cast<std::size_t>(at - start));
 }
 

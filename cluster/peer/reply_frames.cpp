@@ -43,8 +43,8 @@ std::size_t ReplyFrames::end() {
     out_.append(kReplyTooLarge);
   }
   if (is_sharing_)
-    store_u32(out_.data_at(reply_at_ - kReplyLengthBytes),
-              static_cast<std::uint32_t>(out_.size() - reply_at_));
+    store_fixed(out_.data_at(reply_at_ - kReplyLengthBytes),
+                static_cast<std::uint32_t>(out_.size() - reply_at_));
   frame_.grow(out_, type());
   return out_.size() - began_at_;
 }
@@ -68,8 +68,7 @@ bool read_message(std::string_view body, RepliesMessage& message) {
   message.replies.clear();
   std::string_view rest = in.rest();
   for (std::size_t count = 0; rest.size() >= sizeof(std::uint32_t) && count < kRepliesMax; ++count) {
-    const auto byte = [rest](std::size_t at) { return std::uint32_t{static_cast<unsigned char>(rest[at])}; };
-    const std::size_t length = byte(0) | byte(1) << 8U | byte(2) << 16U | byte(3) << 24U;
+    const std::size_t length = load_fixed<std::uint32_t>(rest);
     rest.remove_prefix(sizeof(std::uint32_t));
     if (length > rest.size()) return false;
     message.replies.emplace_back(rest.data(), length);

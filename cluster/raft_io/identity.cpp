@@ -41,7 +41,7 @@ Result<Identity> decode_identity(std::string_view bytes) {
   if (!bytes.starts_with(kIdentityMagic)) return Error{"it does not begin with RHIDENT1"};
   if (bytes.size() < kIdentityMagic.size() + kChecksumBytes) return Error{"it is too short"};
   const std::size_t end = bytes.size() - kChecksumBytes;
-  if (checksum(bytes.substr(0, end)) != number_at<std::uint64_t>(bytes, end))
+  if (checksum(bytes.substr(0, end)) != load_fixed<std::uint64_t>(bytes, end))
     return Error{"its checksum is wrong"};
   WireReader reader(bytes.substr(kIdentityMagic.size(), end - kIdentityMagic.size()));
   Identity identity;

@@ -46,16 +46,16 @@ class PieceReader {
 std::optional<SectorHead> read_sector(std::string_view bytes, std::uint32_t segment, std::uint32_t sector) {
   INVARIANT(bytes.size() == kSectorBytes);
   SectorHead head;
-  head.checksum = number_at<std::uint64_t>(bytes, 0);
+  head.checksum = load_fixed<std::uint64_t>(bytes, 0);
   if (head.checksum != checksum_of(bytes.substr(8), segment, sector)) return std::nullopt;
-  head.before = number_at<std::uint64_t>(bytes, 8);
-  head.synced = number_at<std::uint32_t>(bytes, 16);
-  head.used = number_at<std::uint16_t>(bytes, 20);
-  const auto flags = number_at<std::uint8_t>(bytes, 22);
+  head.before = load_fixed<std::uint64_t>(bytes, 8);
+  head.synced = load_fixed<std::uint32_t>(bytes, 16);
+  head.used = load_fixed<std::uint16_t>(bytes, 20);
+  const auto flags = load_fixed<std::uint8_t>(bytes, 22);
   head.first_of_write = (flags & kFirstOfWrite) != 0;
   head.last_of_write = (flags & kLastOfWrite) != 0;
   if (head.used == 0 || head.used > kSectorRoomBytes) return std::nullopt;
-  if (number_at<std::uint8_t>(bytes, 23) != kSectorVersion) return std::nullopt;
+  if (load_fixed<std::uint8_t>(bytes, 23) != kSectorVersion) return std::nullopt;
   return head;
 }
 
@@ -72,15 +72,15 @@ void pack_write(const std::vector<std::string_view>& pieces, WritePlace& place, 
   for (bool is_first = true; left > 0; is_first = false, out += kSectorBytes) {
     const std::size_t used = std::min(left, kSectorRoomBytes);
     left -= used;
-    put_at(out + 8, place.checksum);
-    put_at(out + 16, place.synced);
-    put_at(out + 20, static_cast<std::uint16_t>(used));
+    store_fixed(out + 8, place.checksum);
+    store_fixed(out + 16, place.synced);
+    store_fixed(out + 20, static_cast<std::uint16_t>(used));
     out[22] = static_cast<char>((is_first ? kFirstOfWrite : 0) | (left == 0 ? kLastOfWrite : 0));
     out[23] = kSectorVersion;
     reader.copy(out + kSectorHeadBytes, used);
     std::memset(out + kSectorHeadBytes + used, 0, kSectorRoomBytes - used);
     place.checksum = checksum_of({out + 8, kSectorBytes - 8}, place.segment, place.sector);
-    put_at(out, place.checksum);
+    store_fixed(out, place.checksum);
     ++place.sector;
   }
 }

@@ -26,7 +26,7 @@ constexpr std::size_t kChecksumAt = kSectorBytes - 8;
 
 std::optional<VoteCopy> decode_copy(std::string_view sector) {
   const std::string_view body = sector.substr(0, kChecksumAt);
-  if (number_at<std::uint64_t>(sector, kChecksumAt) != checksum(body)) return std::nullopt;
+  if (load_fixed<std::uint64_t>(sector, kChecksumAt) != checksum(body)) return std::nullopt;
   if (!body.starts_with(kVoteMagic)) return std::nullopt;
   WireReader reader(body.substr(kVoteMagic.size()));
   VoteCopy copy;

@@ -4,33 +4,20 @@
 
 namespace ringhold {
 
-namespace {
-
-template <typename T>
-void write_fixed(ByteBuffer& out, T value) {
-  char* at = out.prepare(sizeof(T));
-  for (std::size_t i = 0; i < sizeof(T); ++i) at[i] = static_cast<char>((value >> (8 * i)) & 0xFFU);
-  out.commit(sizeof(T));
-}
-
-}  // namespace
-
 void WireWriter::u32(std::uint32_t value) {
-  write_fixed(*out_, value);
+  ByteBuffer& out = *out_;
+  store_fixed(out.prepare(sizeof value), value);
+  out.commit(sizeof value);
 }
 void WireWriter::u64(std::uint64_t value) {
-  write_fixed(*out_, value);
+  ByteBuffer& out = *out_;
+  store_fixed(out.prepare(sizeof value), value);
+  out.commit(sizeof value);
 }
 
 void WireWriter::long_varint(std::uint64_t value) {
   char* at = out_->prepare(kVarintBytesMax);
-  std::size_t n = 0;
-  while (value >= 0x80U) {
-    at[n++] = static_cast<char>((value & 0x7FU) | 0x80U);
-    value >>= 7U;
-  }
-  at[n++] = static_cast<char>(value);
-  out_->commit(n);
+  out_->commit(static_cast<std::size_t>(store_varint(at, value) - at));
 }
 
 void WireWriter::bytes(std::string_view value) {

@@ -15,12 +15,26 @@ namespace ringhold {
 
 inline constexpr std::size_t kVarintBytesMax = 10;
 
-// Overwrites four bytes with a number, as WireWriter::u32 writes it.
-inline void store_u32(char* at, std::uint32_t value) {
-  at[0] = static_cast<char>(value);
-  at[1] = static_cast<char>(value >> 8U);
-  at[2] = static_cast<char>(value >> 16U);
-  at[3] = static_cast<char>(value >> 24U);
+// These three work in place. Precondition: there are enough bytes.
+template <typename T>
+[[gnu::always_inline]] inline void store_fixed(char* at, T value) {
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < sizeof(T); ++i) at[i] = static_cast<char>(value >> (8 * i));
+}
+template <typename T>
+[[gnu::always_inline]] inline T load_fixed(std::string_view bytes, std::size_t offset = 0) {
+  const char* at = bytes.data() + offset;
+  std::uint64_t value = 0;
+#pragma GCC unroll 8
+  for (std::size_t i = 0; i < sizeof(T); ++i)
+    value |= std::uint64_t{static_cast<unsigned char>(at[i])} << (8 * i);
+  return static_cast<T>(value);
+}
+// Returns the varint's end.
+[[gnu::always_inline]] inline char* store_varint(char* at, std::uint64_t value) {
+  for (; value >= 0x80U; value >>= 7U) *at++ = static_cast<char>(value | 0x80U);
+  *at++ = static_cast<char>(value);
+  return at;
 }
 
 // Appends to a buffer. Never fails.
@@ -83,11 +97,7 @@ class WireReader {
   template <typename T>
   [[gnu::always_inline]] T fixed() {
     const std::string_view bytes = take(sizeof(T));
-    if (bytes.empty()) return 0;
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < sizeof(T); ++i)
-      value |= std::uint64_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
-    return static_cast<T>(value);
+    return bytes.empty() ? T{0} : load_fixed<T>(bytes);
   }
   std::uint64_t long_varint();
   void fail() {

@@ -14,7 +14,7 @@ constexpr std::size_t kCountedHeaderBytes = 2;
 void set_frame_length(ByteBuffer& out, std::size_t start, std::size_t end) {
   const std::size_t length = end - start - (kFrameHeaderBytes - kCountedHeaderBytes);
   INVARIANT(length <= limits::kFrameBytesMax);
-  store_u32(out.data_at(start), static_cast<std::uint32_t>(length));
+  store_fixed(out.data_at(start), static_cast<std::uint32_t>(length));
 }
 }  // namespace
 
