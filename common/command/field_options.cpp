@@ -33,11 +33,14 @@ class FieldOptionReader : public OptionReader {
     *flag = true;
   }
 
-  void read_access_option(bool sets) {
+  void read_access_option(FieldAccess access) {
+    const bool sets = access != FieldAccess::kGet;
+    is_replicated_ = access == FieldAccess::kReplicatedSet;
     if (take("fields")) return read_fields(sets ? 2 : 1, "ERR invalid number of fields");
     if (!sets) return read_expiry("PERSIST", options_.persists);
     if (const bool fxx = take("fxx"); fxx || take("fnx")) {
-      if (options_.must_exist) fail("ERR Only one of FXX or FNX arguments can be specified");
+      if (options_.must_exist && !is_replicated_)
+        fail("ERR Only one of FXX or FNX arguments can be specified");
       options_.must_exist = fxx;
     } else if (const bool xx = take("xx", 0, kLevelOfRedis88); xx || take("nx", 0, kLevelOfRedis88)) {
       if (options_.key_must_exist == !xx) fail(errors::kSyntax);
@@ -53,9 +56,10 @@ class FieldOptionReader : public OptionReader {
     if (!time || *time < 0) return fail(time ? "ERR invalid expire time, must be >= 0" : errors::kNotInteger);
     const std::int64_t factor = unit == TimeUnit::kSeconds ? 1000 : 1;
     const UnixMs from = base == TimeBase::kNow ? now_ : 0;
-    if (*time > (limits::kFieldDeadlineMax - from) / factor)
+    const bool is_too_late = *time > (limits::kFieldDeadlineMax - from) / factor;
+    if (is_too_late && !is_replicated_)
       return fail(fmt::format("ERR invalid expire time in '{}' command", to_lower(command_)));
-    options_.deadline = from + *time * factor;
+    options_.deadline = is_too_late ? limits::kFieldDeadlineMax : from + *time * factor;
   }
 
   void finish() {
@@ -71,7 +75,7 @@ class FieldOptionReader : public OptionReader {
     const bool is_seconds = is("ex") || is("exat");
     const bool has_time = is_seconds || is("px") || is("pxat");
     if (!has_time && !is(flag_name)) return fail_at(word);
-    if (options_.deadline || flag)
+    if ((options_.deadline || flag) && !is_replicated_)
       return fail(
           fmt::format("ERR Only one of EX, PX, EXAT, PXAT or {} arguments can be specified", flag_name));
     flag = !has_time;
@@ -100,6 +104,7 @@ class FieldOptionReader : public OptionReader {
   UnixMs now_;
   FieldOptions& options_;
   bool has_several_rules_ = false;
+  bool is_replicated_ = false;  // options may be repeated, too
 };
 
 // The error of Redis 7.4 for invalid words after the time of HEXPIRE. It expects them in one order.
@@ -135,7 +140,7 @@ FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAcc
                                 ReleaseLevel level) {
   FieldOptions options;
   FieldOptionReader in(args, now, level, options);
-  while (in.has_more()) in.read_access_option(access == FieldAccess::kSet);
+  while (in.has_more()) in.read_access_option(access);
   in.finish();
   return options;
 }

@@ -43,7 +43,9 @@ Result<std::span<const std::string_view>> parse_plain_fields(std::span<const std
 // These commands take options before or after the fields. Relative times count from `now`.
 FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit, TimeBase base, UnixMs now,
                            ReleaseLevel level);
-enum class FieldAccess : std::uint8_t { kGet, kSet };  // HGETEX, HSETEX
+// HGETEX, HSETEX, and an HSETEX that another server has executed. Valkey allows later deadlines, which are
+// capped.
+enum class FieldAccess : std::uint8_t { kGet, kSet, kReplicatedSet };
 FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAccess access, UnixMs now,
                                 ReleaseLevel level);
 

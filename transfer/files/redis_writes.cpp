@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/command/bit_options.h"
 #include "common/command/command_table.h"
+#include "common/command/field_options.h"
 #include "common/command/foreign_types.h"
 #include "common/command/stream_options.h"
 #include "common/command/zset_options.h"
@@ -51,51 +52,44 @@ std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, U
 
 // --- strings and keys ---
 
-// The options of SET, GETEX and MSETEX, from words[first] on.
-WriteKind rewrite_string_options(const Rewriting& command, std::size_t first, bool drops_nx_and_xx) {
-  const Words words = command.words;
-  std::vector<std::string> options;
-  bool has_changed = false;
-  for (std::size_t i = first; i < words.size(); ++i) {
-    const bool has_value = i + 1 < words.size();
-    if (has_value && is_any_of(words[i], {"ex", "px"})) {
-      const auto deadline = absolute_ms(words[i + 1], equals_ignore_case(words[i], "ex"), command.now);
-      if (!deadline) return WriteKind::kUnknown;
-      options.insert(options.end(), {"PXAT", *deadline});
-      has_changed = true;
+// The options of SET, GETEX and MSETEX, from words[first] on. Those that need no change keep their places.
+WriteKind rewrite_string_options(const Rewriting& command, std::size_t first, CommandId id) {
+  const Words words = command.words.subspan(first);
+  const auto options =
+      id == CommandId::kGetex ? parse_getex_options(words) : parse_set_options(words, kOwnLevel);
+  if (!options) return WriteKind::kUnknown;
+  std::optional<std::string> deadline;
+  if (options->expire && options->expire->base == TimeBase::kNow) {
+    deadline = absolute_ms(options->expire->text, options->expire->unit == TimeUnit::kSeconds, command.now);
+    if (!deadline) return WriteKind::kUnknown;
+  }
+  const bool drops_condition = id == CommandId::kMsetex && (options->only_new || options->only_existing);
+  if (!deadline && !drops_condition && !options->comparison) return WriteKind::kWrite;
+  command.add(command.words.first(first));
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const bool is_time = deadline && is_any_of(words[i], {"ex", "px"});
+    if (is_time) command.out.insert(command.out.end(), {"PXAT", *deadline});
+    if (is_time || comparison_named(words[i])) {
       ++i;
-    } else if (has_value && is_any_of(words[i], {"ifeq", "ifne", "ifdeq", "ifdne"})) {
-      has_changed = true;
-      ++i;
-    } else if (has_value && is_any_of(words[i], {"exat", "pxat"})) {
-      options.emplace_back(words[i]);
-      options.emplace_back(words[++i]);
-    } else if (drops_nx_and_xx && is_any_of(words[i], {"nx", "xx"})) {
-      has_changed = true;
-    } else if (is_any_of(words[i], {"nx", "xx", "get", "keepttl", "persist"})) {
-      options.emplace_back(words[i]);
-    } else {
-      return WriteKind::kUnknown;
+    } else if (!drops_condition || !is_any_of(words[i], {"nx", "xx"})) {
+      command.out.emplace_back(words[i]);
     }
   }
-  if (!has_changed) return WriteKind::kWrite;
-  command.add(words.first(first));
-  command.out.insert(command.out.end(), options.begin(), options.end());
   return WriteKind::kWrite;
 }
 
 WriteKind rewrite_set(const Rewriting& command) {
-  return rewrite_string_options(command, 3, /*drops_nx_and_xx=*/false);
+  return rewrite_string_options(command, 3, CommandId::kSet);
 }
 
 WriteKind rewrite_getex(const Rewriting& command) {
-  return rewrite_string_options(command, 2, /*drops_nx_and_xx=*/false);
+  return rewrite_string_options(command, 2, CommandId::kGetex);
 }
 
 WriteKind rewrite_msetex(const Rewriting& command) {
   const auto keys = parse_uint64(command.words[1]);
   if (!keys || *keys == 0 || *keys > (command.words.size() - 2) / 2) return WriteKind::kUnknown;
-  return rewrite_string_options(command, 2 + 2 * *keys, /*drops_nx_and_xx=*/true);
+  return rewrite_string_options(command, 2 + 2 * *keys, CommandId::kMsetex);
 }
 
 WriteKind rewrite_msetnx(const Rewriting& command) {
@@ -154,53 +148,29 @@ WriteKind rewrite_hgetdel(const Rewriting& command) {
   return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
 }
 
-// Valkey allows later deadlines than Redis and Ringhold do. `unit` is EX, PX, EXAT or PXAT.
-std::optional<std::string> field_deadline_ms(std::string_view unit, std::string_view time, UnixMs now) {
-  const auto deadline =
-      absolute_ms(time, is_any_of(unit, {"ex", "exat"}), is_any_of(unit, {"ex", "px"}) ? now : 0);
-  return deadline && parse_int64(*deadline) > limits::kFieldDeadlineMax
-             ? std::to_string(limits::kFieldDeadlineMax)
-             : deadline;
-}
-
+// Valkey allows later deadlines than Redis and Ringhold do.
 template <bool IsSeconds, bool IsDate>
 WriteKind rewrite_hexpire(const Rewriting& command) {
-  const auto deadline =
-      field_deadline_ms(IsSeconds ? "ex" : "px", command.words[2], IsDate ? 0 : command.now);
+  auto deadline = absolute_ms(command.words[2], IsSeconds, IsDate ? 0 : command.now);
   if (!deadline) return WriteKind::kUnknown;
+  if (parse_int64(*deadline) > limits::kFieldDeadlineMax)
+    deadline = std::to_string(limits::kFieldDeadlineMax);
   command.become("HPEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
   return WriteKind::kFieldDeadlines;
 }
 
-// Redis 8 takes the options before or behind the fields.
 WriteKind rewrite_hsetex(const Rewriting& command) {
-  const Words words = command.words;
-  Words pairs;
-  std::vector<std::string> expiry;
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    if (is_any_of(words[i], {"ex", "px", "exat", "pxat"}) && i + 1 < words.size()) {
-      const auto deadline = field_deadline_ms(words[i], words[i + 1], command.now);
-      if (!deadline) return WriteKind::kUnknown;
-      expiry = {"PXAT", *deadline};
-      ++i;
-      continue;
-    }
-    if (equals_ignore_case(words[i], "keepttl")) expiry = {"KEEPTTL"};
-    if (is_any_of(words[i], {"keepttl", "fnx", "fxx", "nx", "xx"})) continue;
-    const std::uint64_t count = i + 1 < words.size() ? parse_uint64(words[i + 1]).value_or(0) : 0;
-    if (!equals_ignore_case(words[i], "fields") || count == 0 || count > (words.size() - i - 2) / 2)
-      return WriteKind::kUnknown;
-    pairs = words.subspan(i + 2, 2 * count);
-    i += 1 + pairs.size();
-  }
-  if (pairs.empty()) return WriteKind::kUnknown;
-  if (expiry.empty()) return command.become("HSET", pairs);
+  const FieldOptions options =
+      parse_field_access(command.words, FieldAccess::kReplicatedSet, command.now, kOwnLevel);
+  if (!options.error.empty()) return WriteKind::kUnknown;
+  if (!options.deadline && !options.keeps_deadlines) return command.become("HSET", options.fields);
   command.become("HSETEX", {});
-  command.out.insert(command.out.end(), expiry.begin(), expiry.end());
-  command.out.insert(command.out.end(), {"FIELDS", std::to_string(pairs.size() / 2)});
-  command.add(pairs);
+  command.out.emplace_back(options.keeps_deadlines ? "KEEPTTL" : "PXAT");
+  if (!options.keeps_deadlines) command.out.push_back(std::to_string(*options.deadline));
+  command.out.insert(command.out.end(), {"FIELDS", std::to_string(options.fields.size() / 2)});
+  command.add(options.fields);
   return WriteKind::kFieldDeadlines;
 }
 

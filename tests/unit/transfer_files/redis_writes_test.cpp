@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "common/base/limits.h"
 #include "common/resp/split_arguments.h"
 
 namespace ringhold::transfer {
@@ -37,6 +38,9 @@ TEST_CASE("Redis's writes: newer forms become those of Ringhold") {
   CHECK(rewritten("HSETEX h KEEPTTL FIELDS 1 ex 2.5") == "fields: HSETEX h KEEPTTL FIELDS 1 ex 2.5");
   CHECK(rewritten("HSETEX h FNX FIELDS 1 ex 2.5") == "HSET h ex 2.5");
   CHECK(rewritten("HSETEX h FXX FIELDS 1 f v EX 5") == "fields: HSETEX h PXAT 6000 FIELDS 1 f v");
+  CHECK(rewritten("HSETEX h FNX FNX EX 1 EX 5 FIELDS 1 f v") == "fields: HSETEX h PXAT 6000 FIELDS 1 f v");
+  CHECK(rewritten("HSETEX h PXAT 9000000000000000 FIELDS 1 f v") ==
+        "fields: HSETEX h PXAT " + std::to_string(limits::kFieldDeadlineMax) + " FIELDS 1 f v");
   CHECK(rewritten("HEXPIRE h 5 GT FIELDS 1 f") == "fields: HPEXPIREAT h 6000 GT FIELDS 1 f");
   CHECK(rewritten("HPEXPIREAT h 99999999999999 FIELDS 1 f") ==
         "fields: HPEXPIREAT h 70368744177663 FIELDS 1 f");
