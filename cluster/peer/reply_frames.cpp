@@ -1,12 +1,13 @@
 #include "cluster/peer/reply_frames.h"
 
 #include "common/base/limits.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kReplyTooLarge = "-ERR the reply is too large; ask for less at a time\r\n";
+constexpr std::string_view kReplyTooLarge = reply_too_large(/*has_changed_nothing=*/true);
 constexpr std::size_t kReplyLengthBytes = sizeof(std::uint32_t);
 
 }  // namespace

@@ -92,8 +92,6 @@ class Transport final : private IncomingLinkHost, private OutgoingLinkHost {
   // Takes a connection of Protocol::kPeer whose first frame is a RaftHello, which may already be in its
   // input. May call the handler.
   void accept(std::unique_ptr<Stream> stream);
-  // Sets the cluster's id once it is known.
-  void set_cluster(const Id128& cluster) { options_.identity.cluster = cluster; }
   // The level of the shard's log. Links with replicas that do not support it are refused.
   void set_log_level(ReleaseLevel level);
   // The release level that another replica last reported; the first level if it has not connected yet.

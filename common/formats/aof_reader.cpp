@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "common/base/text.h"
+#include "common/resp/reply_writer.h"
 
 namespace ringhold::aof {
 
@@ -15,14 +16,6 @@ constexpr std::size_t kHeaderBytesMax = 23;
 // Redis reads no longer one.
 constexpr std::size_t kAnnotationBytesMax = 1024;
 constexpr std::string_view kLineEnd = "\r\n";
-
-void append_header(ByteBuffer& out, char mark, std::size_t number) {
-  char* const begin = out.prepare(kHeaderBytesMax);
-  *begin = mark;
-  const char* const end = std::to_chars(begin + 1, begin + kHeaderBytesMax, number).ptr;
-  out.commit(static_cast<std::size_t>(end - begin));
-  out.append(kLineEnd);
-}
 
 }  // namespace
 
@@ -114,12 +107,9 @@ Error Reader::error_at(std::size_t at, std::string_view cause) const {
 }
 
 void append_command(ByteBuffer& out, std::span<const std::string_view> words) {
-  append_header(out, '*', words.size());
-  for (const std::string_view word : words) {
-    append_header(out, '$', word.size());
-    out.append(word);
-    out.append(kLineEnd);
-  }
+  ReplyWriter writer(out, RespVersion::k2);
+  writer.array(words.size());
+  for (const std::string_view word : words) writer.bulk(word);
 }
 
 }  // namespace ringhold::aof

@@ -58,7 +58,6 @@ inline const char* read_bulks(const char* at, const char* end, std::size_t bytes
 
 RequestParser::Status RequestParser::read(std::string_view input) {
   if (!error_.empty()) return Status::kError;
-  bytes_expected_ = 0;
   forget_batch();
   if (input.empty()) return Status::kNeedMore;
   const bool begun = at_ > 0 || searched_ > 0;
@@ -119,10 +118,7 @@ RequestParser::Status RequestParser::next_multibulk(std::string_view input) {
     // Like Redis, it does not look at the two bytes behind the argument: where a length lies, the next header
     // is wrong.
     const std::size_t end = at_ + *bulk_ + 2;
-    if (input.size() < end) {
-      bytes_expected_ = end;
-      return Status::kNeedMore;
-    }
+    if (input.size() < end) return Status::kNeedMore;
     parts_.push_back({at_, *bulk_});
     at_ = end;
     bulk_.reset();

@@ -76,9 +76,6 @@ class RequestParser {
   std::size_t consumed() const { return consumed_; }
   // Redis's text, without the leading '-': "ERR Protocol error: invalid bulk length".
   const std::string& error() const { return error_; }
-  // After kNeedMore: how long the buffer will at least become, if known (a bulk string's header was read),
-  // else 0.
-  std::size_t bytes_expected() const { return bytes_expected_; }
 
   // The memory for the arguments of a request that is read by itself.
   std::size_t held_bytes() const {
@@ -123,7 +120,6 @@ class RequestParser {
   RequestLimits limits_;
   Arguments args_;  // in own_args_ or batch_args_
   std::size_t consumed_ = 0;
-  std::size_t bytes_expected_ = 0;
   std::string error_;
 
   // The state of the current request. Offsets, because the buffer may move between calls.

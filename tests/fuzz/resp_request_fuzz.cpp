@@ -37,10 +37,7 @@ Outcome feed(std::string_view bytes, std::size_t piece_bytes_max, std::uint32_t 
       const std::unique_ptr<char[]> moved(new char[size]);
       bytes.copy(moved.get(), size, begin);
       const auto status = parser.next({moved.get(), size});
-      if (status == RequestParser::Status::kNeedMore) {
-        INVARIANT(parser.bytes_expected() == 0 || parser.bytes_expected() > size);
-        break;
-      }
+      if (status == RequestParser::Status::kNeedMore) break;
       if (status == RequestParser::Status::kError) {
         outcome.error = parser.error();
         return outcome;
