@@ -119,13 +119,13 @@ void LargeBytes::grow(std::size_t size) {
   size_ = size;
 }
 
-bool LargeBytes::release_some(std::size_t& pages) {
+bool LargeBytes::release_some(std::size_t& steps) {
   const auto base = reinterpret_cast<std::uintptr_t>(base_);
-  const std::size_t wanted = std::min(mapped_ / pages::kPageBytes, pages) * pages::kPageBytes;
+  const std::size_t wanted = std::min(mapped_ / kStepBytes, steps) * kStepBytes;
   // To give back a part of a huge page, the kernel has to split it first.
   const std::uintptr_t end = (base + mapped_ - wanted) / kHugePageBytes * kHugePageBytes;
   const std::size_t left = wanted == 0 ? mapped_ : std::max(end, base) - base;
-  pages -= std::min(pages, (mapped_ - left) / pages::kPageBytes);
+  steps -= std::min(steps, (mapped_ - left) / kStepBytes);
   pages::unmap(base_ + left, mapped_ - left);
   mapped_ = left;
   if (mapped_ > 0) return false;

@@ -14,7 +14,9 @@ namespace ringhold {
 
 // Memory of whole pages; sizes are multiples of kPageBytes.
 namespace pages {
-inline constexpr std::size_t kPageBytes = 4 * limits::kKiB;
+// A multiple of every supported kernel's page (4, 16 or 64 KiB). It is a constant so that a value counts as
+// the same memory on every replica.
+inline constexpr std::size_t kPageBytes = 64 * limits::kKiB;
 constexpr std::size_t round_up(std::size_t bytes) {
   return (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
 }
@@ -57,9 +59,10 @@ class LargeBytes {
   // Keeps the content; new bytes are zero. The address may change. Precondition: size >= size(), and it has
   // memory.
   void grow(std::size_t size);
-  // Frees `pages` pages from the end, with their content, or up to 2 MiB more. After the first call, only
-  // this function may be used. True once nothing is left.
-  bool release_some(std::size_t& pages);
+  // Frees kStepBytes from the end for each of `steps`, or up to 2 MiB more, and subtracts the steps taken.
+  // After the first call, only this function may be used. True once nothing is left.
+  static constexpr std::size_t kStepBytes = 4 * limits::kKiB;
+  bool release_some(std::size_t& steps);
 
  private:
   char* base_ = nullptr;

@@ -135,7 +135,7 @@ TEST_CASE("ByteBuffer: does not take away what is small, only a part, or not in 
 }
 
 TEST_CASE("LargeBytes: zero at first, grows with its content, is given back in pieces") {
-  LargeBytes bytes(100 * pages::kPageBytes + 1);
+  LargeBytes bytes(6 * pages::kPageBytes + 1);
   CHECK((bytes.view() == std::string(bytes.size(), '\0')));
   const std::string content = pattern(bytes.size());
   content.copy(bytes.data(), content.size());
@@ -145,10 +145,10 @@ TEST_CASE("LargeBytes: zero at first, grows with its content, is given back in p
   LargeBytes moved = std::move(bytes);
   for (bool done = false; !done;) {
     const std::size_t before = moved.mapped();
-    std::size_t pages = 500;
-    done = moved.release_some(pages);
-    CHECK((done || pages == 0));
-    CHECK(before - moved.mapped() <= 500 * pages::kPageBytes + 2 * limits::kMiB);
+    std::size_t steps = 500;
+    done = moved.release_some(steps);
+    CHECK((done || steps == 0));
+    CHECK(before - moved.mapped() <= 500 * LargeBytes::kStepBytes + 2 * limits::kMiB);
   }
   CHECK(moved.mapped() == 0);
 }

@@ -1,6 +1,7 @@
 // What keys cost, and how memory is given back.
 #include <doctest/doctest.h>
 #include <malloc.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
@@ -9,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/large_bytes.h"
 #include "dataserver/store/hashes.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/store.h"
@@ -133,19 +133,19 @@ TEST_CASE("memory: appending byte by byte moves a string seldom") {
 
 // A backup is read piece by piece, and what fitted into memory has to fit again.
 TEST_CASE("memory: zeros that are appended to a large string take none") {
-  const auto resident_pages = [] {
+  const auto resident_bytes = [] {
     std::ifstream file("/proc/self/statm");
     std::size_t all = 0;
     std::size_t resident = 0;
     file >> all >> resident;
-    return resident;
+    return resident * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
   };
   Store store({});
   const std::string zeros(limits::kMiB, '\0');
   strings::set(store, "key", std::string(limits::kLargeBytesMin, 'x'), {}, kNow);
-  const std::size_t before = resident_pages();
+  const std::size_t before = resident_bytes();
   for (int i = 0; i < 256; ++i) strings::append(store, "key", zeros, kNow);
-  CHECK(resident_pages() < before + 16 * limits::kMiB / pages::kPageBytes);
+  CHECK(resident_bytes() < before + 16 * limits::kMiB);
   CHECK(strings::length(store, "key", kNow).length == limits::kLargeBytesMin + 256 * limits::kMiB);
 }
 

@@ -1,0 +1,65 @@
+"""Large values on kernels with pages of 16 and 64 KB, as many for arm64 have. harness/large_pages.c emulates their rules."""
+
+from harness import preload
+from harness.case import SANITIZED, Skip, case
+from harness.cluster import standalone
+from harness.replicas import ReplicatedCluster
+from harness.wait import eventually
+
+PAGE_BYTES = {"a1": 4096, "a2": 16384, "a3": 65536}
+VALUE = "0123456789" * 500_001
+EXPECTED = {"grown": VALUE * 2, "kept": VALUE, "deleted": None, "bits": "\0" * 5_000_000 + "@"}
+
+
+def with_pages_of(size):
+    if SANITIZED:
+        raise Skip("sanitizers must see each mapping")
+    return preload.environment("large_pages.c") | {"RINGHOLD_TEST_PAGE_BYTES": str(size)}
+
+
+def write_large_values(client):
+    pipeline = client.pipeline(transaction=False)
+    for key in ("grown", "kept", "deleted"):
+        pipeline.set(key, VALUE)
+    pipeline.append("grown", VALUE).setbit("bits", 40_000_001, 1).eval("return redis.call('UNLINK', KEYS[1])", 1, "deleted")
+    assert pipeline.execute() == [True, True, True, 2 * len(VALUE), 0, 1]
+
+
+def check_large_values(client):
+    for key, value in EXPECTED.items():
+        assert client.get(key) == value, key
+
+
+def make_leader(cluster, name):
+    def leads():
+        cluster.proxy.ringhold("MEMBER", "TRANSFER", "a", cluster.address(name), who="admin")
+        return cluster.leader().name == name
+
+    eventually(leads, f"{name} leads", 30, 0.2)
+
+
+@case()
+def a_cache_keeps_large_values():
+    """It takes over the pages of its input buffer."""
+    with standalone(env=with_pages_of(65536)) as server, server.redis() as client:
+        write_large_values(client)
+        check_large_values(client)
+
+
+@case(timeout=120)
+def replicas_with_different_pages_agree():
+    cluster = ReplicatedCluster(3, 1, "--deadline", "15s", env={name: with_pages_of(size) for name, size in PAGE_BYTES.items()})
+    cluster.proxy.env |= with_pages_of(65536)
+    with cluster, cluster.proxy.redis() as client:
+        write_large_values(client)
+        cluster.wait_whole(lag_max=0)
+        for server in cluster.servers.values():
+            server.kill()
+        for server in cluster.servers.values():
+            server.start()
+        memory = set()
+        for name in PAGE_BYTES:
+            make_leader(cluster, name)
+            check_large_values(client)
+            memory.add((client.memory_usage("kept"), client.memory_usage("bits")))
+        assert len(memory) == 1, memory
