@@ -24,6 +24,13 @@ find_path(Boost_INCLUDE_DIR boost/beast/http/basic_parser.hpp HINTS ${Boost_ROOT
 add_library(ringhold_beast INTERFACE)
 target_include_directories(ringhold_beast SYSTEM INTERFACE ${Boost_INCLUDE_DIR})
 
+# Boost.Context switches the stacks of fibers. It is a few instructions, so it is linked statically where possible.
+find_library(Boost_CONTEXT_LIBRARY NAMES libboost_context.a boost_context NAMES_PER_DIR
+             HINTS ${Boost_ROOT} ${BOOST_ROOT} PATH_SUFFIXES lib REQUIRED)
+add_library(ringhold_context INTERFACE)
+target_include_directories(ringhold_context SYSTEM INTERFACE ${Boost_INCLUDE_DIR})
+target_link_libraries(ringhold_context INTERFACE ${Boost_CONTEXT_LIBRARY})
+
 # Sanitizers bring an allocator of their own.
 add_library(ringhold_malloc INTERFACE)
 if(NOT RINGHOLD_SANITIZE AND RINGHOLD_MALLOC STREQUAL "jemalloc")

@@ -7,7 +7,7 @@
 RINGHOLD_BUILD_PACKAGES=(
   c++=g++ cmake=cmake ninja=ninja-build pkg-config=pkg-config openssl=openssl
   libssl-dev libuv1-dev nlohmann-json3-dev libcereal-dev libxxhash-dev liblz4-dev libcli11-dev libfmt-dev
-  libboost-dev libjemalloc-dev liblua5.1-0-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev
+  libboost-dev libboost-context-dev libjemalloc-dev liblua5.1-0-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev
 )
 
 # The packages among the ITEMs that are missing, one per line.

@@ -15,4 +15,4 @@ ringhold_library(rh_lua
           json_tokenizer.cpp lua_to_resp.cpp msgpack_library.cpp msgpack_packer.cpp msgpack_unpacker.cpp pattern_match.cpp
           random_numbers.cpp redis_library.cpp resp_to_lua.cpp safe_functions.cpp safe_load.cpp safe_tables.cpp sandbox.cpp script.cpp
           string_patterns.cpp struct_library.cpp text_buffer.cpp
-  LINKS rh_base rh_resp rh_command ringhold_lua PkgConfig::xxhash)
+  LINKS rh_base rh_resp rh_command ringhold_lua ringhold_context PkgConfig::xxhash)

@@ -1,140 +1,114 @@
 #include "dataserver/lua/fiber.h"
 
 #include <sys/mman.h>
-#include <ucontext.h>
-#include <unistd.h>
 
-#include <cstdint>
+#include <boost/context/detail/fcontext.hpp>
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/large_bytes.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define RINGHOLD_ASAN 1
+#elif defined(__SANITIZE_THREAD__)
+#define RINGHOLD_TSAN 1
 #elif defined(__has_feature)
 #if __has_feature(address_sanitizer)
 #define RINGHOLD_ASAN 1
+#elif __has_feature(thread_sanitizer)
+#define RINGHOLD_TSAN 1
 #endif
 #endif
 #ifdef RINGHOLD_ASAN
-#include <sanitizer/common_interface_defs.h>
+#include <sanitizer/asan_interface.h>
 #include <sanitizer/lsan_interface.h>
+#endif
+#ifdef RINGHOLD_TSAN
+#include <sanitizer/tsan_interface.h>
 #endif
 
 namespace ringhold::lua {
 
-namespace {
+namespace fcontext = boost::context::detail;
 
-#ifdef RINGHOLD_ASAN
-void begin_switch(void** save, const void* bottom, std::size_t bytes) {
-  __sanitizer_start_switch_fiber(save, bottom, bytes);
-}
-void end_switch(void* saved, const void** bottom, std::size_t* bytes) {
-  __sanitizer_finish_switch_fiber(saved, bottom, bytes);
-}
-#else
-void begin_switch(void** /*save*/, const void* /*bottom*/, std::size_t /*bytes*/) {}
-void end_switch(void* /*saved*/, const void** /*bottom*/, std::size_t* /*bytes*/) {}
+Fiber::Fiber(std::size_t stack_bytes) : mapped_bytes_(pages::kPageBytes + pages::round_up(stack_bytes)) {
+  void* const memory = mmap(nullptr, mapped_bytes_, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  if (memory == MAP_FAILED) allocation_failed();
+  memory_ = static_cast<char*>(memory);
+  // A stack overflow ends the process instead of overwriting other memory.
+  INVARIANT(mprotect(memory_, pages::kPageBytes, PROT_NONE) == 0);
+  inside_.stack_bottom = memory_ + pages::kPageBytes;
+  inside_.stack_bytes = mapped_bytes_ - pages::kPageBytes;
+  const auto enter = [](fcontext::transfer_t from) {
+    static_cast<Fiber*>(from.data)->run_functions(from.fctx);
+  };
+  inside_.registers = fcontext::make_fcontext(memory_ + mapped_bytes_, inside_.stack_bytes, enter);
+#ifdef RINGHOLD_TSAN
+  inside_.sanitizer_state = __tsan_create_fiber(0);
 #endif
-
-// It may not stand in the function that has set the point.
-[[noreturn, gnu::noinline]] void jump_to(void** point) {
-  __builtin_longjmp(point, 1);
-}
-
-// Returns when somebody jumps to `here`. All registers count as changed by then: so they are saved on this
-// stack, as for any call.
-[[gnu::noinline]] void switch_stacks(void** here, void** there) {
-  if (__builtin_setjmp(here) == 0) jump_to(there);
-}
-
-// The same, for the first time.
-[[gnu::noinline]] void switch_stacks(void** here, const ucontext_t& there) {
-  if (__builtin_setjmp(here) == 0) setcontext(&there);
-}
-
-std::size_t page_bytes() {
-  return static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
-}
-
-}  // namespace
-
-Fiber::Fiber(std::size_t stack_bytes) : stack_bytes_(stack_bytes) {
-  memory_ = mmap(nullptr, stack_bytes_ + page_bytes(), PROT_READ | PROT_WRITE,
-                 MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-  if (memory_ == MAP_FAILED) allocation_failed();
-  // A stack that is too small ends the process, rather than write over other memory.
-  INVARIANT(mprotect(memory_, page_bytes(), PROT_NONE) == 0);
 }
 
 Fiber::~Fiber() {
+#ifdef RINGHOLD_TSAN
+  __tsan_destroy_fiber(inside_.sanitizer_state);
+#endif
 #ifdef RINGHOLD_ASAN
   // A paused function is abandoned only when its server ends. What its stack holds then is not a leak.
   if (has_paused()) {
-    __lsan_register_root_region(static_cast<char*>(memory_) + page_bytes(), stack_bytes_);
+    __lsan_register_root_region(inside_.stack_bottom, inside_.stack_bytes);
     return;
   }
+  // The outermost frames never return, so their red zones would outlive the mapping.
+  __asan_unpoison_memory_region(inside_.stack_bottom, inside_.stack_bytes);
 #endif
-  munmap(memory_, stack_bytes_ + page_bytes());
-}
-
-// makecontext passes integers alone.
-void Fiber::enter(unsigned low, unsigned high) {
-  const auto address = static_cast<std::uintptr_t>(low) | static_cast<std::uintptr_t>(high) << 32U;
-  auto& self = *reinterpret_cast<Fiber*>(address);  // NOLINT(performance-no-int-to-ptr)
-  end_switch(nullptr, &self.outside_bottom_, &self.outside_bytes_);
-  self.run_functions();
-}
-
-void Fiber::run_functions() {
-  for (;;) {
-    function_();
-    function_ = nullptr;
-    switch_out();
-  }
+  pages::unmap(memory_, mapped_bytes_);
 }
 
 bool Fiber::run(std::function<void()> function) {
   INVARIANT(function_ == nullptr);
   function_ = std::move(function);
-  return switch_in();
+  return resume();
 }
 
 bool Fiber::resume() {
   INVARIANT(has_paused());
-  return switch_in();
-}
-
-bool Fiber::switch_in() {
-  char* const bottom = static_cast<char*>(memory_) + page_bytes();
   is_inside_ = true;
-  begin_switch(&fake_outside_, bottom, stack_bytes_);
-  if (std::exchange(has_begun_, true)) {
-    switch_stacks(outside_.data(), inside_.data());
-  } else {
-    ucontext_t beginning{};
-    getcontext(&beginning);
-    beginning.uc_stack.ss_sp = bottom;
-    beginning.uc_stack.ss_size = stack_bytes_;
-    const auto address = reinterpret_cast<std::uintptr_t>(this);
-    makecontext(&beginning, reinterpret_cast<void (*)()>(&Fiber::enter), 2, static_cast<unsigned>(address),
-                static_cast<unsigned>(address >> 32U));
-    switch_stacks(outside_.data(), beginning);
-  }
-  end_switch(fake_outside_, nullptr, nullptr);
-  return function_ == nullptr;
-}
-
-void Fiber::switch_out() {
+  switch_context(outside_, inside_);
   is_inside_ = false;
-  begin_switch(&fake_inside_, outside_bottom_, outside_bytes_);
-  switch_stacks(inside_.data(), outside_.data());
-  end_switch(fake_inside_, &outside_bottom_, &outside_bytes_);
+  return function_ == nullptr;
 }
 
 void Fiber::pause() {
   INVARIANT(is_inside_);
-  switch_out();
+  switch_context(inside_, outside_);
+}
+
+void Fiber::run_functions(void* outside_registers) {
+  outside_.registers = outside_registers;
+#ifdef RINGHOLD_ASAN
+  __sanitizer_finish_switch_fiber(nullptr, &outside_.stack_bottom, &outside_.stack_bytes);
+#endif
+  for (;;) {
+    function_();
+    function_ = nullptr;
+    pause();
+  }
+}
+
+// ThreadSanitizer pairs calls with returns for each fiber, so it must be told in the function that jumps.
+void Fiber::switch_context([[maybe_unused]] Context& from, Context& to) {
+#ifdef RINGHOLD_ASAN
+  __sanitizer_start_switch_fiber(&from.sanitizer_state, to.stack_bottom, to.stack_bytes);
+#endif
+#ifdef RINGHOLD_TSAN
+  from.sanitizer_state = __tsan_get_current_fiber();
+  __tsan_switch_to_fiber(to.sanitizer_state, 0);
+#endif
+  to.registers = fcontext::jump_fcontext(to.registers, this).fctx;
+#ifdef RINGHOLD_ASAN
+  __sanitizer_finish_switch_fiber(from.sanitizer_state, &to.stack_bottom, &to.stack_bytes);
+#endif
 }
 
 }  // namespace ringhold::lua

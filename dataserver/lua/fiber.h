@@ -3,11 +3,11 @@
 // It has a stack of its own, on the caller's thread: nothing runs beside anything else. Exceptions do not
 // leave it.
 //
-// ucontext(3) makes the stack, and switches to it once. From then on, built-in jumps switch: swapcontext asks
-// the kernel for the signal mask each time, which takes longer than a short script.
+// Boost.Context's fcontext switches the stacks, without a system call. Its class `fiber` does not fit: that
+// is destroyed by an exception, which Lua would catch, and supports sanitizers only in a special build of
+// Boost.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <functional>
 
@@ -31,25 +31,24 @@ class Fiber {
   bool has_paused() const { return function_ != nullptr && !is_inside_; }
 
  private:
-  using JumpPoint = std::array<void*, 5>;  // what __builtin_setjmp fills
+  // One side of a switch.
+  struct Context {
+    void* registers = nullptr;  // an fcontext_t; valid while the other side runs
+    const void* stack_bottom = nullptr;
+    std::size_t stack_bytes = 0;
+    void* sanitizer_state = nullptr;  // AddressSanitizer's fake stack, or ThreadSanitizer's fiber
+  };
 
-  static void enter(unsigned low, unsigned high);
-  [[noreturn]] void run_functions();
-  bool switch_in();
-  void switch_out();
+  [[noreturn]] void run_functions(void* outside_registers);
+  // Returns when `to` switches back.
+  void switch_context(Context& from, Context& to);
 
-  std::size_t stack_bytes_;
-  void* memory_ = nullptr;  // the stack, behind a page that may not be touched
+  std::size_t mapped_bytes_;
+  char* memory_ = nullptr;  // a guard page, then the stack
   std::function<void()> function_;
   bool is_inside_ = false;
-  bool has_begun_ = false;
-  JumpPoint outside_{};
-  JumpPoint inside_{};
-  // For AddressSanitizer, which has to know the stacks.
-  void* fake_outside_ = nullptr;
-  void* fake_inside_ = nullptr;
-  const void* outside_bottom_ = nullptr;
-  std::size_t outside_bytes_ = 0;
+  Context outside_;  // the latest caller of run() or resume(), which may be another fiber
+  Context inside_;
 };
 
 }  // namespace ringhold::lua

@@ -10,7 +10,7 @@ from harness.processes import run
 
 ANY_VERSION = ("make", "pkg-config", "openssl>=3", "cereal", "xxhash", "lz4-c", "pugixml", "zlib", "jemalloc")
 PACKAGES = {
-    "newest": ("gxx", "cmake", "fmt", "libboost-headers", "cli11", "nlohmann_json", "libcurl", "libuv", "doctest"),
+    "newest": ("gxx", "cmake", "fmt", "libboost-devel", "cli11", "nlohmann_json", "libcurl", "libuv", "doctest"),
     "oldest": ("gxx=11", "cmake=3.22", "fmt=8.1", "boost-cpp=1.74", "cli11<2.4", "nlohmann_json=3.10", "libcurl=7.81", "libuv=1.43"),
 }
 
