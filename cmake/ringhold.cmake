@@ -6,6 +6,8 @@ target_compile_options(ringhold_flags INTERFACE -Wall -Wextra -Wconversion -Wsha
 target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_VERSION="${PROJECT_VERSION}")
 # Replicas must compute the same bits, also if only some of their processors can fuse a multiplication and an addition.
 target_compile_options(ringhold_flags INTERFACE -ffp-contract=off)
+# char is unsigned on arm64 by default. Parsers and comparisons must treat bytes above 127 alike everywhere.
+target_compile_options(ringhold_flags INTERFACE -fsigned-char)
 # A call into a shared library takes one jump less.
 target_compile_options(ringhold_flags INTERFACE -fno-plt)
 if(RINGHOLD_WERROR)

@@ -4,6 +4,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 
 add_library(ringhold_flags INTERFACE)
 target_include_directories(ringhold_flags INTERFACE ${PROJECT_SOURCE_DIR})
+target_compile_options(ringhold_flags INTERFACE -fsigned-char)
 target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_VERSION="${PROJECT_VERSION}")
 
 # What the library's folder declares for this project's own build is left out.
