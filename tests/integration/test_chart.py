@@ -290,3 +290,15 @@ def the_restore_job_leaves_out_users_where_they_cannot_go():
     for words, has_users in ((["--tenant", "shop"], True), (["--tenant", "shop=copy"], False), (["--database=3"], False), (["--no-users"], False)):
         pods = pods_of(rendered({"s3": {"secret": "bucket"}, "restore": {"from": "s3://b/old", "extraArgs": words}}))
         assert ("--users" in pods["restore"]["spec"]["containers"][0]["command"]) == has_users, words
+
+
+@case(timeout=180)
+def replicas_are_bound_to_the_architecture_of_their_shard():
+    required = "requiredDuringSchedulingIgnoredDuringExecution"
+    rules = {required: [{"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": "shop"}}}]}
+    objects = rendered({"dataServer": {"affinity": {"podAntiAffinity": rules}}})
+    for shard in ("s0", "s1"):
+        spec = objects["StatefulSet", f"rh-ringhold-{shard}"]["spec"]
+        own = {required: [{"topologyKey": "kubernetes.io/arch", "labelSelector": spec["selector"]}]}
+        assert spec["template"]["spec"]["affinity"] == {"podAntiAffinity": rules, "podAffinity": own}
+    assert pods_of(rendered({"dataServer": {"affinity": {"podAffinity": rules}}}))["s0"]["spec"]["affinity"] == {"podAffinity": rules}

@@ -18,8 +18,8 @@ class Shard:
         for number in range(nodes):
             self.add_node(number)
 
-    def add_node(self, number):
-        self.kube.add_node(f"{self.name}-{number}", pool=self.name)
+    def add_node(self, number, architecture="amd64"):
+        self.kube.add_node(f"{self.name}-{number}", architecture, pool=self.name)
 
     def helm(self, verb, **values):
         values |= {"shards": 1, "dataServer": {"nodeSelector": {"pool": self.name}}}
@@ -109,3 +109,13 @@ def replicas_that_share_a_node_survive_an_upgrade():
     assert "share a node" not in shard.helm("upgrade", spread={"nodes": "required"})
     (rule, _) = shard.kube.get("statefulsets")["crowded-ringhold-s0"]["spec"]["template"]["spec"]["topologySpreadConstraints"]
     assert rule["whenUnsatisfiable"] == "DoNotSchedule"
+
+
+@case(timeout=600, full_only=True)
+def a_shard_stays_on_one_architecture():
+    """Although the only free node has another."""
+    shard = Shard("mixed", 2)
+    shard.add_node(2, "arm64")
+    shard.helm("install", spread={"nodes": "preferred"})
+    nodes = set(shard.placed().values())
+    assert nodes == {"mixed-2"} or "mixed-2" not in nodes, nodes

@@ -51,8 +51,10 @@ dataServer:
   podAnnotations: {}
   extraVolumes: []
   extraVolumeMounts: []
+  # If nodes have several architectures, choose one here: {kubernetes.io/arch: amd64}.
   nodeSelector: {}
   tolerations: []
+  # A required podAffinity replaces the chart's own, which keeps the replicas of a shard on one architecture.
   affinity: {}
   priorityClassName: ""
 

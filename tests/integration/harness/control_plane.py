@@ -89,8 +89,8 @@ class ControlPlane:
         """Name → object."""
         return {item["metadata"]["name"]: item for item in json.loads(self.kubectl("get", kind, "-o", "json", *arguments))["items"]}
 
-    def add_node(self, name, **labels):
+    def add_node(self, name, architecture, **labels):
         room = {"cpu": "8", "memory": "16Gi", "pods": "100"}
-        metadata = {"name": name, "labels": {"kubernetes.io/hostname": name, **labels}}
+        metadata = {"name": name, "labels": {"kubernetes.io/hostname": name, "kubernetes.io/arch": architecture, **labels}}
         node = {"apiVersion": "v1", "kind": "Node", "metadata": metadata, "status": {"capacity": room, "allocatable": room}}
         self.kubectl("apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": [node, *local_volumes(name, VOLUMES_PER_NODE)]}))

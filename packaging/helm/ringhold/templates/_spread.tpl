@@ -40,3 +40,22 @@ node. One of them might never start again: its volume may hold it there, or ther
 {{- if lt (len (uniq $nodes)) (len $nodes) }}yes{{ end -}}
 {{- end -}}
 {{- end -}}
+
+{{/*
+(list . SELECTOR): dataServer.affinity, plus a rule that keeps a durable shard on one architecture, since replicas on different
+ones refuse each other. The scheduler exempts the shard's first pod.
+*/}}
+{{- define "ringhold.shardAffinity" -}}
+{{- $values := (first .).Values -}}
+{{- $affinity := deepCopy ($values.dataServer.affinity | default dict) -}}
+{{- if not $values.cache -}}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
+{{- $pods := $affinity.podAffinity | default dict -}}
+{{- /* A pod must match all required rules at once, so next to a rule for other pods this one could never be met. */ -}}
+{{- if not (get $pods $required) -}}
+{{- $rule := dict "topologyKey" "kubernetes.io/arch" "labelSelector" (dict "matchLabels" (fromYaml (last .))) -}}
+{{- $_ := set $affinity "podAffinity" (set $pods $required (list $rule)) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $affinity -}}
+{{- end -}}

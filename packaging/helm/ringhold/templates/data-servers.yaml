@@ -37,7 +37,8 @@ spec:
       annotations: {{ toJson $values.podAnnotations }}
     spec:
       {{- include "ringhold.pod" $ | nindent 6 }}
-      {{- include "ringhold.placement" $values | indent 6 }}
+      {{- include "ringhold.placement" (omit $values "affinity") | indent 6 }}
+      affinity: {{ include "ringhold.shardAffinity" (list $ $selector) }}
       {{- include "ringhold.spread" (dict "selector" $selector "nodes" $nodes "zones" $.Values.spread.zones "replicas" $replicas) | nindent 6 }}
       {{- with include "ringhold.account" $ }}
       serviceAccountName: {{ quote . }}
