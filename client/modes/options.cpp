@@ -213,9 +213,10 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   const bool needs_admin = words.subcommand != nullptr && words.subcommand->needs_admin;
   if (options.wants_password()) {
     drop_missing_certificate(options, settings);
-  } else if ((needs_admin || options.hotkeys || words.is(SubcommandKind::kEvents)) &&
+  } else if ((needs_admin || options.hotkeys || words.is(SubcommandKind::kEvents) ||
+              words.is(SubcommandKind::kCluster)) &&
              !options.names_certificate) {
-    // --hotkeys and `events` work without the role, too.
+    // --hotkeys, `events` and `cluster show` work without the role, too.
     auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file);
     if (!chosen && needs_admin) return chosen;
   }
