@@ -250,14 +250,10 @@ shape_of() {
     }'
 }
 
-# client_as ROLE PORT ARGUMENT...: Ringhold's client, with the certificate of that role.
-client_as() {
-  local role=$1 port=$2
-  shift 2
-  "$bin/ringhold" --addr "127.0.0.1:$port" --cert "$certs/$role.crt" --key "$certs/$role.key" --ca "$certs/ca.crt" "$@"
+# client PORT ARGUMENT...: Ringhold's client, as the admin, whom no rule for the user `default` locks out.
+client() {
+  "$bin/ringhold" --addr "127.0.0.1:$1" --cert "$certs/admin.crt" --key "$certs/admin.key" --ca "$certs/ca.crt" "${@:2}"
 }
-
-client() { client_as client "$@"; }
 
 # A path as one would type it: at the top of the checkout, relative to that.
 as_typed() {

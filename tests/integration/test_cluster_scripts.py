@@ -103,6 +103,7 @@ def up_start_resize_down():
         assert run(["bash", "-c", line + " SET k v"]).stdout == "OK\n"
         line = re.search(r"\S*/ringhold --addr .*", output).group(0)
         assert run(["bash", "-c", line + " GET k"]).stdout == "v\n"
+        assert f"{line} dashboard\n" in output and f"{line} tunnel -- COMMAND\n" in output
         result = place.script("down")
         assert result.returncode == 0 and not place.running(), result
         # The file that was edited is used again, and so are the data.
@@ -111,6 +112,21 @@ def up_start_resize_down():
         assert place.script("down", "--wipe").returncode == 0
         assert not place.running() and not place.folder.exists()
         assert place.script("down").returncode == 0
+
+
+@case(timeout=150)
+def the_scripts_work_with_the_default_user_off():
+    with Place() as place:
+        place.up("--shards", "1")
+        assert place.node().ringhold("ACL", "SETUSER", "default", "off", who="admin").returncode == 0
+        place.script("down")
+        assert "NOAUTH" not in place.up().stderr
+        assert "NOAUTH" in place.node().redis_cli("GET", "k").stdout
+        for words in (("kill", "--leader", "a"), ("start",), ("add",)):
+            assert (result := place.script(*words)).returncode == 0, result
+        # As cluster/add advises: without naming a certificate.
+        result = run([workspace.CLIENT, "-p", place.port, "cluster", "remove", "b"], env=place.env)
+        assert result.returncode == 0, result
 
 
 @case(timeout=150)
