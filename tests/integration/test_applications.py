@@ -1,4 +1,4 @@
-"""Applications that were written for one Redis do their ordinary job, behind the second door or in database 0 of three shards,
+"""Applications that were written for one Redis do their ordinary job, in a whole database or in database 0 of three shards,
 while a leader is killed and their data moves to another shard."""
 
 import contextlib
@@ -27,6 +27,10 @@ class Application:
     program: str
     expected: dict
     more: tuple = ()  # arguments
+
+    @property
+    def is_queue(self):
+        return self.program.startswith(("bull", "celery", "rq", "sidekiq"))
 
     def command(self, door):
         who = [f"127.0.0.1:{door.port}", door.certs.ca, door.certs.cert("client"), door.certs.key("client")]
@@ -129,9 +133,12 @@ MORE_APPLICATIONS = {
 # The packages may have to be fetched first.
 @case(timeout=240, variants=APPLICATIONS | (MORE_APPLICATIONS if FULL else {}))
 def while_a_leader_is_killed_and_a_shard_replaced(application):
-    environment = application.environment()
-    with cluster_with_second_door(with_passwords) as (cluster, door):
-        old = shard_of_one_redis(cluster, door)
+    """Queues run in database 1, as docs/applications.md advises, and the others behind --one-redis."""
+    number = int(application.is_queue)
+    environment = application.environment() | {"REDIS_DB": str(number)}
+    with cluster_with_second_door(with_passwords) as (cluster, second_door):
+        door = cluster.proxy if application.is_queue else second_door
+        old = shard_of_database(cluster, door, number)
         leader = cluster.leader(old)
 
         def trouble():
@@ -139,7 +146,7 @@ def while_a_leader_is_killed_and_a_shard_replaced(application):
             leader.kill()
 
         assert run(application.command(door), environment, trouble) == application.expected
-        eventually(lambda: shard_of_one_redis(cluster, door) != old, "the data is at another shard", 40)
+        eventually(lambda: shard_of_database(cluster, door, number) != old, "the data is at another shard", 40)
 
 
 # BullMQ and Bull build the names of keys within their scripts.
@@ -167,15 +174,15 @@ def with_passwords(*flags):
     return ReplicatedCluster(3, 3, *flags, "--client-auth", "optional", "--password-file", passwords, spare_shards=1)
 
 
-def shard_of_one_redis(cluster, door):
-    """The shard that has the keys behind the second door."""
+def shard_of_database(cluster, door, number):
+    """The shard that has this whole database; 0 is the one behind the second door."""
 
     def find():
         for shard in cluster.status()["shards"]:
-            if any(database["database"] == "one-redis" and database["keys"] for database in shard["databases"]):
+            if any(str(database["database"]) == str(number or "one-redis") and database["keys"] for database in shard["databases"]):
                 return shard["name"]
 
-    with door.redis() as client:
+    with door.redis(db=number) as client:
         client.set("here", 1)
         shard = eventually(find, "the status shows the database")
         client.delete("here")

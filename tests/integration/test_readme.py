@@ -18,6 +18,7 @@ def prompt_direct_connection_and_resize():
     with Reader() as reader:
         reader.type(readme.block(readme.text(), "sh")[0])
         use_the_prompt(reader)
+        open_the_dashboard_and_run_a_program(reader)
         check_the_diagram(reader)
         connect_directly(reader)
         resize(reader)
@@ -42,6 +43,16 @@ def use_the_prompt(reader):
                 terminal.type(line.removeprefix(prompt) + "\r")
         assert terminal.wait() == 0
         assert terminal.screen.lines() == shown, terminal.screen.lines()
+
+
+def open_the_dashboard_and_run_a_program(reader):
+    dashboard, tunnel = readme.block(readme.way(1), "sh")
+    with Terminal(["env", "-C", reader.folder, *shlex.split(dashboard, comments=True)], env=reader.env) as terminal:
+        terminal.shows("http://")
+        terminal.type("\x03")
+        assert terminal.wait() == 0
+    reader.save("app.py", "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).hget('user:7', 'name').decode())")
+    assert reader.type(tunnel) == ["Ada", ""]
 
 
 def check_the_diagram(reader):

@@ -8,11 +8,11 @@ import sys
 import threading
 
 import celery
-from common import ADDRESS, TLS, side_by_side
+from common import ADDRESS, DATABASE, TLS, side_by_side
 
 LIFE_OF_A_TASK = ["task-received", "task-started", "task-succeeded"]
 
-app = celery.Celery("shop", broker=f"rediss://{ADDRESS}/0")
+app = celery.Celery("shop", broker=f"rediss://{ADDRESS}/{DATABASE}")
 app.conf.update(broker_use_ssl={**TLS, "ssl_cert_reqs": ssl.CERT_REQUIRED}, worker_hijack_root_logger=False)
 
 

@@ -6,9 +6,9 @@ import subprocess
 import sys
 
 import celery
-from common import ADDRESS, TLS, side_by_side
+from common import ADDRESS, DATABASE, TLS, side_by_side
 
-app = celery.Celery("shop", broker=f"rediss://{ADDRESS}/0", backend=f"rediss://{ADDRESS}/0")
+app = celery.Celery("shop", broker=f"rediss://{ADDRESS}/{DATABASE}", backend=f"rediss://{ADDRESS}/{DATABASE}")
 app.conf.update(
     broker_use_ssl={**TLS, "ssl_cert_reqs": ssl.CERT_REQUIRED},
     redis_backend_use_ssl={**TLS, "ssl_cert_reqs": ssl.CERT_REQUIRED},

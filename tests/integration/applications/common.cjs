@@ -7,7 +7,7 @@ const [address, ca, cert, key] = process.argv.slice(2);
 const [host, port] = address.split(':');
 const tls = { ca: fs.readFileSync(ca), cert: fs.readFileSync(cert), key: fs.readFileSync(key) };
 
-exports.connection = { host, port: Number(port), tls };
+exports.connection = { host, port: Number(port), db: Number(process.env.REDIS_DB ?? 0), tls };
 
 exports.ioredis = () => new (require('ioredis'))(exports.connection);
 

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 ADDRESS, CA, CERT, KEY = sys.argv[1:5]
 HOST, PORT = ADDRESS.rsplit(":", 1)
+DATABASE = int(os.environ.get("REDIS_DB", 0))
 TLS = {"ssl_ca_certs": CA, "ssl_certfile": CERT, "ssl_keyfile": KEY}
 
 

@@ -9,9 +9,9 @@ import time
 
 import redis
 import rq
-from common import HOST, PORT, TLS, side_by_side
+from common import DATABASE, HOST, PORT, TLS, side_by_side
 
-connection = redis.Redis(HOST, int(PORT), ssl=True, **TLS)
+connection = redis.Redis(HOST, int(PORT), DATABASE, ssl=True, **TLS)
 queue = rq.Queue(connection=connection)
 
 

@@ -8,7 +8,7 @@ require 'sidekiq/api'
 address, ca, cert, key = ARGV.last(4)
 host, port = address.split(':')
 tls = { ca_file: ca, cert: OpenSSL::X509::Certificate.new(File.read(cert)), key: OpenSSL::PKey.read(File.read(key)) }
-redis = { host: host, port: port.to_i, ssl: true, ssl_params: tls }
+redis = { host: host, port: port.to_i, db: ENV['REDIS_DB'].to_i, ssl: true, ssl_params: tls }
 Sidekiq.configure_client { |config| config.redis = redis }
 Sidekiq.configure_server do |config|
   config.redis = redis
