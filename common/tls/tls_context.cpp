@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
@@ -183,6 +184,15 @@ bool is_in(const std::vector<X509Ptr>& certificates, const X509* wanted) {
                      [wanted](const X509Ptr& one) { return X509_cmp(one.get(), wanted) == 0; });
 }
 
+// SSL_CERT_FILE and SSL_CERT_DIR come first, wherever the system keeps its CAs.
+bool load_system_cas(SSL_CTX& context) {
+  const bool is_chosen = std::getenv(X509_get_default_cert_file_env()) != nullptr ||
+                         std::getenv(X509_get_default_cert_dir_env()) != nullptr;
+  const char* bundle = is_chosen ? nullptr : relocated_ca_bundle();
+  if (bundle == nullptr) return SSL_CTX_set_default_verify_paths(&context) == 1;
+  return SSL_CTX_load_verify_file(&context, bundle) == 1;
+}
+
 }  // namespace
 
 std::string make_certs_command(const std::string& program) {
@@ -195,6 +205,17 @@ std::string make_certs_command(const std::string& program) {
     if (std::filesystem::exists(folder / "certs" / "make-certs", ignored)) return "certs/make-certs";
   }
   return "ringhold-make-certs";
+}
+
+const char* relocated_ca_bundle() {
+  std::error_code ignored;
+  if (std::filesystem::exists(X509_get_default_cert_dir(), ignored)) return nullptr;
+  // The places of Debian and Arch, of Fedora and Red Hat, of SUSE, and of others.
+  for (const char* path : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (std::filesystem::exists(path, ignored)) return path;
+  }
+  return nullptr;
 }
 
 Result<SslContextPtr> make_foreign_context(const TlsOptions& options) {
@@ -212,7 +233,7 @@ Result<SslContextPtr> make_foreign_context(const TlsOptions& options) {
   // Another's server may know none of the ciphers that Ringhold prefers.
   INVARIANT(SSL_CTX_set_cipher_list(context->get(), OSSL_default_cipher_list()) == 1);
   SSL_CTX_set_verify(context->get(), SSL_VERIFY_PEER, nullptr);
-  if (options.ca_file.empty() && SSL_CTX_set_default_verify_paths(context->get()) != 1)
+  if (options.ca_file.empty() && !load_system_cas(**context))
     return Error{fmt::format("the system's CAs cannot be loaded: {}", take_openssl_errors())};
   return context;
 }

@@ -76,6 +76,10 @@ class TlsContext {
 
 using TlsContextPtr = std::shared_ptr<const TlsContext>;
 
+// The system's bundle of CAs, if OpenSSL was built for a system that keeps it elsewhere, as that of the
+// tarball may be. Null if the defaults of OpenSSL and libcurl apply, or if no bundle is found. Blocks.
+const char* relocated_ca_bundle();
+
 // For TlsSession::connect_foreign. Without a CA file it trusts the system's CAs. Errors name the file.
 Result<SslContextPtr> make_foreign_context(const TlsOptions& options);
 

@@ -8,6 +8,7 @@
 
 #include "common/base/json_text.h"
 #include "common/base/text.h"
+#include "common/tls/tls_context.h"
 #include "transfer/storage/s3_signature.h"
 
 namespace ringhold::transfer {
@@ -93,8 +94,9 @@ void S3Transfer::set_up_connection() {
   set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
   set(CURLOPT_LOW_SPEED_LIMIT, limits::kS3BytesPerSecondMin);
   if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
-  if (request_.ca_file.empty()) return;
-  set(CURLOPT_CAINFO, request_.ca_file.c_str());
+  const char* ca_file = request_.ca_file.empty() ? relocated_ca_bundle() : request_.ca_file.c_str();
+  if (ca_file == nullptr) return;
+  set(CURLOPT_CAINFO, ca_file);
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
 }
 
