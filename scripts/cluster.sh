@@ -5,6 +5,9 @@
 # EXE", where START is the process's start time from /proc/PID/stat: together they tell our process from another one that was
 # given the same pid later.
 
+# The tarball has programs, and no sources to build them from.
+if [[ -d $root/lib/ringhold && ! -e $root/CMakeLists.txt ]]; then : "${RINGHOLD_BIN:=$root/bin}"; fi
+
 # Another folder makes another cluster, beside the usual one (tests use this).
 state=${RINGHOLD_CLUSTER_DIR:-$root/build/cluster}
 bin=${RINGHOLD_BIN:-$root/build/bin}
