@@ -1,4 +1,4 @@
-"""From the release before this one to this one, server after server, while clients read and write."""
+"""From each release, and from some commits between them, to these programs, server after server, while clients read and write."""
 
 import functools
 import os
@@ -8,31 +8,31 @@ import threading
 from pathlib import Path
 
 from harness import http, workspace
-from harness.case import Skip, case, note
+from harness.case import case, note
 from harness.cluster import keys_of, proxy
-from harness.keyspace import ask, pipelined, select
+from harness.keyspace import ask, contents, expect_same, fill, pipelined, select
+from harness.releases import RELEASES, git, own_level, require_commit
 from harness.replicas import Counting, ReplicatedCluster
 from harness.wait import eventually
 
-# What stands for the release before, as long as there is none: the messages and files of this commit have to be understood.
-PREVIOUS = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
-# Of level 11. RINGHOLD_TEST_LAST_RELEASE names a folder with programs to take instead.
-LAST_RELEASE = "fd938d10235779e9ea8396388eab64e5c201307a"
-# The last of level 13. RINGHOLD_TEST_BEFORE_JSON names a folder, likewise.
+# Commits that are no releases, but lack what a case is about. Their levels are 1, 11 and 13.
+BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
+BEFORE_LOCKS = "fd938d10235779e9ea8396388eab64e5c201307a"
 BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
 QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
 @functools.cache
-def previous_programs(commit=PREVIOUS):
-    """The folder with the programs of that commit, which are built once for each build tree."""
-    git = ["git", "-c", f"safe.directory={workspace.ROOT}", "-C", workspace.ROOT]
-    if subprocess.run([*git, "cat-file", "-e", commit], capture_output=True, check=False).returncode != 0:
-        raise Skip(f"needs a clone with history: commit {commit[:7]} is not there")
+def previous_programs(commit):
+    """The folder with the programs of that commit, which are built once for each build tree.
+
+    RINGHOLD_TEST_OLD_BIN names a folder to take instead, for a run of one case."""
+    if given := os.environ.get("RINGHOLD_TEST_OLD_BIN"):
+        return Path(given)
+    require_commit(commit)
     folder = workspace.ROOT / "build" / "previous" / commit[:7]
     folder.mkdir(parents=True, exist_ok=True)
-    archive = subprocess.run([*git, "archive", commit], capture_output=True, check=True).stdout
-    subprocess.run(["tar", "--extract", "--directory", folder], input=archive, check=True)
+    subprocess.run(["tar", "--extract", "--directory", folder], input=git("archive", commit), check=True)
     for command in (
         # In batches, if that commit has them, and with little optimisation: the build takes longer than the cases.
         ["cmake", "--preset", "release", "-DRINGHOLD_TESTS=OFF", *QUICK_BUILD],
@@ -50,10 +50,56 @@ def with_programs(cluster, programs, nodes):
     return cluster
 
 
+def replace(cluster, node):
+    """Restarts it with the program under test."""
+    node.stop()
+    with_programs(cluster, workspace.BIN, [node])
+    node.start()
+    cluster.wait_whole(lag_max=200)
+
+
+def shard_levels(cluster):
+    return {shard["release_level"] for shard in cluster.status()["shards"]}
+
+
+@case(timeout=2400, full_only=True, variants={release.version: release for release in RELEASES})
+def from_the_release(release):
+    """As docs/operations.md says: the data servers one at a time, then the proxy. No client notices, and all outlasts a crash."""
+    made = ReplicatedCluster(3, 2)
+    with with_programs(made, previous_programs(release.commit), [*made.servers.values(), made.proxy]) as cluster:
+        eventually(lambda: shard_levels(cluster) == {release.level}, f"the shards are at the level of {release.version}", 30, 0.1)
+        with cluster.proxy.connect("admin") as admin:
+            eventually(lambda: admin.command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@read") == "OK", "the user is taken", 30)
+        fill(cluster.proxy)
+        before = contents(cluster.proxy)
+        with Counting(cluster.proxy) as load:
+            # In a, an old leader has new followers. In b, the leader goes first.
+            for server in [*cluster.followers("a"), cluster.leader("a"), cluster.leader("b"), *cluster.followers("b")]:
+                replace(cluster, server)
+                load.flows()
+        replace(cluster, cluster.proxy)
+        eventually(lambda: shard_levels(cluster) == {own_level()}, "the shards are at the new level", 30, 0.1)
+
+        def all_is_there():
+            load.check(cluster.proxy)
+            found = contents(cluster.proxy)
+            expect_same({key: value for key, value in found.items() if "{count:" not in str(key)}, before)
+            assert ask(cluster.proxy, "AUTH", "shop", "secret") == "OK"
+
+        all_is_there()
+        for server in cluster.servers.values():
+            server.kill()
+        for server in cluster.servers.values():
+            server.start()
+        cluster.wait_whole()
+        all_is_there()
+        note(f"{load.writes} writes; slowest three requests of a client: {load.slowest:.2f} s")
+
+
 @case(timeout=2400, full_only=True)
 def slots_move_once_all_servers_know_how():
     """An edit that takes slots waits, and says for whom; it is made by itself when the last server has been upgraded."""
-    previous = previous_programs()
+    previous = previous_programs(BEFORE_MOVES)
     made = ReplicatedCluster(1, 2, spare_shards=1)
     with with_programs(made, previous, made.servers.values()) as cluster:
         pairs = cluster.fill(5000)
@@ -77,7 +123,7 @@ def slots_move_once_all_servers_know_how():
 @case(timeout=2400, full_only=True)
 def servers_one_after_the_other():
     """No client notices: neither that old and new ones are replicas of one shard, nor that an old proxy speaks to new servers."""
-    previous = previous_programs()
+    previous = previous_programs(BEFORE_MOVES)
     made = ReplicatedCluster()
     with with_programs(made, previous, [*made.servers.values(), made.proxy]) as cluster:
         with Counting(cluster.proxy) as load:
@@ -99,7 +145,7 @@ def servers_one_after_the_other():
 @case(timeout=2400, full_only=True)
 def users_are_refused_until_every_server_can_check_them():
     made = ReplicatedCluster(1, 2)
-    with with_programs(made, previous_programs(), [made["b1"]]) as cluster, cluster.proxy.connect("admin") as admin:
+    with with_programs(made, previous_programs(BEFORE_MOVES), [made["b1"]]) as cluster, cluster.proxy.connect("admin") as admin:
         assert "upgrade" in str(reply := admin.command("ACL", "SETUSER", "shop", "on")), reply
         assert admin.command("ACL", "USERS") == [b"default"]
         cluster["b1"].stop()
@@ -146,10 +192,10 @@ class MixedPipelines(threading.Thread):
             self.problem = f"{self.prefix}, database {self.database}: {error!r}"
 
 
-@case(timeout=2400, full_only=True)
-def mixed_pipelines_through_an_old_and_a_new_proxy():
+@case(timeout=2400, full_only=True, variants={"before_locks": BEFORE_LOCKS, "last_release": RELEASES[-1].commit})
+def mixed_pipelines_through_an_old_and_a_new_proxy(commit):
     """No client notices, while slots move between shards at every pair of levels."""
-    old = Path(os.environ.get("RINGHOLD_TEST_LAST_RELEASE") or previous_programs(LAST_RELEASE))
+    old = previous_programs(commit)
     made = ReplicatedCluster(3, 2)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
         new_proxy = proxy(shutil.copy(cluster.servers_file, workspace.new_folder("new")), name="new", folder=cluster.folder).start()
@@ -162,10 +208,7 @@ def mixed_pipelines_through_an_old_and_a_new_proxy():
 
         def upgrade(*servers):
             for server in servers:
-                server.stop()
-                with_programs(cluster, workspace.BIN, [server])
-                server.start()
-                cluster.wait_whole(lag_max=200)
+                replace(cluster, server)
                 all_go_on(f"{server.name} is upgraded")
 
         def move_to_and_fro():
@@ -201,7 +244,7 @@ def mixed_pipelines_through_an_old_and_a_new_proxy():
 
 @case(timeout=2400, full_only=True)
 def documents_stay_away_from_a_shard_that_lacks_them():
-    old = Path(os.environ.get("RINGHOLD_TEST_BEFORE_JSON") or previous_programs(BEFORE_JSON))
+    old = previous_programs(BEFORE_JSON)
     made = ReplicatedCluster(1, 2)
     with with_programs(made, old, [made["b1"]]) as cluster, cluster.proxy.connect() as client:
         a, b = (keys_of(cluster.owners(), name, 1)[0] for name in ("a1", "b1"))
