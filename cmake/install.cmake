@@ -27,7 +27,7 @@ install(PROGRAMS packaging/make-certs DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME
 install(PROGRAMS packaging/setup DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME ringhold-setup COMPONENT programs)
 install(FILES scripts/install.sh DESTINATION ${share_dir}/scripts COMPONENT programs)  # of make-certs
 install(FILES cluster/servers.json cluster/servers.schema.json DESTINATION ${share_dir} COMPONENT programs)
-install(FILES LICENSE README.md CHANGELOG.md ARCHITECTURE.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
+install(FILES LICENSE README.md CHANGELOG.md SECURITY.md ARCHITECTURE.md CONTRIBUTING.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT programs)
 # The README finds the pages under docs/, too.
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/installed)

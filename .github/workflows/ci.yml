@@ -1,0 +1,56 @@
+# The parts of .ci/run side by side, and the packages. The scripts install what they need.
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [quick, slow, sanitize]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:bookworm
+      # Tests leave servers to process 1, make namespaces, and start a container engine, whose files cannot lie on an overlay.
+      options: --init --privileged --volume /tmp
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # tests read the commits of earlier releases
+          persist-credentials: false
+      - run: .ci/run ${{ matrix.part }}
+
+  package:
+    strategy:
+      fail-fast: false
+      matrix:
+        debian: [bookworm, trixie]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: debian:${{ matrix.debian }}
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # The tarball of the older system runs on both.
+      - run: scripts/package ${{ matrix.debian != 'bookworm' && '--only debs' || '' }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: packages-${{ matrix.debian }}
+          path: build/packages
+          if-no-files-found: error
