@@ -53,19 +53,24 @@ require_commands() {
   exit 1
 }
 
-# runtime_packages PROGRAM...: the packages with the libraries that these programs load, one per line.
-runtime_packages() {
-  local library found
-  ldd "$@" | awk '$2 == "=>" && $3 ~ /^\// { print $3 }' | sort -u | while read -r library; do
-    # What the linker finds in /lib may be packaged in /usr/lib, and the other way round.
-    found=$(dpkg-query --search "$library" "/usr$library" "${library#/usr}" 2>/dev/null || true)
-    if [[ -z $found ]]; then
+# packaged_libraries PROGRAM...: "PACKAGE PATH" of each library that these programs load, one per line.
+packaged_libraries() {
+  local libraries library owners package
+  mapfile -t libraries < <(ldd "$@" | awk '$2 == "=>" { print $3 ~ /^\// ? $3 : $1 }' | sort -u)
+  # What the linker finds in /lib may be packaged in /usr/lib, and the other way round.
+  owners=$(dpkg-query --search "${libraries[@]}" "${libraries[@]/#//usr}" "${libraries[@]#/usr}" 2>/dev/null || true)
+  for library in "${libraries[@]}"; do
+    package=$(awk -v path="${library#/usr}" '!/^diversion / && ($NF == path || $NF == "/usr" path) { print $1; exit }' <<<"$owners")
+    if [[ -z $package ]]; then
       echo "no installed package has $library" >&2
       return 1
     fi
-    echo "${found%%:*}"
-  done | sort -u
+    echo "${package%%:*} $library"
+  done
 }
+
+# runtime_packages PROGRAM...: the packages with the libraries that these programs load, one per line.
+runtime_packages() { packaged_libraries "$@" | cut -d' ' -f1 | sort -u; }
 
 # Installs as root, without questions, and without starting any daemon that a package may bring: while it runs,
 # policy-rc.d says no to every start (and is put back as it was).

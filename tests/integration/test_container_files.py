@@ -132,6 +132,16 @@ def dockerfile_works_with_both_builders():
 
 
 @case()
+def the_tarball_makes_the_same_image():
+    def settings(text):
+        final = text.split("FROM ${BASE}\n")[1]
+        return re.findall(r"^(?!RUN|COPY)[A-Z]+ .*|(?:org\.opencontainers|groupadd|useradd|install -d).*", final, re.MULTILINE)
+
+    other = (ROOT / "packaging" / "tarball" / "Dockerfile").read_text()
+    assert settings(other) == settings(dockerfile()) and not ONE_BUILDER_ONLY.search(other)
+
+
+@case()
 def one_list_of_packages():
     build, final = dockerfile().split("FROM ${BASE}\n")
     assert "apt-get" not in build and '"${RINGHOLD_BUILD_PACKAGES[@]}"' in build

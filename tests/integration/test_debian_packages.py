@@ -12,13 +12,14 @@ from pathlib import Path
 from harness import workspace
 from harness.case import Skip, case
 from harness.cluster import standalone
-from harness.debian import FreshSystem
+from harness.debian import FreshSystem, essential_root, run_inside
 from harness.namespaces import own_network
 from harness.processes import Server, run
 from harness.wait import eventually
 
 ROOT = workspace.ROOT
 BUILD = workspace.BIN.parent
+MAKE_DEBS = (ROOT / "scripts" / "package", "--only", "debs", "--build", BUILD, "--fast")
 PACKAGES = ("ringhold-server", "ringhold-tools", "libringhold-dev", "ringhold-dbgsym")
 SETTINGS = ("proxy.toml", "dataserver-a.toml", "servers.json")
 PROGRAMS = ("ringhold", "ringhold-transfer", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs", "ringhold-setup")
@@ -40,7 +41,7 @@ def made():
     if not (BUILD / "client" / "library" / "libringhold-client.a").exists():
         raise Skip(f"{BUILD} has no client library: builds with sanitizers have none")
     folder = workspace.new_folder("packages")
-    files = must(ROOT / "scripts" / "package", "--build", BUILD, "--out", folder, "--fast").split()
+    files = must(*MAKE_DEBS, "--out", folder).split()
     return {os.path.basename(file).split("_")[0]: file for file in files}
 
 
@@ -112,7 +113,7 @@ def debug_symbols_stand_apart():
 
 @case(timeout=180, full_only=True)
 def two_runs_give_the_same_bytes():
-    again = must(ROOT / "scripts" / "package", "--build", BUILD, "--out", workspace.new_folder("again"), "--fast").split()
+    again = must(*MAKE_DEBS, "--out", workspace.new_folder("again")).split()
     for file in again:
         package = os.path.basename(file).split("_")[0]
         same = subprocess.run(["cmp", file, made()[package]], capture_output=True, check=False)
@@ -258,6 +259,7 @@ def scripts_of_the_packages():
     scripts = [ROOT / "scripts" / "package", ROOT / "packaging" / "make-certs", *sorted((ROOT / "packaging" / "debian").iterdir())]
     must("shellcheck", "--exclude=SC1091,SC2154", *scripts)
     assert run([ROOT / "scripts" / "package", "--nosuch"]).returncode == 2
+    assert run([ROOT / "scripts" / "package", "--only", "rpm"]).returncode == 2
     assert "--build" in must(ROOT / "scripts" / "package", "--help")
     nothing = run([ROOT / "scripts" / "package", "--build", workspace.new_folder("empty")])
     assert nothing.returncode == 1 and "no build tree" in nothing.stderr, nothing
@@ -286,6 +288,30 @@ def mistakes_in_the_command_for_three_machines():
         assert result.returncode == 2 and says in result.stderr, result
 
 
+@case(timeout=180)
+def setup_keeps_keys_private():
+    """On the first machine and on one that joins, whatever root's umask is. No service is started."""
+    root = essential_root("openssl")
+    for package in ("ringhold-server", "ringhold-tools"):
+        must("dpkg-deb", "--extract", made()[package], root)
+    (root / "usr" / "bin" / "systemctl").symlink_to("true")
+    script = """useradd --system --user-group ringhold; groupadd --system ringhold-client; cp -a /etc/ringhold /unused
+        umask 0; export OPENSSL_CONF=/dev/null
+        ringhold-setup --self one one two; ringhold-setup --bundle >/bundle.tar
+        mv /etc/ringhold /first; mv /unused /etc/ringhold
+        ringhold-setup --self two --from /bundle.tar one two; mv /etc/ringhold /second
+        find /first /second /bundle.tar ! -type l -printf '%p %m %u:%g\\n'"""
+    result = run_inside(root, script, 120)
+    assert result.returncode == 0, result
+    modes = dict(re.findall(r"^/(\S+) (.*)", result.stdout, re.MULTILINE))
+    assert not [name for name, mode in modes.items() if int(mode.split()[0], 8) & 0o022], modes
+    assert {name: mode for name, mode in modes.items() if name.endswith((".key", ".p12", ".tar"))} == {
+        **dict.fromkeys(("bundle.tar", "first/certs/ca.key", "first/certs/admin.key"), "600 root:root"),
+        **dict.fromkeys(("first/certs/server.key", "second/certs/server.key"), "600 ringhold:ringhold"),
+        **dict.fromkeys(("first/certs/client.key", "first/certs/client.p12", "second/certs/client.key"), "640 root:ringhold-client"),
+    }, modes
+
+
 # --- Installed by apt, and run by systemd ---
 
 SERVICES = "ringhold-proxy ringhold-dataserver@a ringhold-dataserver@b"
@@ -302,7 +328,7 @@ def from_install_to_purge_on_a_fresh_system():
     for package in ("ringhold-server", "ringhold-tools"):
         shutil.copy(packages[package], first)
     # As if from a later commit.
-    must(ROOT / "scripts" / "package", "--build", BUILD, "--out", later, "--fast", env={"SOURCE_DATE_EPOCH": str(int(time.time()) + 1)})
+    must(*MAKE_DEBS, "--out", later, env={"SOURCE_DATE_EPOCH": str(int(time.time()) + 1)})
     system.download_dependencies(*first.iterdir())
     system.root.joinpath("etc/apt/apt.conf.d/90yes").write_text('APT::Get::Assume-Yes "true";\n')
     with system.booted():

@@ -4,6 +4,7 @@ import contextlib
 import copy
 import os
 import platform
+import re
 import shutil
 import signal
 import subprocess
@@ -34,6 +35,39 @@ def bootstrap(suite, root, packages=()):
     settings = run(["apt-config", "dump"]).stdout.splitlines()
     lines = [line for line in settings if line.startswith(APT_SETTINGS)]
     (root / "etc/apt/apt.conf.d/80host").write_text("\n".join([*lines, ""]))
+
+
+def essential_packages(*others):
+    """Those that every Debian has and these, with the installed ones that they depend on."""
+    listed = run(["dpkg-query", "--show", "--showformat=${Architecture};${Package};${Essential};${Pre-Depends}, ${Depends}\n"]).stdout
+    native = ("all", run(["dpkg", "--print-architecture"]).stdout.strip())
+    rows = [row for line in listed.splitlines() if (row := line.split(";"))[0] in native]
+    installed = {name: (architecture, re.findall(r"(?:^|, )([\w.+-]+)", depends)) for architecture, name, _, depends in rows}
+    packages = [name for _, name, essential, _ in rows if essential == "yes"] + list(others)
+    for name in packages:
+        packages += [needed for needed in installed[name][1] if needed in installed and needed not in packages]
+    return [f"{name}:{installed[name][0]}" for name in packages]
+
+
+def essential_root(*others):
+    """A system with less than bootstrap() gives, copied from this machine's packages: that takes a second, and no network."""
+    probe = run(["unshare", "--mount-proc", "--pid", "--fork", "true"])
+    if probe.returncode != 0 or not shutil.which("dpkg-query"):
+        raise Skip(f"needs a Debian of its own (as root): {probe.stderr.strip() or 'this is another system'}")
+    root = workspace.new_folder("debian") / "root"
+    for folder in ("dev", "proc", "sys", "etc", "tmp", "var/tmp"):
+        (root / folder).mkdir(parents=True)
+        (root / folder).chmod(0o1777 if folder.endswith("tmp") else 0o755)
+    listed = run(["dpkg-query", "--listfiles", *essential_packages("mawk", "passwd", "libstdc++6", *others)]).stdout.splitlines()
+    paths = (Path(line) for line in listed if re.match(r"/(?!usr/share/|.*/(perl|gconv))", line))
+    files = {path.parent.resolve().relative_to("/") / path.name for path in paths if path.is_symlink() or path.is_file()}
+    copied = run(["cp", "--parents", "--no-dereference", "--preserve=mode", "--target-directory", root, *files], 120, cwd="/")
+    assert copied.returncode == 0, copied.stderr
+    # The packages' scripts would make these.
+    (root / "usr/bin/awk").symlink_to("mawk")
+    (root / "etc/passwd").write_text("root:*:0:0::/:/bin/sh\n")
+    (root / "etc/group").write_text("root:*:0:\n")
+    return root
 
 
 def require_root_on_debian(*programs):

@@ -59,6 +59,18 @@ def unmount(folder):
 # --- Networks ---
 
 
+@contextlib.contextmanager
+def loopback_only():
+    """Meanwhile, this thread and what it starts are on a new network, where every port is free and nothing leads out."""
+    with open("/proc/thread-self/ns/net") as earlier:
+        leave(CLONE_NEWNET, "a network")
+        try:
+            do("ip", "link", "set", "lo", "up")
+            yield
+        finally:
+            assert ctypes.CDLL(None).setns(earlier.fileno(), CLONE_NEWNET) == 0
+
+
 def host(name):
     return f"{NETWORK}.{name[1:]}" if name != "proxy" else HUB
 
