@@ -1,4 +1,4 @@
-"""docker-compose.yml, really run: from a clean checkout to `down -v`, used from the host by stock clients.
+"""docker-compose.yml, really run: from the tarball and from a clean checkout to `down -v`, used from the host by stock clients.
 
 The commands that start, show and end the cluster are read from the README."""
 
@@ -11,11 +11,13 @@ import time
 
 from redis.cluster import ClusterNode, RedisCluster
 
-from harness import readme, workspace
+from harness import readme, tarball, workspace
 from harness.case import case, note
 from harness.certs import CertSet
 from harness.cluster import Node
-from harness.containers import Composed, Engine, clean_checkout, require_engine
+from harness.containers import Composed, Engine, clean_checkout, give_to, require_engine
+from harness.debian import bootstrap, essential_root, require_root_on_debian
+from harness.namespaces import loopback_only
 from harness.wait import eventually
 
 # Neither root nor the user in the image.
@@ -27,30 +29,50 @@ SERVERS = [*PROXIES, *DATASERVERS["a"], *DATASERVERS["b"]]
 KEYS = 300
 
 
+@case(timeout=600, alone=True)
+def a_cluster_from_the_tarball():
+    """Nothing is compiled or downloaded."""
+    with loopback_only():
+        require_engine()
+        with demo(give_to(HOST_USER, tarball.unpacked()), essential_root()) as (cluster, _):
+            # What the chart's job and backups to S3 need.
+            cluster.execute("proxy-1", "curl --version && openssl version && ringhold-transfer --version && test -s /etc/ssl/certs/ca-certificates.crt")
+
+
 @case(timeout=2700, full_only=True, alone=True)
 def a_cluster_from_a_clean_checkout():
     require_engine()
+    require_root_on_debian("debootstrap")
+    root = workspace.new_folder("debian") / "root"
+    bootstrap("bookworm", root)
+    with demo(clean_checkout(owner=HOST_USER), root) as (cluster, host):
+        started = time.monotonic()
+        cluster.compose(*readme.compose_commands()[0], timeout=300)
+        note(f"up -d --build when all is there: {time.monotonic() - started:.1f} s")
+        restarts_keep_the_data(cluster, host)
+
+
+@contextlib.contextmanager
+def demo(folder, base_root):
+    """Up, writes, a killed leader and two edits; then the caller's steps, and down."""
     up, status, down = readme.compose_commands()
-    checkout = clean_checkout(owner=HOST_USER)
     with Engine() as engine:
-        engine.make_base_image()
-        with Composed(engine, checkout) as cluster:
+        base = engine.import_base(base_root, folder / "Dockerfile")
+        with Composed(engine, folder) as cluster:
             started = time.monotonic()
             cluster.compose(*up, timeout=2000)
             note(f"up -d --build: {time.monotonic() - started:.0f} s")
             host = host_side(cluster)
             stock_and_own_client_work(host)
-            assert "2 shards, 6 of 6 servers up" in cluster.compose(status[0], "-T", *status[1:])  # -T: there is no terminal
+            # -T: there is no terminal.
+            eventually(lambda: "2 shards, 6 of 6 servers up" in cluster.compose(status[0], "-T", *status[1:]), "the status shows all servers", 30)
             the_second_door_is_open(cluster, host)
-            host_files_belong_to_the_host_user(checkout)
+            host_files_belong_to_the_host_user(folder)
             containers_can_do_little(cluster)
             a_killed_leader_is_replaced(cluster, host)
-            an_edit_on_the_host_takes_effect(host, checkout)
-            started = time.monotonic()
-            cluster.compose(*up, timeout=300)
-            note(f"up -d --build when all is there: {time.monotonic() - started:.1f} s")
-            restarts_keep_the_data(cluster, host)
-            image = json.loads(engine.docker("image", "inspect", "ringhold:latest", "debian:bookworm-slim"))
+            an_edit_on_the_host_takes_effect(host, folder)
+            yield cluster, host
+            image = json.loads(engine.docker("image", "inspect", "ringhold:latest", base))
             note(f"image: {(image[0]['Size'] - image[1]['Size']) / 1e6:.1f} MB on top of the base")
             cluster.compose(*down, timeout=180)
             nothing_is_left(cluster)
@@ -74,8 +96,9 @@ def stock_and_own_client_work(host):
     with host.redis() as client:
         assert client.mset({f"key:{number}": number for number in range(KEYS)})
         assert client.dbsize() == KEYS + 1
-    servers = {shard["name"]: [replica["addr"] for replica in shard["replicas"]] for shard in shards_of(host)}
-    assert servers == {name: [f"{service}:9443" for service in services] for name, services in DATASERVERS.items()}
+    expected = {name: [f"{service}:9443" for service in services] for name, services in DATASERVERS.items()}
+    listed = lambda: {shard["name"]: sorted(replica["addr"] for replica in shard["replicas"]) for shard in shards_of(host)}  # noqa: E731
+    eventually(lambda: listed() == expected, "the shards have the replicas of the example", 30, 0.2)
     eventually(lambda: all_are_up(host), "all replicas are there", 30, 0.2)
     # The proxy asks for these figures now and then.
     eventually(lambda: sum(shard["keys"] for shard in shards_of(host)) == KEYS + 1, "the status counts the keys", 10)
@@ -120,12 +143,11 @@ def containers_can_do_little(cluster):
         if service != "certificates"
     )
     eventually(healthy, "the health checks of all servers succeed", 120, 0.5)
-    assert cluster.compose("exec", "-T", "proxy-1", "ringhold", "PING").strip() == "PONG"
+    assert cluster.execute("proxy-1", "ringhold PING").strip() == "PONG"
     for service in SERVERS:
-        assert cluster.compose("exec", "-T", service, "id", "-u").strip() == "10001"
-        listed = cluster.compose("exec", "-T", service, "ls", "certs").split()
+        user, *listed, root = cluster.execute(service, "id -u; touch /x /usr/x certs/x 2>&-; ls certs; ls /x || echo sealed").split()
+        assert (user, root) == ("10001", "sealed")
         assert listed == ["ca.crt", "client.crt", "client.key", "server.crt", "server.key"]
-        assert "sealed" in cluster.compose("exec", "-T", service, "sh", "-c", "touch /x /usr/x certs/x 2>&-; ls /x || echo sealed")
         published = containers[service]["HostConfig"]["PortBindings"] or {}
         hosts = {port: [binding["HostIp"] for binding in bindings] for port, bindings in published.items()}
         assert hosts == {port: ["127.0.0.1"] for port in PUBLISHED.get(service, [])}, published
@@ -133,7 +155,7 @@ def containers_can_do_little(cluster):
 
 def a_killed_leader_is_replaced(cluster, host):
     """By another replica; and its container comes back (`docker kill` would count as being stopped by hand)."""
-    leader = next(replica["addr"] for replica in shards_of(host)[0]["replicas"] if replica["role"] == "leader")
+    leader = eventually(lambda: next(replica["addr"] for replica in shards_of(host)[0]["replicas"] if replica["role"] == "leader"), "a leads")
     os.kill(cluster.containers()[leader.split(":")[0]]["State"]["Pid"], signal.SIGKILL)
     with host.redis() as client:
         assert client.mget([f"key:{number}" for number in range(KEYS)]) == [str(number) for number in range(KEYS)]

@@ -4,8 +4,10 @@ machine's network rules alone."""
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
+import socket
 import stat
 import subprocess
 import time
@@ -13,22 +15,20 @@ from pathlib import Path
 
 from harness import workspace
 from harness.case import Skip
-from harness.debian import bootstrap
+from harness.cgroups import hierarchies, own_control_groups
 from harness.processes import run
 
-PROGRAMS = ("dockerd", "docker", "docker-compose", "debootstrap")
-BASE = "debian:bookworm-slim"
-SUITE = "bookworm"
+PROGRAMS = ("dockerd", "docker", "docker-compose")
 
 
 def require_engine():
     """Skips the case where no engine can be run."""
     if os.geteuid() != 0:
-        raise Skip("needs root to run a container engine")
+        raise Skip("no container engine: it needs root")
     missing = [name for name in PROGRAMS if not shutil.which(name)]
     if missing:
-        raise Skip(f"no container engine: {' '.join(missing)} not installed (tests/run all installs them, as root)")
-    if Path("/sys/class/net/docker0").exists():
+        raise Skip(f"no container engine: {' '.join(missing)} not installed (tests/run slow installs them, as root)")
+    if "docker0" in dict(socket.if_nameindex()).values():
         raise Skip("another container engine is at work here; its network rules would hold up this one's")
 
 
@@ -39,6 +39,7 @@ class Engine:
         self.folder = workspace.new_folder("engine")
         self.socket = f"unix://{self.folder}/docker.sock"
         self.process = None
+        self.groups = contextlib.ExitStack()
         self.env = {
             "DOCKER_HOST": self.socket,
             # Neither the settings nor the credentials of whoever runs the tests.
@@ -62,13 +63,19 @@ class Engine:
         command = ["dockerd", "--storage-driver=overlay2", "--bridge=none", "--iptables=false", "--ip6tables=false"]
         command += ["--ip-forward=false", "--ip-masq=false", "--data-root", self.folder / "data"]
         command += ["--exec-root", self.folder / "exec", "--pidfile", self.folder / "pid", "--host", self.socket]
+        # With a relative name, the containers stay within the limits of this process's control groups.
+        [name] = {group.name for group in self.groups.enter_context(own_control_groups(*hierarchies())).values()}
+        command += ["--exec-opt", "native.cgroupdriver=cgroupfs", "--cgroup-parent", name]
+        # It shares neither settings nor containers with an engine of the machine, whose containerd it may find.
+        (self.folder / "daemon.json").write_text("{}")
+        command += ["--config-file", self.folder / "daemon.json", "--containerd-namespace", name, "--containerd-plugins-namespace", f"{name}-plugins"]
         with open(self.folder / "dockerd.log", "wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         limit = time.monotonic() + 60
         while run(["docker", "info"], env=self.env).returncode != 0:
             if self.process.poll() is not None or time.monotonic() > limit:
                 lines = (self.folder / "dockerd.log").read_text(errors="replace").splitlines()
-                raise Skip(f"dockerd does not start here: {lines[-1] if lines else 'it says nothing'}")
+                raise Skip(f"no container engine: dockerd does not start: {lines[-1] if lines else 'it says nothing'}")
             time.sleep(0.1)
 
     def end(self):
@@ -81,6 +88,7 @@ class Engine:
                 self.process.wait(10)
         for mount in self.mounts():
             subprocess.run(["umount", "--lazy", mount], check=False, capture_output=True, timeout=30)
+        self.groups.close()
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def mounts(self):
@@ -93,20 +101,26 @@ class Engine:
         assert result.returncode == 0, f"docker {' '.join(map(str, arguments))}: {result.stdout}{result.stderr}"
         return result.stdout
 
-    def make_base_image(self):
-        """The distribution's image, which cannot be had where there are only packages."""
-        root = self.folder / "base"
-        bootstrap(SUITE, root)
-        shutil.rmtree(root / "var/cache/apt/archives", ignore_errors=True)
+    def import_base(self, root, dockerfile):
+        """Makes the system in `root` the base image of that Dockerfile, so that no registry is needed. Returns its name.
+
+        Skips the case unless a container of it starts, publishes a port, and is found by its name."""
+        base = re.search(r"^ARG BASE=(.*)", dockerfile.read_text(), re.MULTILINE)[1]
         archive = self.folder / "base.tar"
-        subprocess.run(["tar", "-C", root, "-cf", archive, "."], check=True, timeout=120)
-        self.docker("import", "-c", 'CMD ["bash"]', archive, BASE, timeout=120)
-        archive.unlink()
-        shutil.rmtree(root)
+        subprocess.run(["tar", "-C", root, "--exclude=*.deb", "-cf", archive, "."], check=True, timeout=120)
+        probe = ["--network=probe", "--name=probe", f"--publish=127.0.0.1:{workspace.free_port()}:9443"]
+        try:
+            self.docker("import", "-c", 'CMD ["bash"]', archive, base)
+            self.docker("network", "create", "probe")
+            self.docker("run", "--rm", *probe, base, "getent", "ahostsv4", "probe")
+            self.docker("network", "rm", "probe")
+        except AssertionError as error:
+            raise Skip(f"no container engine: {' '.join(str(error).split())}") from None
+        return base
 
 
 def clean_checkout(owner):
-    """What a clone has, uncommitted changes included: of another user, whose umask is as strict as can be."""
+    """What a clone has, uncommitted changes included, as given to `owner`."""
     folder = workspace.new_folder("checkout") / "ringhold"
     names = subprocess.run(
         ["git", "-c", f"safe.directory={workspace.ROOT}", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
@@ -120,6 +134,11 @@ def clean_checkout(owner):
             target = folder / name
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(source, target)
+    return give_to(owner, folder)
+
+
+def give_to(owner, folder):
+    """As if another user had made it, whose umask is as strict as can be."""
     for path in [folder, *folder.rglob("*")]:
         executable = path.is_dir() or path.stat().st_mode & stat.S_IXUSR
         path.chmod(0o700 if executable else 0o600)
@@ -160,6 +179,10 @@ class Composed:
         result = run(["docker-compose", *files, *arguments], timeout, env=self.env, cwd=self.checkout)
         assert result.returncode == 0, f"docker-compose {' '.join(arguments)}: {(result.stdout + result.stderr)[-4000:]}"
         return result.stdout
+
+    def execute(self, service, script):
+        """The output of a line of sh in that container. docker-compose would take longer to start than it runs."""
+        return self.engine.docker("exec", self.containers()[service]["Id"], "sh", "-c", script)
 
     def containers(self):
         """Service → what the engine knows of its container."""
