@@ -10,6 +10,10 @@ target_compile_options(ringhold_flags INTERFACE -ffp-contract=off)
 target_compile_options(ringhold_flags INTERFACE -fsigned-char)
 # A call into a shared library takes one jump less.
 target_compile_options(ringhold_flags INTERFACE -fno-plt)
+if(NOT RINGHOLD_TESTS)
+  # Leaves out what only the simulator needs: common/base/work_count.h.
+  target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_WITHOUT_TESTS=1)
+endif()
 if(RINGHOLD_WERROR)
   target_compile_options(ringhold_flags INTERFACE -Werror)
 endif()

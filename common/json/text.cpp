@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "common/base/work_count.h"
+
 namespace ringhold::json {
 
 namespace {
@@ -51,6 +53,7 @@ std::string_view type_name(std::string_view value) {
 }
 
 std::size_t container_end(std::string_view text, std::size_t at) {
+  const std::size_t start = at;
   for (std::size_t depth = 0; at < text.size();) {
     if (text[at] == '"') {
       at = string_end(text, at);
@@ -59,9 +62,10 @@ std::size_t container_end(std::string_view text, std::size_t at) {
     // A bracket and its brace differ in this bit.
     const char folded = static_cast<char>(text[at++] | 0x20);
     if (folded == '{') ++depth;
-    if (folded == '}' && --depth == 0) return at;
+    if (folded == '}' && --depth == 0) break;
   }
-  return text.size();
+  count_bytes_of_work(at - start);
+  return std::min(at, text.size());
 }
 
 std::size_t count_children(std::string_view container) {

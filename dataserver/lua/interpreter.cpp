@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/work_count.h"
 #include "dataserver/lua/lua_text.h"
 #include "dataserver/lua/lua_to_resp.h"
 #include "dataserver/lua/safe_load.h"
@@ -30,6 +31,7 @@ constexpr std::string_view kNoMemory = "not enough memory";
 // milliseconds, so only a few may pass between two looks at the clock.
 constexpr int kInstructionsPerCount = 120;
 constexpr std::uint64_t kStepsPerCount = 9;
+constexpr std::uint64_t kWorkPerCountNs = 1000;
 
 struct Output {
   ReplyWriter& reply;
@@ -252,6 +254,7 @@ void Interpreter::run_out() {
 
 void Interpreter::on_count(lua_State* lua, lua_Debug* /*where*/) {
   Interpreter& self = *owner_of(lua);
+  count_work_ns(kWorkPerCountNs);
   self.collect_if_due();
   try {
     self.spend(kStepsPerCount);

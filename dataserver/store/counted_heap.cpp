@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "common/base/check.h"
+#include "common/base/work_count.h"
 
 // Sanitizers see a mistake only in what malloc has given out one by one.
 #if defined(__SANITIZE_ADDRESS__)
@@ -31,12 +32,14 @@ constexpr bool is_small(std::size_t size) {
 void* CountedHeap::allocate(std::size_t size) {
   if (!is_small(size)) return allocate_apart(size);
   used_bytes_ += size;
+  count_element_of_work(size);
   return small_->allocate(size);
 }
 
 void CountedHeap::release(void* memory, std::size_t size) {
   if (!is_small(size)) return release_apart(memory, size);
   used_bytes_ -= size;
+  count_element_of_work();
   small_->release(memory, size);
 }
 
@@ -44,11 +47,13 @@ void* CountedHeap::allocate_apart(std::size_t size) {
   void* memory = std::malloc(size);
   if (memory == nullptr) allocation_failed();
   used_bytes_ += size;
+  count_element_of_work(size);
   return memory;
 }
 
 void CountedHeap::release_apart(void* memory, std::size_t size) {
   used_bytes_ -= size;
+  count_element_of_work();
   std::free(memory);
 }
 
@@ -59,6 +64,9 @@ void* CountedHeap::resize(void* memory, std::size_t old_size, std::size_t new_si
     release(memory, old_size);
     return moved;
   }
+  // The same work as above, since sanitizers take this path for all sizes.
+  count_element_of_work(new_size);
+  count_element_of_work();
   void* moved = std::realloc(memory, new_size);
   if (moved == nullptr) allocation_failed();
   used_bytes_ += new_size;

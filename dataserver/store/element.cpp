@@ -8,6 +8,7 @@
 
 #include "common/base/check.h"
 #include "common/base/copy_bytes.h"
+#include "common/base/work_count.h"
 
 namespace ringhold {
 
@@ -78,6 +79,7 @@ Element* Element::resize_value(CountedHeap& heap, Element* element, std::size_t 
 }
 
 std::uint64_t member_hash(std::string_view name, std::uint64_t seed) {
+  count_element_of_work(name.size());
   return XXH3_64bits_withSeed(name.data(), name.size(), seed);
 }
 

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "common/base/limits.h"
+#include "common/base/work_count.h"
 #include "dataserver/store/member_reader.h"
 
 namespace ringhold {
@@ -60,6 +61,7 @@ MemberTable::Place MemberTable::first_from_slot(std::size_t slot) const {
 }
 
 MemberTable::Place MemberTable::next(const Place& place) const {
+  count_element_of_work();
   Leaf* leaf = place.leaf;
   if (TagTable::Bucket* bucket = leaf->table.next(place.bucket)) return place_of(leaf, bucket);
   return first_from_slot(first_slot(*leaf) + slots_of(*leaf));

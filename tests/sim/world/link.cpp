@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/work_count.h"
 #include "tests/sim/world/process.h"
 #include "tests/sim/world/sim_loop.h"
 #include "tests/sim/world/sim_stream.h"
@@ -142,6 +143,7 @@ void Link::read(int side) {
   if (n > 0) {
     e.stream->input().append(e.received.view().substr(0, n));
     e.received.consume(n);
+    count_bytes_of_work(n);
     if (!end(1 - side).pending.empty()) send(1 - side, PacketKind::kWindow, {});
     if (!e.paused) call(side, [](StreamHandler& handler) { handler.on_input(); });
   } else if (e.received.empty() && !e.ended.empty()) {

@@ -69,6 +69,10 @@ class SimProcess {
 
   // Asked at the end of each turn of a program with one loop: for how long has it computed in that turn?
   std::function<std::chrono::microseconds()> cost_of_turn;
+  // Unless this is zero, counted work (common/base/work_count.h) takes time: so many times its nominal time.
+  std::uint64_t slowdown = 0;
+  // The nominal time of that work, in all its lives.
+  std::chrono::nanoseconds work_done{0};
   // For its loop. What is due meanwhile is held, as in a pause.
   void begin_computing() { computing_ = true; }
   void end_computing();

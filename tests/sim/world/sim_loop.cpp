@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/work_count.h"
 #include "tests/sim/world/process.h"
 #include "tests/sim/world/sim_stream.h"
 #include "tests/sim/world/sim_timer.h"
@@ -18,6 +19,9 @@ constexpr std::size_t kDefersPerTurnMax = 100000;
 // One in so many readings of the clock finds that so much time has passed.
 constexpr std::uint64_t kSlowReading = 200;
 constexpr std::chrono::microseconds kSlow = limits::kTurnTime;
+// Where work takes time: the system calls of an event, and how far a loop may be ahead without waiting.
+constexpr std::chrono::microseconds kEventTime{3};
+constexpr std::chrono::microseconds kTimeAheadMax{100};
 constexpr UnixMs kWallStartMs = 1700000000000;
 }  // namespace
 
@@ -45,17 +49,29 @@ void SimLoop::end_life() {
   const auto dropped = std::exchange(deferred_, {});
 }
 
+void SimLoop::charge_work() const {
+  if (process_.slowdown == 0 || !in_turn_) return;
+  const std::chrono::nanoseconds work(counted_work_ns - std::exchange(charged_work_ns_, counted_work_ns));
+  process_.work_done += work;
+  time_owed_ += work * static_cast<std::int64_t>(process_.slowdown);
+  const auto whole = std::chrono::floor<std::chrono::microseconds>(time_owed_);
+  last_reading_ += whole;
+  time_owed_ -= whole;
+}
+
 MonoTime SimLoop::now() const {
+  charge_work();
   // Now and then something has taken long, and the turn is over (TurnShare). The clock of a busy loop must
   // not run away from the others', though.
-  const bool is_slow =
-      slowness_.one_in(kSlowReading) && last_reading_ - process_.local_time(sim_.now()) < kSlow;
+  const bool is_slow = process_.slowdown == 0 && slowness_.one_in(kSlowReading) &&
+                       last_reading_ - process_.local_time(sim_.now()) < kSlow;
   last_reading_ += is_slow ? kSlow : std::chrono::microseconds(1);
   return last_reading_;
 }
 
 // Goes on with what has taken long.
 MonoTime SimLoop::tick() const {
+  charge_work();
   const auto at = std::chrono::duration_cast<std::chrono::milliseconds>(last_reading_.time_since_epoch());
   return MonoTime(at - at % 4);
 }
@@ -72,8 +88,9 @@ void SimLoop::run_turn(const std::function<void()>& callback) {
   INVARIANT(!in_turn_);
   in_turn_ = true;
   const MonoTime now = std::max(process_.local_time(sim_.now()), last_reading_);
-  if (!turn_began_) turn_time_ = now;
+  if (!turn_began_ && !is_wait_due_) turn_time_ = now;
   last_reading_ = now;
+  charged_work_ns_ = counted_work_ns;
   SimLoop* const outer = sim_.enter_loop(this);
   callback();
   end_turn();
@@ -98,11 +115,34 @@ void SimLoop::end_turn() {
       deferred_.clear();
     }
   }
+  if (process_.slowdown > 0) return end_working_turn();
   if (process_.is_computing()) return;
   const auto cost = process_.cost_of_turn ? process_.cost_of_turn() : std::chrono::microseconds(0);
   if (cost.count() == 0) return send_output();
   process_.begin_computing();
   compute(sim_.now(), cost);
+}
+
+std::chrono::microseconds SimLoop::time_ahead() const {
+  return last_reading_ - process_.local_time(sim_.now());
+}
+
+void SimLoop::end_working_turn() {
+  charge_work();
+  last_reading_ += kEventTime;
+  if (is_wait_due_) return;
+  if (time_ahead() < kTimeAheadMax) return send_output();
+  is_wait_due_ = true;
+  sim_.push(sim_.now(), this, [this] { wait_for_world(); });
+}
+
+void SimLoop::wait_for_world() {
+  if (!alive_) return;
+  // Another loop of its process is busy.
+  if (process_.is_computing()) return process_.hold([this] { wait_for_world(); });
+  is_wait_due_ = false;
+  process_.begin_computing();
+  compute(sim_.now(), std::max(time_ahead(), std::chrono::microseconds(0)));
 }
 
 // A stopped process neither gets on with its work nor says anything.

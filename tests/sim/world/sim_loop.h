@@ -5,6 +5,10 @@
 // streams that it flushed. turn_time() is constant in a turn; now() goes on by a microsecond per reading, so
 // that work that is sliced by the clock ends. A turn takes no other time, unless SimProcess::cost_of_turn
 // says so: then its output leaves that much later, and only busy signals meanwhile.
+//
+// With SimProcess::slowdown, work moves the clock as it is done. Then the loop is ahead of the world, and is
+// busy until the world has caught up. Events that have waited for it share one turn_time() and one flush, as
+// in libuv.
 #pragma once
 
 #include <cstdint>
@@ -75,6 +79,10 @@ class SimLoop final : public Clock, public Scheduler {
  private:
   void end_turn();
   void send_output();
+  void charge_work() const;
+  std::chrono::microseconds time_ahead() const;
+  void end_working_turn();
+  void wait_for_world();
   void compute(MonoTime began, std::chrono::microseconds left);
 
   SimWorld& sim_;
@@ -91,6 +99,9 @@ class SimLoop final : public Clock, public Scheduler {
   MonoTime turn_time_;
   bool turn_began_ = false;
   mutable MonoTime last_reading_;
+  mutable std::uint64_t charged_work_ns_ = 0;      // counted_work_ns when it was last looked at
+  mutable std::chrono::nanoseconds time_owed_{0};  // less than the clock's resolution
+  bool is_wait_due_ = false;                       // wait_for_world() follows the events of this instant
   MonoTime last_post_{};
   std::vector<std::function<void()>> deferred_;
   std::vector<SimStream*> to_flush_;

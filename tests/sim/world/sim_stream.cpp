@@ -1,8 +1,10 @@
 #include "tests/sim/world/sim_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/work_count.h"
 #include "tests/sim/world/link.h"
 #include "tests/sim/world/sim_loop.h"
 
@@ -26,6 +28,8 @@ void SimStream::set_handler(StreamHandler* handler) {
 
 void SimStream::flush() {
   loop_.check_on_loop("Stream::flush");
+  count_bytes_of_work(output_.size() - std::min(counted_bytes_, output_.size()));
+  counted_bytes_ = output_.size();
   if (flush_asked_) return;
   flush_asked_ = true;
   loop_.flush_later(*this);
@@ -34,6 +38,7 @@ void SimStream::flush() {
 void SimStream::send_output() {
   flush_asked_ = signal_awaits_flush_ = false;
   link_->send_output(side_);
+  counted_bytes_ = output_.size();
 }
 
 void SimStream::set_busy_signal(std::string_view message) {

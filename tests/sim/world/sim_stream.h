@@ -40,6 +40,7 @@ class SimStream final : public Stream {
   int side_;
   SimLoop& loop_;
   PeerInfo peer_;
+  std::size_t counted_bytes_ = 0;  // how much of the output has been counted as work
   bool flush_asked_ = false;
   std::optional<std::string> busy_signal_;
   bool signal_awaits_flush_ = false;

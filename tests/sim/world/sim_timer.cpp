@@ -25,6 +25,9 @@ void SimTimer::start(std::chrono::microseconds delay) {
   state_->loop.check_on_loop("Timer::start");
   state_->active = true;
   state_->due = state_->loop.turn_time() + delay;
+  // A real loop reads its sockets between two runs of its timers. So input that arrived during this turn's
+  // work comes first.
+  if (state_->loop.process().slowdown > 0) state_->due = std::max(state_->due, state_->loop.now());
   const MonoTime at = state_->loop.process().world_time(state_->due);
   if (state_->queued == MonoTime{} || state_->queued > at) queue(state_);
 }

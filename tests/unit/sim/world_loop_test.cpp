@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/work_count.h"
 #include "tests/unit/sim/world_fixture.h"
 
 namespace ringhold::sim {
@@ -27,6 +28,30 @@ TEST_CASE("a turn: the callback, then what it deferred, then the streams; the ti
   });
   CHECK(order == "abc");
   CHECK(client.stream->unsent() == 0);
+}
+
+TEST_CASE("work moves the clock within its turn, and delays output and later events") {
+  Pair pair(1);
+  Recorder& client = pair.connect();
+  pair.sim.run_for(milliseconds(10));
+  pair.client_process.slowdown = 100;
+  count_work_ns(5'000'000);  // outside of its turns
+  bool has_run = false;
+  pair.on_client([&] {
+    const MonoTime before = pair.client_loop.now();
+    count_work_ns(1'000'000);
+    CHECK(std::chrono::floor<milliseconds>(pair.client_loop.now() - before).count() == 100);
+    CHECK(pair.client_process.work_done.count() == 1'000'000);
+    client.say("hi");
+    pair.client_loop.post([&] { has_run = true; });
+  });
+  pair.sim.run_for(milliseconds(99));
+  CHECK(pair.accepted().inputs == 0);
+  CHECK_FALSE(has_run);
+  pair.sim.run_for(milliseconds(10));
+  CHECK(client.heard == "hi");
+  CHECK(has_run);
+  CHECK(pair.client_loop.busy_time() >= milliseconds(100));
 }
 
 TEST_CASE("timers: fire once, restart to earlier and later, stop, and may be destroyed by their callback") {
