@@ -8,7 +8,7 @@ ringhold_library(rh_sim_world
 
 ringhold_library(rh_sim_check
   SOURCES
-    check/commit_clock.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
+    check/commit_clock.cpp check/crowd_history.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
     check/operation.cpp check/own_keys.cpp check/progress.cpp check/raft_entries.cpp check/raft_invariants.cpp check/raft_invariants_commit.cpp
     check/raft_invariants_log.cpp check/raft_members.cpp check/raft_terms.cpp
   LINKS rh_base PkgConfig::xxhash
