@@ -36,6 +36,7 @@ SCENARIOS = {
     "across": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
     "cuts": Seeds(per_case=10, standard=10, all=400, sanitize=2),
     "traffic": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
+    "crowds": Seeds(per_case=10, standard=20, all=1000, sanitize=3),
     "raft": Seeds(per_case=500, standard=1500, all=25000, sanitize=20),
     "store": PLAIN,
 }

@@ -54,6 +54,13 @@ ringhold_library(rh_sim_clients
   LINKS rh_sim_transfer
   CODE cold)
 
+ringhold_library(rh_sim_crowds
+  SOURCES
+    crowds/burst.cpp crowds/burst_client.cpp crowds/crowd_archive.cpp crowds/crowd_judge.cpp crowds/heavy_commands.cpp crowds/request_draw.cpp
+    crowds/run_crowds.cpp
+  LINKS rh_sim_clients
+  CODE cold)
+
 ringhold_library(rh_sim_raft
   SOURCES
     raft/freshness_check.cpp raft/proposal.cpp raft/raft_chaos.cpp raft/raft_chaos_disk.cpp raft/raft_chaos_net.cpp raft/raft_client.cpp
@@ -68,7 +75,7 @@ target_link_libraries(ringhold_counted_allocation PRIVATE ringhold_flags)
 target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=posix_memalign,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
 
 add_executable(ringhold-sim main.cpp)
-target_link_libraries(ringhold-sim PRIVATE rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim PRIVATE rh_sim_crowds rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(cold ringhold-sim)
 foreach(scenario store raft cluster replicas resize everything)
   add_test(NAME sim-${scenario} COMMAND ringhold-sim --scenario ${scenario} --seeds 1..5 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -76,5 +83,5 @@ endforeach()
 
 # The same with the canaries of common/base/bug.h in it.
 add_executable(ringhold-sim-broken EXCLUDE_FROM_ALL main.cpp)
-target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_crowds_broken rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(cold ringhold-sim-broken)

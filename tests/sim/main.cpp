@@ -21,6 +21,7 @@
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "tests/sim/clients/scenarios.h"
+#include "tests/sim/crowds/run_crowds.h"
 #include "tests/sim/raft/run_raft.h"
 #include "tests/sim/scenario/run.h"
 #include "tests/sim/transfer/run_transfer.h"
@@ -34,7 +35,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 21> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 22> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -49,6 +50,7 @@ constexpr std::array<Scenario, 21> kScenarios = {{{"store", run_store_seed},
                                                   {"across", run_across_seed},
                                                   {"cuts", run_cuts_seed},
                                                   {"traffic", run_traffic_seed},
+                                                  {"crowds", run_crowds_seed},
                                                   {"transfer", run_transfer_seed},
                                                   {"outages", run_outages_seed},
                                                   {"tenants", run_tenants_seed},
@@ -164,7 +166,8 @@ void declare(CommandLine& line, Options& options) {
       "at a time), addresses (the same, while servers swap their IP addresses), "
       "applications (the same, with clients of several databases, which edits move), everything "
       "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
-      "whose progress is judged), transfer (backups, restores and "
+      "whose progress is judged), crowds (hundreds of clients at once, and work that takes time), "
+      "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "
@@ -172,7 +175,7 @@ void declare(CommandLine& line, Options& options) {
       "all, or large (what edits cost a cluster of many shards)");
   line.number("shards", options.shards, {2, limits::kShardsMax - 11}, "Of --scenario large: how many");
   line.flag("any-pace", options.any_pace,
-            "Let each command of a pipeline cost a commit, to see what else fails");
+            "Let each command of a pipeline cost a commit, and crowds starve, to see what else fails");
   line.flag("no-drain", options.no_drain,
             "Do not check that queues and tables drain, to see what else fails");
   line.flag("trace", options.trace, "Print every event, and what the programs log");

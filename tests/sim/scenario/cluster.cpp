@@ -164,9 +164,9 @@ bool SimCluster::start(SimProxy& proxy) {
 
 // Replicas that have applied the same entries hold the same.
 void SimCluster::compare_state(SimServer& server) {
-  constexpr std::uint64_t kEvery = 8;  // entries
+  const std::uint64_t every = plan_.entries_per_comparison;
   const DataServer::ReplicaView view = server.program->replica();
-  if (view.core == nullptr || view.core->applied().value / kEvery == server.compared / kEvery) return;
+  if (view.core == nullptr || view.core->applied().value / every == server.compared / every) return;
   // An entry that comes in parts has run ahead on the leader since before its first part.
   if (view.state->is_ahead() || view.state->is_busy()) return;
   server.compared = view.core->applied().value;

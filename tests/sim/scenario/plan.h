@@ -105,6 +105,7 @@ struct Plan {
   std::chrono::microseconds disk_time_max{0};  // of all data servers; zero: the usual
   bool checks_pace = true;                     // that a pipeline takes only a few commits
   bool checks_drain = true;                    // that nothing is left when clients have gone
+  std::uint64_t entries_per_comparison = 8;    // how often the states of replicas are compared
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
