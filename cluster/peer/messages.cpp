@@ -359,6 +359,13 @@ bool read_message(std::string_view body, CommandMessage& message) {
   return in.ok();
 }
 
+// It grows with the wait, so that a long queue costs few retries, and stays well below the time for which
+// shards keep the replies of parts.
+std::chrono::milliseconds extra_time_after_queue(std::uint64_t waited_ms) {
+  constexpr std::uint64_t kCountedMsMax = 5000;
+  return std::chrono::milliseconds(2 * std::min(waited_ms, kCountedMsMax));
+}
+
 std::size_t write_reply_head(ByteBuffer& out, std::uint64_t request) {
   WireWriter writer(out);
   writer.varint(request);
@@ -379,7 +386,7 @@ void write_message(ByteBuffer& out, const ReplyMessage& message) {
 bool read_message(std::string_view body, ReplyMessage& message) {
   WireReader in(body);
   message.request = in.varint();
-  if (!read_enum(in, ReplyStatus::kChainBroken, message.status)) return false;
+  if (!read_enum(in, ReplyStatus::kQueued, message.status)) return false;
   message.reply = in.rest();
   return in.ok();
 }

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -324,7 +325,13 @@ enum class ReplyStatus : std::uint8_t {
   kWaits = 4,
   // Never executed, now or before: the command in front of it in its chain has no kept reply.
   kChainBroken = 5,
+  // An ATOMIC has not been executed, and needs more time in its home's queue. Unless its client gave the
+  // stamp, that is used up. It is to come again, and say how long it has waited. From kLevelOfGroups on.
+  kQueued = 6,
 };
+
+// What both sides add to --deadline for an ATOMIC that comes again after kQueued.
+std::chrono::milliseconds extra_time_after_queue(std::uint64_t waited_ms);
 
 struct ReplyMessage {
   std::uint64_t request = 0;

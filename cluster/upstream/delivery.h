@@ -26,10 +26,11 @@ struct Delivery {
   MonoTime looks_until{};  // a blocking command is sent until then even if it has timed out
   ScriptAttempts script = {};
   int retries = 0;
-  bool may_have_run = false;  // some attempt may have been executed
-  bool is_paused = false;     // it only waits for its turn, so its deadline does not run
-  bool is_ending = false;     // its client has stopped blocking
-  bool was_late = false;      // the last attempt reached its shard after the deadline
+  std::uint32_t queued_ms = 0;  // how long a transaction has waited; 0 unless its home has sent it back
+  bool may_have_run = false;    // some attempt may have been executed
+  bool is_paused = false;       // it only waits for its turn, so its deadline does not run
+  bool is_ending = false;       // its client has stopped blocking
+  bool was_late = false;        // the last attempt reached its shard after the deadline
 };
 
 }  // namespace ringhold

@@ -83,6 +83,16 @@ NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
   return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
 }
 
+// The home's log has used up a router's stamp, so no attempt with it was executed, or ever will be.
+NextStep on_queued(Delivery& delivery, const Circumstances& at) {
+  const bool is_used_up = at.stamp == StampOwner::kRouter;
+  if (is_used_up) delivery.may_have_run = false;
+  delivery.script = {};
+  delivery.is_paused = true;
+  delivery.queued_ms = 1;  // the router measures it when the retry leaves
+  return count_retry(delivery, at, is_used_up ? NextStep::kRetryWithNewStamp : NextStep::kRetry);
+}
+
 NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
   restart_clock(delivery, at);
@@ -142,6 +152,8 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
                   .retries = delivery.retries,
                   .is_paused = true};
       return NextStep::kStartOver;
+    case DeliveryEvent::kQueued:
+      return on_queued(delivery, at);
     case DeliveryEvent::kBlocks:
       delivery.retries = 0;
       delivery.may_have_run = true;  // it may get an element at any moment

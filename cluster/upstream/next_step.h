@@ -15,6 +15,7 @@ enum class DeliveryEvent : std::uint8_t {
   kNotLeader,    // another replica leads
   kTooLate,      // the deadline in the request has passed
   kChainBroken,  // its predecessor in a chain has no kept reply, so no attempt was executed
+  kQueued,       // a transaction needs more time in its home's queue: see ReplyStatus
   kBlocks,       // it has no element yet, and will answer later
   // The link has ended before the answer.
   kGoodbye,   // the server has executed nothing that it has not answered

@@ -307,13 +307,23 @@ bool has_several_slots(std::span<const std::string_view> args, const CommandRow&
 
 }  // namespace
 
-void Router::route(UpstreamRequest& request) {
-  if (std::exchange(request.delivery.is_paused, false)) {
-    const MonoTime now = world_.clock.turn_time();
-    if (!request.may_wait()) request.delivery.began_at = now;
-    // expire_requests() finds it under its old deadline, and enters the new one.
-    request.delivery.deadline = now + options_.deadline + request.transfer_time();
+// expire_requests() finds the request under its old deadline, and enters the new one.
+inline void Router::resume_clock(UpstreamRequest& request) const {
+  Delivery& delivery = request.delivery;
+  const MonoTime now = world_.clock.turn_time();
+  delivery.deadline = now + options_.deadline + request.transfer_time();
+  if (delivery.queued_ms == 0) {
+    if (!request.may_wait()) delivery.began_at = now;
+    return;
   }
+  const auto waited = std::chrono::ceil<std::chrono::milliseconds>(now - delivery.began_at);
+  delivery.queued_ms = static_cast<std::uint32_t>(waited.count());
+  delivery.deadline += extra_time_after_queue(delivery.queued_ms);
+  request.origin.sender->extend_deadline(delivery.deadline);
+}
+
+void Router::route(UpstreamRequest& request) {
+  if (std::exchange(request.delivery.is_paused, false)) resume_clock(request);
   if (request.delivery.was_late && handle(request, DeliveryEvent::kRetryDue) != NextStep::kContinue) return;
   if (topology() == nullptr) {
     unrouted_.push_back(&request);

@@ -91,7 +91,7 @@ class Router {
   NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {});
   // Ends a request with an error that is not its shard's.
   void fail(UpstreamRequest& request, std::string_view error,
-            CommandOutcome outcome = CommandOutcome::kNotExecuted);
+            CommandOutcome outcome = CommandOutcome::kNotExecuted, ErrorKind kind = ErrorKind::kOther);
   // Fails a request to a shard that is no longer in the topology.
   void fail_without_shard(UpstreamRequest& request);
   // Frees the request, and drops its reply.
@@ -133,6 +133,7 @@ class Router {
   // A request without a deadline, which is not counted.
   UpstreamRequest& take_free();
   UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);
+  void resume_clock(UpstreamRequest& request) const;
   void route_to_owner(UpstreamRequest& request);
   void add_deadline(UpstreamRequest& request);
   // Also makes sure that the timer fires by then.

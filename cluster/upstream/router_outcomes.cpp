@@ -72,7 +72,7 @@ void Router::carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep s
       return request.attempt.upstream->end_wait(request);
     case NextStep::kRetryWithNewStamp:
       request.forget_stamp();
-      if (sender.extended_deadline() > world_.clock.turn_time())
+      if (event == DeliveryEvent::kTooLate && sender.extended_deadline() > world_.clock.turn_time())
         sender.extend_deadline(request.delivery.deadline);
       [[fallthrough]];
     case NextStep::kRetry:
@@ -92,7 +92,8 @@ void Router::carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep s
       if (event == DeliveryEvent::kDeadline) ++figures_.expired;
       const auto outcome =
           step == NextStep::kFailUnknown ? CommandOutcome::kUnknown : CommandOutcome::kNotExecuted;
-      return fail(request, explain(request, event, {outcome, std::string(reason)}).text(), outcome);
+      return fail(request, explain(request, event, {outcome, std::string(reason)}).text(), outcome,
+                  ErrorKind::kShardUnavailable);
     }
     default:
       return;
@@ -141,14 +142,14 @@ void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
   sender.release_if_clear();
 }
 
-void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutcome outcome) {
+void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutcome outcome, ErrorKind kind) {
   request.origin.sender->keep_lane();
   withdraw(request);
   if (outcome == CommandOutcome::kUnknown) ++figures_.uncertain;
   // PUBLISH returns the number of receivers. Where that is unknown, 0 is no error.
   if (outcome == CommandOutcome::kUnknown && request.is_message())
     return complete(request, {":0\r\n", outcome});
-  complete(request, {encode_error(error), outcome, ErrorKind::kOther});
+  complete(request, {encode_error(error), outcome, kind});
 }
 
 void Router::cancel(UpstreamRequest& request) {
@@ -184,6 +185,9 @@ void Router::on_request_replied(UpstreamRequest& request, ReplyStatus status, co
       return;
     case ReplyStatus::kChainBroken:
       handle(request, DeliveryEvent::kChainBroken);
+      return;
+    case ReplyStatus::kQueued:
+      handle(request, DeliveryEvent::kQueued, "too many transactions wait for its slots");
       return;
     case ReplyStatus::kWaits:
       sender.on_blocked(request, reply.bytes);

@@ -13,8 +13,9 @@ namespace ringhold {
 namespace {
 
 // Refuses a command that has not become a request.
-void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error) {
-  sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, ErrorKind::kOther},
+void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error,
+                  ErrorKind kind = ErrorKind::kOther) {
+  sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, kind},
                 encoded_arguments(command.args).view());
 }
 
@@ -42,12 +43,13 @@ void Sender::submit(const ClientCommand& command, ReplySink& sink, std::uint64_t
   if (command.row.routing == Routing::kScatter) return start(make_request(command, sink, tag));
   if (command.row.routing != Routing::kShard) return submit_on_keys(command, sink, tag);
   if (router_.topology() == nullptr)
-    return answer_error(command, sink, tag, "CLUSTERDOWN no topology is known yet");
+    return answer_error(command, sink, tag, "CLUSTERDOWN no topology is known yet",
+                        ErrorKind::kShardUnavailable);
   for (const Shard& shard : router_.topology()->shards) {
     if (router_.is_alone() || shard.id.hex() == command.args[kShardArgument])
       return submit_to_shard(command, shard.name, sink, tag);
   }
-  answer_error(command, sink, tag, kNoSuchShard);
+  answer_error(command, sink, tag, kNoSuchShard, ErrorKind::kShardUnavailable);
 }
 
 void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag) {

@@ -6,6 +6,7 @@
 // Destroying it cancels all its commands. Lives on the router's loop.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <functional>
 #include <memory>
@@ -113,7 +114,7 @@ class Sender {
   }
   // See NextStep::kExtendClient.
   MonoTime extended_deadline() const { return extended_deadline_; }
-  void extend_deadline(MonoTime until) { extended_deadline_ = until; }
+  void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }
 
   // --- for a StandIn ---
   UpstreamRequest& make_request(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);

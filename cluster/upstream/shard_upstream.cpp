@@ -345,6 +345,7 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
                          ? Database()
                          : request.context.database;
   message.tenant = request.origin.tenant;
+  message.waited = request.delivery.queued_ms;
   if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
     const auto waited = world_.clock.turn_time() - request.delivery.began_at;
     message.waited =

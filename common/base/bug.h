@@ -203,6 +203,9 @@ enum class Bug {
   kWakeupUnderLock,               // a client is woken although its key's slot is locked
   kImportSourceFirst,             // an import changes the source of a command before its destination
   kDeadLocksGranted,              // the waiting LOCKs of a failed leader are granted one after the other
+  kCopyBehindPart,                // a member of a group runs on a copy that lacks an earlier member's write
+  kWatchBehindWrite,              // a member's WATCH overlooks an earlier member's write
+  kMovesShareElement,             // two moves in one group push the same element
   // JSON documents
   kJsonHalfApplied,  // a command changes only the first of its matches
   kSpliceNotSent,    // a change of a document that moves does not follow it

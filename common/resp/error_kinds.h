@@ -28,9 +28,10 @@ enum class ErrorKind : std::uint8_t {
   kBuffersFull,
   kRequestTooLarge,  // for a server's --buffer-memory
   kTooLarge,         // for any other limit
+  kReplyTooLarge,
   kScriptRunning,
   kDirectoryLost,
-  kShardUnavailable,  // the router marks its own failures as kOther
+  kShardUnavailable,
   kUnknownCommand,
   kUnknownSubcommand,
   kScriptMissing,
@@ -58,6 +59,7 @@ inline ErrorKind kind_of_error(std::string_view error) {
   static constexpr std::pair<std::string_view, ErrorKind> kPrefixes[] = {
       {text_of_error(kNoBufferMemory), ErrorKind::kBuffersFull},
       {text_of_error(kRequestBeyondBufferMemory), ErrorKind::kRequestTooLarge},
+      {text_of_error(reply_too_large(true)), ErrorKind::kReplyTooLarge},
       {"OOM", ErrorKind::kMemoryFull},
       {"EXECABORT", ErrorKind::kMemoryFull},
       {"BUSY ", ErrorKind::kScriptRunning},

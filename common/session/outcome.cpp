@@ -8,7 +8,7 @@ namespace ringhold {
 
 TypedReply classify_error(std::string_view bytes, std::string_view command) {
   if (bytes.starts_with("-UNCERTAIN")) return {bytes, CommandOutcome::kUnknown, ErrorKind::kOther};
-  if (bytes == reply_too_large(false)) return {bytes, CommandOutcome::kExecuted, ErrorKind::kOther};
+  if (bytes == reply_too_large(false)) return {bytes, CommandOutcome::kExecuted, ErrorKind::kReplyTooLarge};
   const ErrorKind kind = kind_of_error(text_of_error(bytes));
   const bool names_another = kind == ErrorKind::kUnknownCommand &&
                              !bytes.starts_with(fmt::format("-ERR unknown command '{}'", command));

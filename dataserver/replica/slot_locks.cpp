@@ -61,9 +61,8 @@ std::shared_ptr<const SlotLock> SlotLocks::unlock(const Id128& attempt) {
 
 const TransactionOutcome* SlotLocks::outcome_with(const Stamp& stamp) const {
   if (stamp.session == 0) return nullptr;
-  const auto found = std::ranges::find_if(held_.outcomes, [&stamp](const auto& one) {
-    return one.second->stamp.session == stamp.session && one.second->stamp.sequence == stamp.sequence;
-  });
+  const auto found = std::ranges::find_if(
+      held_.outcomes, [&stamp](const auto& one) { return one.second->member_with(stamp).has_value(); });
   return found == held_.outcomes.end() ? nullptr : found->second.get();
 }
 
@@ -88,17 +87,19 @@ SlotSet SlotLocks::pinned(UnixMs until) const {
     if (time <= until) slots.set(slot.value);
   }
   for (const auto& [attempt, outcome] : held_.outcomes) {
-    if (outcome->time <= until) slots.set(outcome->home_slot.value);
+    if (outcome->time > until) continue;
+    for (const TransactionOutcome::Member& member : outcome->members) slots.set(member.home_slot.value);
   }
   return slots;
 }
 
 // --- the replies of parts ---
 
+std::size_t SlotLocks::reply_room() const {
+  return limits::kPartRepliesBytesMax - std::min(limits::kPartRepliesBytesMax, held_.reply_bytes);
+}
+
 void SlotLocks::keep_reply(std::uint64_t token, std::string_view reply, UnixMs now) {
-  if (reply.size() > limits::kSmallReplyBytes &&
-      held_.reply_bytes + reply.size() > limits::kPartRepliesBytesMax)
-    return;
   add_reply(token, {now + limits::kPartReplyTime.count(), std::string(reply)});
 }
 

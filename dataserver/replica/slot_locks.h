@@ -60,12 +60,14 @@ class SlotLocks {
   // Returns the attempt's outcome; null if it had none.
   std::shared_ptr<const TransactionOutcome> forget(const Id128& attempt);
 
-  // The slots that must stay at this shard: those of locks, and the home slots of outcomes, unless these are
-  // later than `until`.
+  // The slots that must stay at this shard: those of locks, and the home slots of outcomes' members, unless
+  // these are later than `until`.
   SlotSet pinned(UnixMs until = std::numeric_limits<UnixMs>::max()) const;
 
   // --- the replies of parts, by the token of their lock ---
-  // A reply that has no room is not kept.
+  std::size_t reply_bytes() const { return held_.reply_bytes; }
+  // What is left of limits::kPartRepliesBytesMax. The caller of keep_reply() checks it.
+  std::size_t reply_room() const;
   void keep_reply(std::uint64_t token, std::string_view reply, UnixMs now);
   // Null if it is not kept.
   const std::string* reply_of(std::uint64_t token) const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "dataserver/replica/group_part.h"
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/transaction_part.h"
 
@@ -33,23 +34,19 @@ class StepEffects {
     return answer;
   }
 
+  // It counts whole or not at all, because a member may have read what an earlier one has written.
   StepAnswer apply(CommitStep& step) {
     TransactionOutcome& outcome = step.outcome;
-    if (!state_.moves().served()[outcome.home_slot.value]) return {StepVerdict::kNotServed};
-    if (outcome.stamp.session != 0 && !broken(Bug::kCommitIgnoresStamp)) {
-      if (locks_.outcome_with(outcome.stamp) != nullptr) return {StepVerdict::kTaken};
-      const ReplyRecords::Answer known = look_up(outcome);
-      if (known.verdict == ReplyRecords::Verdict::kRepeated)
-        return {.verdict = StepVerdict::kRepeated, .text = std::string(known.reply)};
-      if (known.verdict == ReplyRecords::Verdict::kTooLate) return {StepVerdict::kTooLate};
-    }
+    if (StepAnswer checked = check_members(outcome); checked.verdict != StepVerdict::kDone) return checked;
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
-    if (!outcome.parts.empty()) {
-      outcome.time = context_.now;
-      locks_.commit(std::move(outcome));
-    } else if (outcome.stamp.session != 0 && !step.is_refusal) {
-      state_.records().record(outcome.stamp, outcome.reply_shape);
+    const auto has_ended = [](const TransactionOutcome::Member& member) { return member.shares.empty(); };
+    for (const TransactionOutcome::Member& member : outcome.members) {
+      if (has_ended(member) && !step.is_refusal) record(member, member.reply_shape);
     }
+    if (outcome.parts.empty()) return {StepVerdict::kDone};
+    std::erase_if(outcome.members, has_ended);
+    outcome.time = context_.now;
+    locks_.commit(std::move(outcome));
     return {StepVerdict::kDone};
   }
 
@@ -59,24 +56,22 @@ class StepEffects {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const SlotLock> lock = locks_.unlock(step.attempt);
     if (step.token == 0) return {StepVerdict::kDone};
-    StepAnswer answer{StepVerdict::kDone};
-    if (lock != nullptr && lock->token == step.token) {
-      answer.text =
-          execute_part(step.work, *lock, context_.store, locks_, context_.bounds.logged_reply_bytes_max);
-      locks_.keep_reply(step.token, answer.text, context_.now);
-    } else if (const std::string* kept = locks_.reply_of(step.token)) {
-      answer.text = *kept;
-    }
-    return answer.text.empty() || !step.wants_reply ? StepAnswer{StepVerdict::kLost} : answer;
+    const bool is_due = lock != nullptr && lock->token == step.token;
+    const std::string fresh = is_due ? execute(step.work, *lock) : std::string();
+    const std::string* known = is_due ? &fresh : locks_.reply_of(step.token);
+    if (known == nullptr || !step.wants_reply) return {StepVerdict::kLost};
+    const bool is_paged = step.first_reply > 0 || is_group_part(step.work);
+    const std::string_view text =
+        is_paged ? page_of_replies(*known, step.first_reply) : std::string_view(*known);
+    return {.verdict = text.empty() ? StepVerdict::kLost : StepVerdict::kDone, .text = std::string(text)};
   }
 
-  // Until now the outcome has stood for the record of its stamp.
+  // Until now the outcome has stood for the records of its stamps.
   StepAnswer apply(const ForgetStep& step) {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const TransactionOutcome> outcome = locks_.forget(step.attempt);
-    const bool is_stamped = outcome != nullptr && outcome->stamp.session != 0;
-    if (is_stamped && look_up(*outcome).verdict == ReplyRecords::Verdict::kNew)
-      state_.records().record(outcome->stamp, step.reply);
+    for (std::size_t i = 0; outcome != nullptr && i < outcome->members.size(); ++i)
+      record(outcome->members[i], i < step.replies.size() ? step.replies[i] : "");
     return {StepVerdict::kDone};
   }
 
@@ -108,10 +103,48 @@ class StepEffects {
     return false;
   }
 
-  ReplyRecords::Answer look_up(const TransactionOutcome& outcome) {
+  StepAnswer check_members(const TransactionOutcome& outcome) {
+    const SlotSet served = state_.moves().served();
+    if (outcome.members.size() == 1) return check(outcome.members.front(), served);
+    StepAnswer answer{.verdict = StepVerdict::kDone, .level = kLevelOfGroups};
+    for (std::size_t i = 0; i < outcome.members.size(); ++i) {
+      if (check(outcome.members[i], served).verdict == StepVerdict::kDone) continue;
+      answer.verdict = StepVerdict::kTaken;
+      answer.offenders.push_back(i);
+    }
+    return answer;
+  }
+
+  StepAnswer check(const TransactionOutcome::Member& member, const SlotSet& served) {
+    if (!served[member.home_slot.value]) return {StepVerdict::kNotServed};
+    if (member.stamp.session == 0 || broken(Bug::kCommitIgnoresStamp)) return {StepVerdict::kDone};
+    if (locks_.outcome_with(member.stamp) != nullptr) return {StepVerdict::kTaken};
+    const ReplyRecords::Answer known = look_up(member);
+    if (known.verdict == ReplyRecords::Verdict::kRepeated)
+      return {.verdict = StepVerdict::kRepeated, .text = std::string(known.reply)};
+    return {known.verdict == ReplyRecords::Verdict::kTooLate ? StepVerdict::kTooLate : StepVerdict::kDone};
+  }
+
+  ReplyRecords::Answer look_up(const TransactionOutcome::Member& member) {
     ReplyRecords& records = state_.records();
-    if (outcome.is_clients_stamp) records.set_kind(outcome.stamp.session, SessionKind::kClient);
-    return records.look_up(outcome.stamp, std::max(context_.now, state_.moves().stamps_from()));
+    if (member.is_clients_stamp) records.set_kind(member.stamp.session, SessionKind::kClient);
+    return records.look_up(member.stamp, std::max(context_.now, state_.moves().stamps_from()));
+  }
+
+  void record(const TransactionOutcome::Member& member, std::string_view reply) {
+    if (member.stamp.session != 0 && look_up(member).verdict == ReplyRecords::Verdict::kNew)
+      state_.records().record(member.stamp, reply);
+  }
+
+  // Returns the replies, and keeps them for an UNLOCK that comes again.
+  std::string execute(std::string_view work, const SlotLock& lock) {
+    const bool is_group = is_group_part(work);
+    const std::size_t bound = context_.bounds.logged_reply_bytes_max;
+    std::string replies = is_group ? execute_group_part(work, lock, context_.store, locks_, bound)
+                                   : execute_part(work, lock, context_.store, locks_, bound);
+    if (is_group || replies.size() <= std::max(locks_.reply_room(), limits::kSmallReplyBytes))
+      locks_.keep_reply(lock.token, replies, context_.now);
+    return replies;
   }
 
   ShardState& state_;

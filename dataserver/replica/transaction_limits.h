@@ -33,7 +33,38 @@ inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 // A shard keeps the reply of a part until its home no longer needs it, but no longer and no more than this.
 // By then the client has given up.
 inline constexpr std::chrono::milliseconds kPartReplyTime = std::chrono::seconds(30);
-inline constexpr std::size_t kPartRepliesBytesMax = 64 * kMiB;
+inline constinit Knob kPartRepliesBytesMax = 64 * kMiB;
+// What the pops of a group have removed is kept beyond that, as far as a snapshot's header safely holds it.
+inline constexpr std::size_t kPoppedRepliesBytesMax = 512 * kMiB;
+// The replies of a group part travel in pages of this size. Each further page costs a commit.
+inline constinit Knob kReplyPageBytes = kMiB;
+// A group's replies always have this much room at a shard, so that others' large replies do not stop it.
+inline constexpr std::size_t kGroupRepliesBytesMin = 64 * kKiB;
+
+// Transactions below this size still enter a queue that larger ones have filled.
+inline constexpr std::size_t kSmallTransactionBytes = 64 * kKiB;
+// A group takes no further member once it has this many members, keys, or bytes of commands or decisions.
+// Plain commands wait for a whole group, which takes some tens of milliseconds at these sizes.
+inline constinit Knob kGroupMembersMax = 1024;
+inline constinit Knob kGroupKeysMax = 10'000;
+inline constinit Knob kGroupBytesMax = 4 * kMiB;
+// After a group whose members conflicted, the next one is smaller, but not below this.
+inline constexpr std::size_t kGroupMembersMin = 16;
+// A home runs one group at a time, so that needs no turn for copies of up to this size.
+inline constinit Knob kGroupCopyBytes = 8 * kMiB;
+// No further member runs on the copies after this time, since the home answers nobody meanwhile.
+inline constexpr auto kGroupRunTime = std::chrono::milliseconds(50);
+// A script that keeps the other members waiting for this long is ended, and runs again alone.
+inline constexpr auto kMemberRunTime = std::chrono::milliseconds(10);
+
+// A shard that owes an answer for this long is polled. It counts as silent if it then says nothing for
+// kPollPatience and two round trips. Together that is far less than a deadline, and more than a long turn.
+inline constexpr auto kPollAfter = std::chrono::milliseconds(100);
+inline constexpr auto kPollPatience = std::chrono::milliseconds(150);
+inline constexpr auto kPollRoundTripMax = std::chrono::milliseconds(400);
+inline constexpr auto kPollTick = std::chrono::milliseconds(25);
+// An obstacle that a transaction has not met again for this long is gone.
+inline constexpr auto kObstacleTime = std::chrono::milliseconds(500);
 
 // The shard of a lock of this age asks its home whether it is over. A transaction needs three commits.
 inline constexpr auto kLockAskAfter = std::chrono::milliseconds(250);

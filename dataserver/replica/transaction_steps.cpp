@@ -1,9 +1,14 @@
 #include "dataserver/replica/transaction_steps.h"
 
+#include <algorithm>
+
 #include "common/base/slot.h"
 
 namespace ringhold {
 namespace {
+
+// Stands where the outcome of a lone transaction has its home slot.
+constexpr std::uint64_t kOutcomeOfGroup = kSlotCount;
 
 void write_time(WireWriter& out, UnixMs time) {
   out.varint(static_cast<std::uint64_t>(time));
@@ -18,6 +23,18 @@ bool read_slot(WireReader& in, Slot& slot) {
   const std::uint64_t number = in.varint();
   slot.value = static_cast<std::uint16_t>(number);
   return number < kSlotCount;
+}
+
+void write_slot_list(WireWriter& out, const std::vector<Slot>& slots) {
+  out.varint(slots.size());
+  for (const Slot slot : slots) out.varint(slot.value);
+}
+
+bool read_slot_list(WireReader& in, std::vector<Slot>& slots) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    if (!read_slot(in, slots.emplace_back())) return false;
+  }
+  return in.ok();
 }
 
 void write_texts(WireWriter& out, const std::vector<std::string>& texts) {
@@ -35,8 +52,7 @@ void write_claim(WireWriter& out, const LockClaim& claim) {
   out.id(claim.home);
   out.varint(claim.home_slot.value);
   write_version(out, claim.version);
-  out.varint(claim.slots.size());
-  for (const Slot slot : claim.slots) out.varint(slot.value);
+  write_slot_list(out, claim.slots);
 }
 
 bool read_claim(WireReader& in, LockClaim& claim) {
@@ -44,18 +60,100 @@ bool read_claim(WireReader& in, LockClaim& claim) {
   claim.home = in.id();
   if (!read_slot(in, claim.home_slot)) return false;
   claim.version = read_version(in);
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-    if (!read_slot(in, claim.slots.emplace_back())) return false;
+  return read_slot_list(in, claim.slots) && !claim.slots.empty();
+}
+
+void write_stamp_and_shape(WireWriter& out, const TransactionOutcome::Member& member) {
+  out.u64(member.stamp.session);
+  out.varint(member.stamp.sequence);
+  out.varint(member.stamp.acknowledged_below);
+  write_time(out, member.stamp.deadline);
+  out.u8(member.is_clients_stamp ? 1 : 0);
+  out.bytes(member.reply_shape);
+}
+
+void read_stamp_and_shape(WireReader& in, TransactionOutcome::Member& member) {
+  member.stamp.session = in.u64();
+  member.stamp.sequence = in.varint();
+  member.stamp.acknowledged_below = in.varint();
+  member.stamp.deadline = static_cast<UnixMs>(in.varint());
+  member.is_clients_stamp = in.u8() != 0;
+  member.reply_shape = in.bytes();
+}
+
+// The shares of a lone transaction.
+std::vector<TransactionOutcome::Share> share_of_each_part(const TransactionOutcome& outcome) {
+  std::vector<TransactionOutcome::Share> shares(outcome.parts.size());
+  for (std::size_t part = 0; part < shares.size(); ++part)
+    shares[part] = {part, !outcome.parts[part].work.empty()};
+  return shares;
+}
+
+void write_group_members(WireWriter& out, const TransactionOutcome& outcome) {
+  out.varint(outcome.members.size());
+  for (const TransactionOutcome::Member& member : outcome.members) {
+    out.varint(member.home_slot.value);
+    write_stamp_and_shape(out, member);
+    out.varint(member.shares.size());
+    for (const TransactionOutcome::Share& share : member.shares)
+      out.varint(2 * share.part + (share.has_work ? 1U : 0U));
   }
-  return in.ok() && !claim.slots.empty();
+}
+
+bool read_group_members(WireReader& in, TransactionOutcome& outcome) {
+  bool has_shares = false;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    TransactionOutcome::Member& member = outcome.members.emplace_back();
+    if (!read_slot(in, member.home_slot)) return false;
+    read_stamp_and_shape(in, member);
+    for (std::uint64_t shares = in.varint(); shares > 0 && in.ok(); --shares) {
+      const std::uint64_t share = in.varint();
+      if (share / 2 >= outcome.parts.size()) return false;
+      member.shares.push_back({static_cast<std::size_t>(share / 2), share % 2 == 1});
+      has_shares = true;
+    }
+  }
+  return in.ok() && !outcome.members.empty() && (has_shares || outcome.parts.empty());
+}
+
+void write_group_answer(WireWriter& out, const StepAnswer& answer) {
+  out.varint(answer.offenders.size());
+  for (const std::uint64_t position : answer.offenders) out.varint(position);
+  write_slot_list(out, answer.missing);
+  write_slot_list(out, answer.stuck);
+  out.varint(answer.sizes.size());
+  for (const MeasuredKey& size : answer.sizes) {
+    out.varint(size.bytes);
+    out.varint(size.element_bytes);
+  }
+  out.varint(answer.reply_room_bytes);
+}
+
+bool read_group_answer(WireReader& in, StepAnswer& answer) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) answer.offenders.push_back(in.varint());
+  if (!read_slot_list(in, answer.missing) || !read_slot_list(in, answer.stuck)) return false;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+    answer.sizes.push_back({in.varint(), in.varint()});
+  answer.reply_room_bytes = in.varint();
+  return in.ok();
 }
 
 }  // namespace
 
 std::size_t TransactionOutcome::bytes() const {
-  std::size_t sum = sizeof(TransactionOutcome) + reply_shape.size();
+  std::size_t sum = sizeof(TransactionOutcome);
+  for (const Member& member : members)
+    sum += sizeof(Member) + member.reply_shape.size() + member.shares.size() * sizeof(Share);
   for (const Part& part : parts) sum += sizeof(Part) + part.work.size();
   return sum;
+}
+
+std::optional<std::size_t> TransactionOutcome::member_with(const Stamp& stamp) const {
+  const auto found = std::ranges::find_if(members, [&stamp](const Member& member) {
+    return member.stamp.sequence == stamp.sequence && member.stamp.session == stamp.session;
+  });
+  if (found == members.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - members.begin());
 }
 
 void write_step(WireWriter& out, const SlotLock& lock) {
@@ -73,16 +171,14 @@ bool read_step(WireReader& in, SlotLock& lock) {
   return in.ok();
 }
 
+// A lone transaction has the same form at all levels.
 void write_step(WireWriter& out, const TransactionOutcome& outcome) {
+  const bool is_lone =
+      outcome.members.size() == 1 && outcome.members.front().shares == share_of_each_part(outcome);
   out.id(outcome.attempt);
-  out.varint(outcome.home_slot.value);
+  out.varint(is_lone ? outcome.members.front().home_slot.value : kOutcomeOfGroup);
   write_time(out, outcome.time);
-  out.u64(outcome.stamp.session);
-  out.varint(outcome.stamp.sequence);
-  out.varint(outcome.stamp.acknowledged_below);
-  write_time(out, outcome.stamp.deadline);
-  out.u8(outcome.is_clients_stamp ? 1 : 0);
-  out.bytes(outcome.reply_shape);
+  if (is_lone) write_stamp_and_shape(out, outcome.members.front());
   out.varint(outcome.parts.size());
   for (const TransactionOutcome::Part& part : outcome.parts) {
     out.id(part.shard);
@@ -90,17 +186,14 @@ void write_step(WireWriter& out, const TransactionOutcome& outcome) {
     out.u64(part.token);
     out.bytes(part.work);
   }
+  if (!is_lone) write_group_members(out, outcome);
 }
 
 bool read_step(WireReader& in, TransactionOutcome& outcome) {
   outcome.attempt = in.id();
-  if (!read_slot(in, outcome.home_slot) || !read_time(in, outcome.time)) return false;
-  outcome.stamp.session = in.u64();
-  outcome.stamp.sequence = in.varint();
-  outcome.stamp.acknowledged_below = in.varint();
-  outcome.stamp.deadline = static_cast<UnixMs>(in.varint());
-  outcome.is_clients_stamp = in.u8() != 0;
-  outcome.reply_shape = in.bytes();
+  const std::uint64_t home_slot = in.varint();
+  if (home_slot > kOutcomeOfGroup || !read_time(in, outcome.time)) return false;
+  if (home_slot != kOutcomeOfGroup) read_stamp_and_shape(in, outcome.members.emplace_back());
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     TransactionOutcome::Part& part = outcome.parts.emplace_back();
     part.shard = in.id();
@@ -108,6 +201,9 @@ bool read_step(WireReader& in, TransactionOutcome& outcome) {
     part.token = in.u64();
     part.work = in.bytes();
   }
+  if (home_slot == kOutcomeOfGroup) return read_group_members(in, outcome);
+  outcome.members.front().home_slot.value = static_cast<std::uint16_t>(home_slot);
+  outcome.members.front().shares = share_of_each_part(outcome);
   return in.ok();
 }
 
@@ -143,6 +239,7 @@ void write_step(WireWriter& out, const UnlockStep& step) {
   out.bytes(step.work);
   out.varint(step.forgotten.size());
   for (const std::uint64_t token : step.forgotten) out.u64(token);
+  if (step.first_reply > 0) out.varint(step.first_reply);
 }
 
 bool read_step(WireReader& in, UnlockStep& step) {
@@ -152,20 +249,21 @@ bool read_step(WireReader& in, UnlockStep& step) {
   step.wants_reply = in.u8() != 0;
   step.work = in.bytes();
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) step.forgotten.push_back(in.u64());
+  if (in.left() > 0) step.first_reply = in.varint();
   return in.ok();
 }
 
 void write_step(WireWriter& out, const ForgetStep& step) {
   write_time(out, step.not_before);
   out.id(step.attempt);
-  out.bytes(step.reply);
+  for (const std::string_view reply : step.replies) out.bytes(reply);
 }
 
 bool read_step(WireReader& in, ForgetStep& step) {
   if (!read_time(in, step.not_before)) return false;
   step.attempt = in.id();
-  step.reply = in.bytes();
-  return in.ok();
+  while (in.left() > 0) step.replies.push_back(in.bytes());
+  return in.ok() && !step.replies.empty();
 }
 
 void write_step(WireWriter& out, const AskStep& step) {
@@ -195,6 +293,7 @@ void write_step(WireWriter& out, const LockRequest& request) {
   out.varint(request.copy_bytes_max);
   write_texts(out, request.copied);
   write_texts(out, request.probes);
+  if (request.is_for_group) write_texts(out, request.measured);
 }
 
 bool read_step(WireReader& in, LockRequest& request) {
@@ -202,7 +301,9 @@ bool read_step(WireReader& in, LockRequest& request) {
   request.wait_ms = in.varint();
   request.resp = in.u8() == 3 ? RespVersion::k3 : RespVersion::k2;
   request.copy_bytes_max = in.varint();
-  return read_texts(in, request.copied) && read_texts(in, request.probes);
+  if (!read_texts(in, request.copied) || !read_texts(in, request.probes)) return false;
+  request.is_for_group = in.left() > 0;
+  return !request.is_for_group || read_texts(in, request.measured);
 }
 
 void write_step(WireWriter& out, const StepAnswer& answer) {
@@ -222,12 +323,14 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   out.varint(answer.reserved_bytes);
   out.varint(answer.answered_after_ms);
   out.varint(answer.took_ms);
+  write_group_answer(out, answer);
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {
   answer.verdict = static_cast<StepVerdict>(in.u8());
   if (answer.verdict > StepVerdict::kLost || !read_time(in, answer.archive_time)) return false;
   answer.text = in.bytes();
+  if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) answer.failure = StepFailure::kLasting;
   answer.token = in.u64();
   if (!read_time(in, answer.lock_time)) return false;
   answer.value_bytes_max = in.varint();
@@ -241,7 +344,7 @@ bool read_step(WireReader& in, StepAnswer& answer) {
   answer.reserved_bytes = in.varint();
   answer.answered_after_ms = in.varint();
   answer.took_ms = in.varint();
-  return in.ok();
+  return read_group_answer(in, answer);
 }
 
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer) {
@@ -253,7 +356,8 @@ StepAnswer answer_in_reply(std::string_view reply) {
   constexpr std::string_view kLineEnd = "\r\n";
   const std::size_t head = reply.find(kLineEnd);
   if (head == std::string_view::npos || head == 0) return {};
-  if (reply.front() != '$') return {.text = std::string(reply.substr(1, head - 1))};
+  if (reply.front() != '$')
+    return {.text = std::string(reply.substr(1, head - 1)), .failure = StepFailure::kLasting};
   WireReader in(reply.substr(head + kLineEnd.size()));
   StepAnswer answer;
   return read_step(in, answer) ? answer : StepAnswer{};

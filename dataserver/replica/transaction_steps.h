@@ -51,25 +51,37 @@ struct SlotLock {
   std::uint64_t value_bytes_max = 0;
 };
 
-// What a committed transaction has yet to do.
+// What a committed group of transactions has yet to do. A lone transaction is a group of one.
 struct TransactionOutcome {
   struct Part {
     Id128 shard;
-    Slot slot;  // one of those that it has locked there
+    Slot slot;  // the first of those that it has locked there
     std::uint64_t token = 0;
-    std::string work;  // see transaction_part.h; empty: the shard only unlocks
+    std::string work;  // see transaction_part.h and group_part.h; empty: the shard only unlocks
+  };
+  // A shard that a member names.
+  struct Share {
+    std::size_t part = 0;  // its position in `parts`
+    bool has_work = false;
+    bool operator==(const Share&) const = default;
+  };
+  struct Member {
+    Slot home_slot;
+    Stamp stamp;  // of the client's command
+    bool is_clients_stamp = false;
+    // How the replies of its shares become the client's. Without shares, it is the client's reply.
+    std::string reply_shape;
+    std::vector<Share> shares;  // empty: it ends with the COMMIT
   };
 
   Id128 attempt;
-  Slot home_slot;
-  UnixMs time = 0;  // of its COMMIT
-  Stamp stamp;      // of the client's command
-  bool is_clients_stamp = false;
-  // How the replies of the parts become the client's. Without parts, it is the client's reply.
-  std::string reply_shape;
+  UnixMs time = 0;              // of its COMMIT
+  std::vector<Member> members;  // in the order of execution; never empty
   std::vector<Part> parts;
 
   std::size_t bytes() const;
+  // The position of the member that has this stamp.
+  std::optional<std::size_t> member_with(const Stamp& stamp) const;
 };
 
 // In these three steps, `not_before` is an archive time that the shard's log must have reached.
@@ -86,16 +98,17 @@ struct UnlockStep {
   bool wants_reply = true;
   std::string_view work;
   std::vector<std::uint64_t> forgotten;  // the tokens of earlier locks whose replies are not needed any more
+  std::uint64_t first_reply = 0;         // of a group part: the home has the earlier ones
 };
 
 struct ForgetStep {
   UnixMs not_before = 0;
   Id128 attempt;
-  std::string_view reply;  // the client's; empty: it is too large to be kept
+  std::vector<std::string_view> replies;  // for each member; an empty one is too large to be kept
 };
 
 struct AskStep {
-  Id128 attempt;
+  Id128 attempt;  // none: a poll, which only asks whether the shard is working
 };
 
 // It concerns only the leader, and enters no log.
@@ -112,6 +125,10 @@ struct LockRequest {
   std::uint64_t copy_bytes_max = 0;
   std::vector<std::string> copied;  // keys
   std::vector<std::string> probes;  // reads, by encode_arguments
+
+  // These are sent from kLevelOfGroups on.
+  bool is_for_group = false;          // no single slot or watched key fails it: the answer names those
+  std::vector<std::string> measured;  // keys whose sizes the home wants to know
 };
 
 enum class StepVerdict : std::uint8_t {
@@ -128,16 +145,30 @@ enum class StepVerdict : std::uint8_t {
   kLost,       // UNLOCK, RESERVE: there is no such lock, and no reply of its part
 };
 
+// Why a step has no verdict.
+enum class StepFailure : std::uint8_t {
+  kPassing,         // no leader has answered; it may succeed if it is sent again
+  kNoBuffer,        // the shard had no memory for the request just now
+  kAnswerTooLarge,  // it was executed, but some process had no memory for its answer
+  kLasting,         // any other error
+};
+
+struct MeasuredKey {
+  std::uint64_t bytes = 0;
+  std::uint64_t element_bytes = 0;  // on average; for a string or a packed collection, all of its bytes
+};
+
 struct StepAnswer {
   StepVerdict verdict = StepVerdict::kUnknown;
   UnixMs archive_time = 0;  // of the shard, after the step
-  std::string text;         // of UNLOCK: the replies of its part, as an array
+  std::string text;         // of UNLOCK: the replies of its part, as an array; or a page of replies
+  StepFailure failure = StepFailure::kPassing;  // of kUnknown; the receiver sets it
 
   // The rest is of a LOCK that was granted.
   std::uint64_t token = 0;
   UnixMs lock_time = 0;
   std::uint64_t value_bytes_max = 0;
-  ReleaseLevel level = kFirstLevel;
+  ReleaseLevel level = kFirstLevel;  // from kLevelOfGroups on also of other LOCKs, and of polls
   bool is_full = false;              // commands that need room are refused
   std::uint64_t room_bytes = 0;      // up to the ceiling of its memory
   std::uint64_t step_bytes_max = 0;  // that its links take
@@ -148,6 +179,13 @@ struct StepAnswer {
   std::uint64_t reserved_bytes = UINT64_MAX;  // what its part may add without a RESERVE
   std::uint64_t answered_after_ms = 0;        // from `lock_time` to this answer, by the shard's time
   std::uint64_t took_ms = 0;                  // from the LOCK's arrival to this answer
+
+  // These concern groups, and are sent with the three above.
+  std::vector<std::uint64_t> offenders;  // by position. LOCK: watched keys that have changed. COMMIT: members
+  std::vector<Slot> missing;             // the slots that were not locked, in ascending order
+  std::vector<Slot> stuck;               // those of them whose locks have outlasted a deadline
+  std::vector<MeasuredKey> sizes;
+  std::uint64_t reply_room_bytes = 0;  // for the replies of all members
 };
 
 void write_step(WireWriter& out, const SlotLock& lock);
@@ -188,7 +226,7 @@ std::optional<Step> decode_step(std::string_view body) {
   return read_step(in, step) && in.done() ? std::optional(std::move(step)) : std::nullopt;
 }
 
-// The reply to a step is a bulk string with its answer. Any other reply is read as kUnknown, with its text.
+// The reply to a step is a bulk string with its answer. An error is read as a lasting failure, with its text.
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer);
 StepAnswer answer_in_reply(std::string_view reply);
 

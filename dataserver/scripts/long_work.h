@@ -34,6 +34,9 @@ class LongWork {
   void when_idle(std::function<void()> task);
   // It has paused.
   bool is_busy() const { return begun_.has_value(); }
+  bool is_busy_for(std::chrono::milliseconds time) const {
+    return begun_ && world_.clock.turn_time() - *begun_ >= time;
+  }
   // For so long that commands are refused instead of waiting.
   bool is_long() const;
   // The same for commands in one database. A tenant's neighbours go on waiting, since its script is about to

@@ -118,7 +118,15 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
                                                                     std::string_view reply) {
     if (!peer_.is_gone) requests_.finish(handle, status, reply);
   };
-  parts_.coordinator.begin(call, {peer_.guard.wrap(done), shard_.locks().patience_until(message.deadline)});
+  const LockGate& gate = shard_.locks();
+  const std::chrono::milliseconds extra = extra_time_after_queue(message.waited);
+  // A client's own stamp cannot be renewed, so it must have time left for another round.
+  const bool can_get_time = message.sharing != StampSharing::kSame || call.row->is_read_only() ||
+                            message.deadline > shard_.log_time() + (gate.deadline() + extra).count();
+  parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
+                                  .until = gate.patience_until(message.deadline, extra),
+                                  .waited_ms = message.waited,
+                                  .may_return = peer_.level >= kLevelOfGroups && can_get_time});
 }
 
 // --- commands that are answered at once ---

@@ -1,6 +1,7 @@
 #include "dataserver/shard/lock_gate.h"
 
 #include <algorithm>
+#include <bitset>
 
 #include "common/base/bug.h"
 #include "dataserver/replica/transaction_limits.h"
@@ -49,10 +50,10 @@ bool LockGate::blocks_lock(std::span<const Slot> slots) const {
 }
 
 // The refusal must reach the sender before that gives up, and calls the outcome unknown.
-MonoTime LockGate::patience_until(UnixMs deadline) const {
+MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds extra) const {
   const auto margin = std::min<std::chrono::milliseconds>(deadline_ / 8, 2 * limits::kHousekeepingInterval);
   const UnixMs now = shard_.log_time();
-  const std::chrono::milliseconds left(std::clamp(deadline, now, now + deadline_.count()) - now);
+  const std::chrono::milliseconds left(std::clamp(deadline, now, now + (deadline_ + extra).count()) - now);
   return world_.clock.turn_time() + left - margin;
 }
 
@@ -97,6 +98,15 @@ LockGate::Waiter LockGate::take(Ticket ticket) {
   return waiter;
 }
 
+void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
+  Waiter& waiter = waiters_.at(ticket);
+  for (const Slot slot : slots) ++wanted_[slot];
+  for (const Slot slot : waiter.slots) count_down(wanted_, slot);
+  waiter.slots = slots;
+  waiter.passes_others = true;
+  release_soon();
+}
+
 // The entry is erased later, because release() may be walking the queue.
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
@@ -121,15 +131,16 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
   return !waiter.is_patient && meets_stuck_lock(waiter);
 }
 
-// A lock is stuck when it has outlasted a whole deadline.
+bool LockGate::is_stuck(Slot slot) const {
+  const std::optional<UnixMs> since = locks_.locked_since(slot);
+  return since && *since < shard_.log_time() - deadline_.count();
+}
+
 bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
-  const UnixMs stuck_since = shard_.log_time() - deadline_.count();
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),
-                               [=](const auto& one) { return one.second->time < stuck_since; });
-  return std::ranges::any_of(waiter.slots, [this, stuck_since](Slot slot) {
-    return locks_.locked_since(slot).value_or(stuck_since) < stuck_since;
-  });
+                               [this](const auto& one) { return is_stuck(one.second->claim.slots.front()); });
+  return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_stuck(slot); });
 }
 
 void LockGate::release_soon() {
@@ -143,19 +154,19 @@ void LockGate::release() {
   // Clients that wait for an element come first.
   shard_.observers().notify(&ShardObserver::on_unlocked);
   std::set<std::uint64_t> held_senders;
-  std::set<Slot> held_slots;
+  std::bitset<kAllSlots> held_slots;
   bool holds_all = false;
   for (auto next = waiters_.begin(); next != waiters_.end() && !awaits_script_;) {
     const auto& [ticket, queued] = *next++;
     const bool follows_own = queued.sender && held_senders.contains(*queued.sender);
-    const bool follows_other = !queued.sender && queued.until != MonoTime::max() &&
+    const bool follows_other = !queued.sender && !queued.passes_others && queued.until != MonoTime::max() &&
                                (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
-                                  return held_slots.contains(slot);
+                                  return held_slots.test(slot.value);
                                 }));
     const bool is_free = !follows_other && !meets_closed(queued);
     if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
       if (queued.sender) held_senders.insert(*queued.sender);
-      held_slots.insert(queued.slots.begin(), queued.slots.end());
+      for (const Slot slot : queued.slots) held_slots.set(slot.value);
       holds_all = holds_all || queued.is_for_all;
       continue;
     }

@@ -33,8 +33,9 @@ class LockGate final : public ShardObserver {
     std::optional<std::uint64_t> sender;  // nullopt: no client's order binds it, as with a LOCK
     std::vector<Slot> slots;
     bool is_for_all = false;
-    bool is_patient = false;  // it also waits for a lock that is stuck
-    MonoTime until{};         // max: it has been answered with kWaits, and waits only for its own slots
+    bool is_patient = false;     // it also waits for a lock that is stuck
+    bool passes_others = false;  // it waits for locks, but not for earlier waiters
+    MonoTime until{};            // max: it has been answered with kWaits, and waits only for its own slots
     // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
     // this server leads no more.
     std::function<void(bool is_late)> go;
@@ -54,14 +55,19 @@ class LockGate final : public ShardObserver {
   // Whether a LOCK of these slots must wait.
   bool blocks_lock(std::span<const Slot> slots) const;
 
-  // Until when a command can wait that must be answered by this log time.
-  MonoTime patience_until(UnixMs deadline) const;
+  std::chrono::milliseconds deadline() const { return deadline_; }
+  // Whether the slot has a lock that has outlasted a whole deadline.
+  bool is_stuck(Slot slot) const;
+  // Until when a command can wait that must be answered by this log time. `extra` is added to --deadline.
+  MonoTime patience_until(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
   // The same for a blocking command without a deadline, whose client has waited for `waited_ms`.
   MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
   // A waiter for the command, without its time and `go`.
   static Waiter waiter_for(const Call& call);
   // A waiter that returns with its `ticket` keeps its place.
   Ticket add(Waiter waiter, Ticket ticket = 0);
+  // Lets a LOCK wait only for the locks on these of its slots.
+  void narrow(Ticket ticket, const std::vector<Slot>& slots);
   // Drops the waiter without calling it. Ignores one that has gone.
   void remove(Ticket ticket);
   // Makes a command late, with all others of its sender, so that they keep their order.

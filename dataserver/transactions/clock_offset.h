@@ -2,6 +2,7 @@
 // README.md#clocks has the rules. Pure.
 #pragma once
 
+#include <span>
 #include <string_view>
 
 #include "common/base/result.h"
@@ -21,6 +22,9 @@ struct ClockOffset {
 struct LockGrant : StepAnswer {
   ClockOffset clock;
 };
+
+// The grants of the shards that one transaction names, in the order of its shares.
+using LockGrants = std::span<const LockGrant* const>;
 
 struct RoundTrip {
   MonoTime sent_at{};

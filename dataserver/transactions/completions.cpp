@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "dataserver/replica/group_part.h"
 #include "dataserver/transactions/reply_shape.h"
 
 namespace ringhold {
@@ -15,7 +16,7 @@ constexpr std::size_t kForgottenTokensMax = 1024;
 
 }  // namespace
 
-void Completions::join(const Id128& attempt, std::vector<AtomicSender> senders,
+void Completions::join(const Id128& attempt, std::size_t member, std::vector<AtomicSender> senders,
                        std::vector<SentMessage> messages) {
   if (term_ != shard_.serving_term()) reconcile();
   const SlotLocks::Outcomes& outcomes = shard_.state().locks().outcomes();
@@ -25,22 +26,39 @@ void Completions::join(const Id128& attempt, std::vector<AtomicSender> senders,
     for (const AtomicSender& sender : senders) sender.done(ReplyStatus::kNotLeader, {});
     return;
   }
-  Completion& completion = known != open_.end() ? known->second : begin(committed->second);
-  if (!messages.empty()) completion.messages = std::move(messages);
-  for (AtomicSender& sender : senders) {
-    completion.reply ? sender.done(ReplyStatus::kDone, *completion.reply)
-                     : completion.senders.push_back(std::move(sender));
+  Member& own = (known != open_.end() ? known->second : begin(committed->second)).members.at(member);
+  if (!messages.empty()) own.messages = std::move(messages);
+  for (AtomicSender& sender : senders)
+    own.reply ? sender.done(ReplyStatus::kDone, *own.reply) : own.senders.push_back(std::move(sender));
+}
+
+void Completions::follow(const Id128& attempt, std::function<void()> unlocked) {
+  if (const auto found = open_.find(attempt); found != open_.end())
+    found->second.unlocked = std::move(unlocked);
+}
+
+std::vector<Id128> Completions::awaited_shards(const Id128& attempt) const {
+  std::vector<Id128> shards;
+  const auto found = open_.find(attempt);
+  for (std::size_t part = 0; found != open_.end() && part < found->second.parts.size(); ++part) {
+    if (!found->second.parts[part].is_finished) shards.push_back(found->second.outcome->parts[part].shard);
   }
+  return shards;
 }
 
 void Completions::reconcile() {
   const std::uint64_t term = shard_.serving_term();
   if (std::exchange(term_, term) != term) {
     for (const auto& [attempt, completion] : std::exchange(open_, {})) {
-      for (const AtomicSender& sender : completion.senders) sender.done(ReplyStatus::kNotLeader, {});
+      for (const Member& member : completion.members) {
+        for (const AtomicSender& sender : member.senders) sender.done(ReplyStatus::kNotLeader, {});
+      }
     }
   }
-  for (auto& [attempt, completion] : open_) answer_overdue(completion);
+  for (auto& [attempt, completion] : open_) {
+    for (std::size_t member = 0; member < completion.members.size(); ++member)
+      answer_overdue(completion, member);
+  }
   const TopologyPtr& logged = shard_.state().moves().topology();
   if (term_ == 0 || logged == nullptr || shard_.placement().topology().version() < logged->version) return;
   for (const auto& [attempt, outcome] : shard_.state().locks().outcomes()) {
@@ -54,56 +72,97 @@ Completions::Completion& Completions::begin(const std::shared_ptr<const Transact
   Completion& completion = open_[outcome->attempt];
   completion.outcome = outcome;
   completion.since = world_.clock.turn_time();
-  completion.replies.resize(outcome->parts.size());
-  for (std::size_t part = 0; part < outcome->parts.size(); ++part) {
-    completion.missing.insert(part);
-    unlock(completion, part, /*wants_reply=*/true);
+  completion.members.resize(outcome->members.size());
+  completion.parts.resize(outcome->parts.size());
+  for (std::size_t member = 0; member < outcome->members.size(); ++member) {
+    const std::vector<TransactionOutcome::Share>& shares = outcome->members[member].shares;
+    completion.members[member].replies.resize(shares.size());
+    completion.members[member].missing = shares.size();
+    for (std::size_t share = 0; share < shares.size(); ++share) {
+      Part& part = completion.parts[shares[share].part];
+      part.shares.emplace_back(member, share);
+      if (shares[share].has_work) ++part.replies_wanted;
+    }
   }
+  for (std::size_t part = 0; part < outcome->parts.size(); ++part) unlock(completion, part);
   return completion;
 }
 
-void Completions::unlock(Completion& completion, std::size_t part, bool wants_reply) {
-  const TransactionOutcome::Part& own = completion.outcome->parts[part];
-  const UnlockStep step{shard_.archive_time(),
-                        completion.outcome->attempt,
-                        own.work.empty() ? 0 : own.token,
-                        wants_reply,
-                        own.work,
-                        take_forgotten(own.shard)};
-  const auto answered = [this, &completion, part, wants_reply](StepAnswer answer) {
-    if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kLost)
-      return on_unlocked(completion, part, std::move(answer));
-    // A reply that some process has no memory for would fail for ever.
-    steps_.retry_later(
-        completion.guard.wrap([this, &completion, part, again = wants_reply && is_passing_failure(answer)] {
-          unlock(completion, part, again);
-        }));
+// Once the part is executed, an UNLOCK only fetches the next page of replies.
+void Completions::unlock(Completion& completion, std::size_t part) {
+  const TransactionOutcome::Part& logged = completion.outcome->parts[part];
+  const Part& own = completion.parts[part];
+  const bool wants_reply = own.replies.size() < own.replies_wanted;
+  const UnlockStep step{.not_before = shard_.archive_time(),
+                        .attempt = completion.outcome->attempt,
+                        .token = logged.work.empty() ? 0 : logged.token,
+                        .wants_reply = wants_reply,
+                        .work = own.is_executed ? "" : std::string_view(logged.work),
+                        .forgotten = take_forgotten(logged.shard),
+                        .first_reply = wants_reply ? own.replies.size() : 0};
+  const auto answered = [this, &completion, part](StepAnswer answer) {
+    on_unlock_answer(completion, part, std::move(answer));
   };
-  steps_.send(steps_.present_shard(own.shard, own.slot), StepKind::kUnlock, encode_step(step),
+  steps_.send(steps_.present_shard(logged.shard, logged.slot), StepKind::kUnlock, encode_step(step),
               completion.guard.wrap(answered));
 }
 
-void Completions::on_unlocked(Completion& completion, std::size_t part, StepAnswer answer) {
-  completion.missing.erase(part);
-  completion.replies[part] = std::move(answer.text);
-  completion.has_lost_part = completion.has_lost_part || answer.verdict == StepVerdict::kLost;
+void Completions::on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer) {
+  Part& own = completion.parts[part];
+  if (answer.verdict != StepVerdict::kDone && answer.verdict != StepVerdict::kLost) {
+    // A reply that some process has no memory for would fail for ever.
+    const bool is_lost =
+        answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kLasting;
+    if (is_lost && own.replies.size() < own.replies_wanted) own.replies.emplace_back();
+    return steps_.retry_later(completion.guard.wrap([this, &completion, part] { unlock(completion, part); }));
+  }
+  own.is_executed = true;
   completion.unlocked_at = std::max(completion.unlocked_at, answer.archive_time);
-  if (!completion.missing.empty()) return;
-  completion.reply = fill_shape(completion.outcome->reply_shape, std::exchange(completion.replies, {}));
-  if (!completion.reply || completion.has_lost_part) completion.reply = kPartOrReplyLost;
-  forget(completion);
-  if (!completion.messages.empty())
-    shard_.observers().notify(&ShardObserver::on_messages, std::exchange(completion.messages, {}));
-  for (const AtomicSender& sender : std::exchange(completion.senders, {}))
-    sender.done(ReplyStatus::kDone, *completion.reply);
+  if (own.replies_wanted < 2 || answer.text.empty()) {
+    own.replies.push_back(std::move(answer.text));
+    return finish_part(completion, own);
+  }
+  for (const std::string_view reply : replies_in(answer.text)) own.replies.emplace_back(reply);
+  own.replies.size() < own.replies_wanted ? unlock(completion, part) : finish_part(completion, own);
+}
+
+void Completions::finish_part(Completion& completion, Part& part) {
+  part.is_finished = true;
+  part.replies.resize(part.replies_wanted);
+  auto next_reply = part.replies.begin();
+  for (const auto& [position, share] : part.shares) {
+    const TransactionOutcome::Member& logged = completion.outcome->members[position];
+    Member& member = completion.members[position];
+    if (logged.shares[share].has_work) {
+      member.has_lost_part = member.has_lost_part || next_reply->empty();
+      member.replies[share] = std::move(*next_reply++);
+    }
+    if (--member.missing == 0) answer_member(member, logged.reply_shape);
+  }
+  if (std::ranges::all_of(completion.parts, &Part::is_finished)) forget(completion);
+  if (completion.unlocked) completion.unlocked();
+}
+
+void Completions::answer_member(Member& member, std::string_view reply_shape) {
+  member.reply = fill_shape(reply_shape, std::exchange(member.replies, {}));
+  if (!member.reply || member.has_lost_part) member.reply = kPartOrReplyLost;
+  if (!member.messages.empty())
+    shard_.observers().notify(&ShardObserver::on_messages, std::exchange(member.messages, {}));
+  for (const AtomicSender& sender : std::exchange(member.senders, {}))
+    sender.done(ReplyStatus::kDone, *member.reply);
 }
 
 void Completions::forget(Completion& completion) {
   const TransactionOutcome& outcome = *completion.outcome;
-  const bool is_kept =
-      outcome.stamp.session != 0 && completion.reply->size() <= ReplyRecords::reply_kept_max();
-  const ForgetStep step{completion.unlocked_at, outcome.attempt,
-                        is_kept ? std::string_view(*completion.reply) : ""};
+  ForgetStep step{.not_before = completion.unlocked_at, .attempt = outcome.attempt};
+  std::size_t room = ReplyRecords::reply_kept_max();
+  for (std::size_t member = 0; member < outcome.members.size(); ++member) {
+    const std::optional<std::string>& reply = completion.members[member].reply;
+    const bool is_kept = reply && outcome.members[member].stamp.session != 0 &&
+                         reply->size() <= std::max(room, limits::kSmallReplyBytes);
+    step.replies.push_back(is_kept ? std::string_view(*reply) : "");
+    room -= std::min(room, step.replies.back().size());
+  }
   const auto answered = [this, &completion](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone)
       return steps_.retry_later(completion.guard.wrap([this, &completion] { forget(completion); }));
@@ -123,29 +182,28 @@ std::vector<std::uint64_t> Completions::take_forgotten(const Id128& shard) {
   return tokens ? std::move(tokens.mapped()) : std::vector<std::uint64_t>();
 }
 
-void Completions::answer_overdue(Completion& completion) {
+void Completions::answer_overdue(Completion& completion, std::size_t member) {
   const MonoTime now = world_.clock.turn_time();
   const auto is_overdue = [now](const AtomicSender& sender) { return sender.until <= now; };
-  if (std::ranges::none_of(completion.senders, is_overdue)) return;
+  std::vector<AtomicSender>& senders = completion.members[member].senders;
+  if (std::ranges::none_of(senders, is_overdue)) return;
+  Id128 awaited;
+  for (const TransactionOutcome::Share& share : completion.outcome->members[member].shares) {
+    if (!completion.parts[share.part].is_finished) awaited = completion.outcome->parts[share.part].shard;
+  }
   const std::string error =
       fmt::format("-UNCERTAIN the transaction is committed, but shard '{}' has not executed its part yet\r\n",
-                  awaited_shard(completion));
-  for (AtomicSender& sender : std::exchange(completion.senders, {}))
-    is_overdue(sender) ? sender.done(ReplyStatus::kDone, error)
-                       : completion.senders.push_back(std::move(sender));
-}
-
-std::string Completions::awaited_shard(const Completion& completion) const {
-  return steps_.name_of(completion.missing.empty()
-                            ? shard_.served_shard()
-                            : completion.outcome->parts[*completion.missing.begin()].shard);
+                  steps_.name_of(awaited));
+  for (AtomicSender& sender : std::exchange(senders, {}))
+    is_overdue(sender) ? sender.done(ReplyStatus::kDone, error) : senders.push_back(std::move(sender));
 }
 
 void Completions::report_waits(WaitReport& waits) const {
   const auto oldest = std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since; });
-  if (oldest != open_.end())
-    waits.add(WaitName("transaction"), oldest->second.since, "a committed transaction waits for shard '{}'",
-              awaited_shard(oldest->second));
+  if (oldest == open_.end()) return;
+  const std::vector<Id128> awaited = awaited_shards(oldest->first);
+  waits.add(WaitName("transaction"), oldest->second.since, "a committed transaction waits for shard '{}'",
+            steps_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()));
 }
 
 }  // namespace ringhold

@@ -8,11 +8,17 @@ Coordinator::Coordinator(const World& world, LocalShard& shard, Router& router)
     : world_(world),
       shard_(shard),
       log_(world, shard),
-      participant_(world, shard, log_, running_),
-      steps_(world, shard, router, participant_),
+      watch_(world, shard,
+             {.poll =
+                  [this](const Id128& polled, StepAnswered answered) {
+                    steps_.send(polled, StepKind::kAsk, encode_step(AskStep{}), std::move(answered));
+                  },
+              .changed = [this] { tick_soon(); }}),
+      participant_(world, shard, log_, watch_, running_),
+      steps_(world, shard, router, participant_, watch_),
       completions_(world, shard, steps_, log_),
       recovery_(world, shard, steps_, participant_),
-      home_{world, shard, steps_, log_, completions_, running_} {}
+      home_{world, shard, steps_, log_, completions_, watch_, running_} {}
 
 KnownCommand Coordinator::transaction_in_place(const Call& call) {
   const KnownCommand inner = without_atomic(*call.row, call.args);
@@ -39,10 +45,10 @@ void Coordinator::begin(const Call& call, AtomicSender sender) {
     by_stamp_.erase(name);
     world_.scheduler.defer(guard_.wrap([this, id] { open_.erase(id); }));
   };
-  OpenTransaction& transaction =
-      *(open_[id] = std::make_unique<OpenTransaction>(home_, call, std::move(sender), ended));
-  if (name.first != 0) by_stamp_[name] = &transaction;
-  transaction.begin();
+  const TransactionPtr& transaction = open_[id] =
+      std::make_shared<OpenTransaction>(home_, call, std::move(sender), ended);
+  if (name.first != 0) by_stamp_[name] = transaction.get();
+  queue_.add(transaction);
 }
 
 void Coordinator::take_step(const Call& call, std::function<void(std::string_view reply)> done) {
@@ -57,7 +63,7 @@ void Coordinator::take_step(const Call& call, std::function<void(std::string_vie
 }
 
 bool Coordinator::is_idle() const {
-  return open_.empty() && completions_.empty() && participant_.room().empty() &&
+  return open_.empty() && queue_.is_idle() && completions_.empty() && participant_.is_idle() &&
          shard_.state().locks().empty();
 }
 
@@ -74,11 +80,13 @@ void Coordinator::tick() {
   if (is_idle()) return;
   completions_.reconcile();
   for (const auto& [id, transaction] : open_) transaction->check();
+  queue_.tick();
   recovery_.tick();
-  participant_.room().tick();
+  participant_.tick();
 }
 
 void Coordinator::report_waits(WaitReport& waits) const {
+  queue_.report_waits(waits);
   completions_.report_waits(waits);
   recovery_.report_waits(waits);
   participant_.room().report_waits(waits);

@@ -7,7 +7,7 @@
 
 #include "common/base/guard.h"
 #include "dataserver/transactions/lock_recovery.h"
-#include "dataserver/transactions/open_transaction.h"
+#include "dataserver/transactions/transaction_queue.h"
 
 namespace ringhold {
 
@@ -41,12 +41,14 @@ class Coordinator final : public ShardObserver {
   LocalShard& shard_;
   std::set<Id128> running_;
   StepLog log_;
+  ShardWatch watch_;
   Participant participant_;
   StepSender steps_;
   Completions completions_;
   LockRecovery recovery_;
   TransactionHome home_;
-  std::map<std::uint64_t, std::unique_ptr<OpenTransaction>> open_;
+  TransactionQueue queue_{home_};
+  std::map<std::uint64_t, TransactionPtr> open_;
   std::map<StampName, OpenTransaction*> by_stamp_;
   std::uint64_t next_id_ = 0;
   bool ticks_soon_ = false;

@@ -7,7 +7,6 @@
 #include "common/command/effects.h"
 #include "common/command/wait_time.h"
 #include "common/resp/reply_parser.h"
-#include "dataserver/backup/key_pieces.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_writes.h"
@@ -21,8 +20,8 @@ namespace ringhold {
 namespace {
 
 // The copies need not grow by more than any of their owners could take.
-std::uint64_t room_for_writes(std::span<const LockGrant> grants) {
-  const std::uint64_t most = std::ranges::max_element(grants, {}, &StepAnswer::room_bytes)->room_bytes;
+std::uint64_t room_for_writes(LockGrants grants) {
+  const std::uint64_t most = std::ranges::max(grants, {}, &StepAnswer::room_bytes)->room_bytes;
   return std::min<std::uint64_t>(most, limits::kCopyBytesMax);
 }
 
@@ -60,34 +59,22 @@ void ShareWrites::add_command(CommandArguments args) {
   needs.add_without_bytes(effects_of(*find_command_row(args), args));
 }
 
-CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, std::span<const LockGrant> grants,
+CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants,
                  std::span<ShareWrites> writes)
     : means_(means), store_(means.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
-  latest_ = std::ranges::max_element(grants, {}, &StepAnswer::lock_time)->lock_time;
+  latest_ = std::ranges::max(grants, {}, &StepAnswer::lock_time)->lock_time;
 }
 
 CopyRun::~CopyRun() {
   store_.set_event_queue(nullptr);
   store_.stop_observing(*this);
   store_.set_level(kOwnLevel);
-  for (const std::string_view key : keys_) store_.drop_slot(slot_of(key));
-  while (store_.free_slice(limits::kFreeSliceEntries)) {
-  }
-}
-
-Result<void> CopyRun::load_copies() {
-  for (const StepAnswer& grant : grants_) {
-    if (const Result<void> loaded = unpack_keys(grant.copies, store_, grant.lock_time); !loaded)
-      return Error{"ERR a shard has sent copies that cannot be read: " + loaded.error().message};
-  }
-  ceiling_ = store_.live_bytes() + room_for_writes(grants_);
-  return {};
 }
 
 Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>& messages) {
-  if (const Result<void> loaded = load_copies(); !loaded) return loaded.error();
+  ceiling_ = store_.live_bytes() + room_for_writes(grants_);
   store_.set_event_queue(this);
   store_.observe(*this, kChanges | kEvents);
   BareTransaction commands(plan_.caller);

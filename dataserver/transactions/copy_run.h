@@ -31,15 +31,14 @@ struct ShareWrites {
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
   struct Means {
-    Store& scratch;  // empty; it is so again when the run is destroyed
+    Store& scratch;  // has the copies, and keeps what the run writes
     Rng& rng;
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
   };
 
   // `grants` and `writes` have one element for each share. All references outlive it.
-  CopyRun(const Means& means, const TransactionPlan& plan, std::span<const LockGrant> grants,
-          std::span<ShareWrites> writes);
+  CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants, std::span<ShareWrites> writes);
   ~CopyRun() override;
   CopyRun(const CopyRun&) = delete;
   CopyRun& operator=(const CopyRun&) = delete;
@@ -64,7 +63,6 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   // For each key of a command, how far its shard's clock is ahead of the command's; none if that is 0.
   using Shifts = std::map<std::string_view, std::int64_t>;
 
-  Result<void> load_copies();
   // Sets the time, the level and the limits that the command's shards have in common.
   Shifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
   void shift_times(const Shifts& shifts, std::int64_t sign);
@@ -72,7 +70,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   void record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
   void record_values(const CommandRow& row, CommandArguments args);
   void check_bounds(std::string_view reply);
-  const LockGrant& grant_of(std::string_view key) const { return grants_[plan_.share_of(key)]; }
+  const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
   ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
 
   // These follow the command that is running.
@@ -88,7 +86,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   Means means_;
   Store& store_;
   const TransactionPlan& plan_;
-  std::span<const LockGrant> grants_;
+  LockGrants grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
   UnixMs latest_ = 0;          // of the locks

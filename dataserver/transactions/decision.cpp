@@ -22,18 +22,13 @@ constexpr const char* kPartBeyondBuffers =
 constexpr std::size_t kUnlockHeadBytesMax = 16 * limits::kKiB;
 
 // Returns the reply of an LMOVE or an SMOVE. Its checks come in Redis's order.
-Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const LockGrant> grants,
-                                   std::span<ShareWrites> writes) {
+Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const std::string_view> replies,
+                                   RespVersion resp, std::span<ShareWrites> writes) {
   constexpr std::string_view kZero = ":0\r\n";
-  std::vector<std::size_t> used(grants.size());
-  std::vector<std::string_view> replies;
-  for (const std::size_t share : plan.probe_shares) {
-    if (used[share] >= grants[share].probe_replies.size()) return Error{kMalformedGrant};
-    replies.emplace_back(grants[share].probe_replies[used[share]++]);
-  }
   const std::string_view source = replies[0];
   const std::string_view target = replies[1];
-  if (source.starts_with('-') || source == kZero || is_nothing(source)) return std::string(source);
+  if (is_nothing(source)) return std::string(resp == RespVersion::k3 ? "_\r\n" : "$-1\r\n");
+  if (source.starts_with('-') || source == kZero) return std::string(source);
   if (target.starts_with('-')) return std::string(target);
   const std::string_view reply = plan.row->id == CommandId::kSmove ? replies[2] : source;
   const Result<ReplyValue> element = decode_reply(reply);
@@ -62,17 +57,6 @@ Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_ho
   return shape;
 }
 
-// A part cannot be refused when it is executed, so this is decided now.
-Result<void> check_needs(const TransactionPlan& plan, const ShareNeeds& needs, const StepAnswer& grant) {
-  if (needs.level > grant.level)
-    return Error{
-        "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
-        "first"};
-  if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
-    return Error{std::string(no_room_error(*plan.row))};
-  return {};
-}
-
 bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
   const CommandRow& row = *command.row;
   if (row.is_read_only()) return false;
@@ -99,6 +83,23 @@ std::size_t TransactionDecision::bytes() const {
   return sum;
 }
 
+bool TransactionDecision::has_work() const {
+  return std::ranges::any_of(work, [](const std::string& part) { return !part.empty(); });
+}
+
+Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
+                        const StepAnswer& grant) {
+  if (needs.level > grant.level)
+    return Error{
+        "ERR not all replicas of a shard know these commands, options or values yet: upgrade the others "
+        "first"};
+  if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
+    return Error{std::string(no_room_error(row))};
+  // An UNLOCK that cannot be received would leave the slots locked for ever.
+  if (work_bytes + kUnlockHeadBytesMax > grant.step_bytes_max) return Error{kPartBeyondBuffers};
+  return {};
+}
+
 std::string too_many_writes_error() {
   return fmt::format(
       "ERR a command on keys of several slots writes at most {}, and has written nothing; give its keys one "
@@ -106,15 +107,16 @@ std::string too_many_writes_error() {
       format_bytes(limits::kReplicaCommandBytesMax));
 }
 
-Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, std::span<const LockGrant> grants,
+Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
+                                               std::span<const std::string_view> probe_replies,
                                                RespVersion resp, const CopyRun::Means& means,
                                                KeyCopies*& running) {
   TransactionDecision decision;
   std::vector<ShareWrites> writes(plan.shares.size());
   for (std::size_t share = 0; share < writes.size(); ++share) writes[share].needs = plan.shares[share].needs;
   Result<std::string> at_home = std::string("*0\r\n");
-  if (!plan.probe_shares.empty()) {
-    at_home = move_by_probes(plan, grants, writes);
+  if (plan.move) {
+    at_home = move_by_probes(plan, probe_replies, resp, writes);
     if (at_home) at_home->insert(0, "*1\r\n");
   } else if (plan.runs_at_home()) {
     CopyRun run(means, plan, grants, writes);
@@ -130,16 +132,14 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, std:
   const std::size_t reply_shares = reply_shares_of(plan);
   std::size_t bytes = 0;
   for (std::size_t share = 0; share < writes.size(); ++share) {
-    if (const Result<void> fits = check_needs(plan, writes[share].needs, grants[share]); !fits)
-      return fits.error();
-    decision.work.push_back(
+    const LockGrant& grant = *grants[share];
+    const std::string& work = decision.work.emplace_back(
         writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next(),
-                                    grants[share].level >= kLevelOfExactCopies ? reply_shares : 1));
-    decision.growth.push_back(writes[share].needs.bytes);
-    bytes += decision.work.back().size();
-    // An UNLOCK that cannot be received would leave the slots locked for ever.
-    if (decision.work.back().size() + kUnlockHeadBytesMax > grants[share].step_bytes_max)
-      return Error{kPartBeyondBuffers};
+                                    grant.level >= kLevelOfExactCopies ? reply_shares : 1));
+    if (const Result<void> fits = check_part(*plan.row, writes[share].needs, work.size(), grant); !fits)
+      return fits.error();
+    decision.needs.push_back(writes[share].needs);
+    bytes += work.size();
   }
   if (bytes > 0 && bytes + decision.reply_shape.size() > outcome_bytes_max())
     return Error{too_many_writes_error()};

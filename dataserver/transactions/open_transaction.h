@@ -1,120 +1,126 @@
-// OpenTransaction: one ATOMIC at its home, until it is committed or refused.
+// OpenTransaction: one ATOMIC at its home, until it is committed, refused or sent back.
 //
-//   begin ─▶ LOCK at each shard ─▶ decide, perhaps RESERVE ───▶ COMMIT ─▶ Completions
-//     ▲            │ busy, moved                                   │ an earlier copy of the command counts
-//     └─ another attempt ◀──────────────────────────────────────────┘
+//   waiting ◀──▶ in an attempt ──▶ committing ──▶ ended; with parts, Completions has its senders then
 //
-// The first attempt asks all shards at once, and waits for no lock. Later ones ask one after the other, and
-// wait. Refusals go through the log like a COMMIT: only that knows whether the command was executed before.
-//
-// Owned by the Coordinator.
+// It has the command, the stamp and the deadline; a GroupAttempt does the work. Every end goes through the
+// log, because only that knows whether the command was executed before. README.md#deadlines has the rules.
 #pragma once
 
-#include <memory>
-#include <set>
-
 #include "common/base/guard.h"
-#include "dataserver/replica/transaction_limits.h"
-#include "dataserver/transactions/completions.h"
-#include "dataserver/transactions/copy_turns.h"
-#include "dataserver/transactions/decision.h"
+#include "dataserver/transactions/group_plan.h"
+#include "dataserver/transactions/transaction_home.h"
 
 namespace ringhold {
 
-// What the open transactions of a server share. It outlives them.
-struct TransactionHome {
-  World world;
-  LocalShard& shard;
-  StepSender& steps;
-  StepLog& log;
-  Completions& completions;
-  std::set<Id128>& running;  // see Participant
-  CopyTurns small_copies{world.scheduler, limits::kSmallCopiersMax};
-  CopyTurns large_copies{world.scheduler, limits::kLargeCopiersMax};
-  std::size_t decided_bytes = 0;  // of the decisions that are not committed yet
-  // Made for the first run. A script that has paused keeps it alive.
-  std::shared_ptr<Store> scratch = nullptr;
+// What the earlier attempts of a transaction have shown.
+struct AttemptHistory {
+  enum class Copies : std::uint8_t { kSmall, kMedium, kLarge };
+
+  Copies copies = Copies::kSmall;  // medium ones need a turn only outside a group
+  std::size_t group_size_max = SIZE_MAX;
+  int silences = 0;  // attempts that let go because a shard was silent
+  bool has_met_lock = false;
+  bool was_deferred = false;
+  bool was_queued = false;
 };
 
 class OpenTransaction {
  public:
-  // `ended` is called once, from one of its callbacks: destroy it later. Precondition: the call's keys were
+  enum class Stage : std::uint8_t { kPaused, kWaiting, kInAttempt, kDeciding, kCommitting, kEnded };
+
+  // `ended` is called once, from one of its functions: release it later. Precondition: the call's keys were
   // found.
   OpenTransaction(TransactionHome& home, const Call& call, AtomicSender sender, std::function<void()> ended);
-  ~OpenTransaction();
   OpenTransaction(const OpenTransaction&) = delete;
   OpenTransaction& operator=(const OpenTransaction&) = delete;
 
-  void begin();
+  Stage stage() const { return stage_; }
+  // For the stages before kCommitting.
+  void set_stage(Stage stage) { stage_ = stage; }
+  bool is_open() const { return stage_ < Stage::kCommitting; }
+  const CommandRow& row() const { return row_; }
+  std::size_t bytes() const { return command_->size(); }
+  Slot home_slot() const { return home_slot_; }
+  const std::vector<Slot>& slots() const { return slots_; }
+  // The owners of those and the home, by the present topology.
+  const std::vector<Id128>& shards();
+  // The queue is ordered by this time.
+  MonoTime place() const { return place_; }
+  // When it first came, also if it was sent back since.
+  MonoTime first_came_at() const { return came_at_ - waited_; }
+  bool has_returned() const { return waited_.count() > 0; }
+  MonoTime until() const { return until_; }
+  AttemptHistory& history() { return history_; }
+  bool is_at_home() const;
+  bool names_silent_shard();
+
   // The command has come again.
   void join(AtomicSender sender);
   // Call it at intervals, and when the leader or its slots have changed.
   void check();
+  // Also looks up its stamp. False if it has ended or paused.
+  bool may_go_on();
+  // Its plan for the next attempt. Null if it has ended or paused.
+  PlannedCommandPtr prepare();
+  // It has met an obstacle, and tries again after a pause. `why` is for the client, if that lasts.
+  void pause(std::string why);
+
+  // These two end it without writes. An error is not kept as the reply to its stamp.
+  void refuse(std::string_view error);
+  void answer_nil();
+
+  // Adds its home slot and stamp. Without shares, the shape is its reply.
+  void begin_commit(TransactionOutcome::Member& logged, std::vector<SentMessage> messages);
+  // The COMMIT has counted, and it is that member of the attempt's outcome.
+  void complete(const Id128& attempt, std::size_t member);
+  // Takes any other answer to the COMMIT.
+  void on_committed(const StepAnswer& answer);
 
  private:
-  struct Command {
-    std::string bytes;
-    std::vector<std::string_view> args;
+  struct Obstacle {
+    std::string why;
+    MonoTime since = MonoTime::max();  // max: there is none
   };
-  // Shared with its run, which may pause.
-  struct Attempt {
-    std::shared_ptr<const Command> command;
-    Id128 id;
-    TransactionPlan plan;
-    std::vector<LockGrant> grants;  // for each share; kUnknown until it has come
-    std::size_t missing = 0;
-    KeyCopies* running = nullptr;
-    Result<TransactionDecision> decision = Error{};
-    Guard guard;  // ends when the attempt is given up
-  };
-  enum class Phase : std::uint8_t { kLocking, kRunning, kCommitting, kEnded };
 
-  bool is_at_home() const;
-  void begin_later(std::string why);
-  void plan();
-  void lock_all();
-  void lock(std::size_t share);
-  void on_lock_answer(std::size_t share, LockGrant answer);
-  // A LOCK or a RESERVE has got an error instead of an answer.
-  void on_step_failed(const StepAnswer& answer);
-  void on_too_large(std::string_view key);
-  void decide();
-  void run_when_possible(const std::function<void()>& work);
-  void on_decided();
-  void count_decision(std::size_t bytes);
-  // Gets the room that this share and the later ones lack, and then commits.
-  void reserve_from(std::size_t share);
-  void commit_decision();
-  void give_up_attempt();
-  // Ends it without writes. An error is not kept as the reply to its stamp.
+  Obstacle obstacle();
+  MonoTime sent_back_at() const;
+  bool joins_earlier_copy();
+  void send_back();
   void conclude(std::string reply, bool is_refusal);
-  void refuse(std::string_view error);
-  void commit(CommitStep step, std::string reply, std::vector<SentMessage> messages = {});
-  void on_committed(const StepAnswer& answer, const std::string& reply, std::vector<SentMessage> messages);
+  void end_elsewhere();
   void end(ReplyStatus status, std::string_view reply = {});
 
   TransactionHome& home_;
   LocalShard& shard_;
   const CommandRow& row_;
-  std::shared_ptr<const Command> command_;
+  const std::shared_ptr<const std::string> command_;  // shared with its plans
+  const std::vector<Slot> slots_;
   const RespVersion resp_;
   Stamp stamp_;
   const bool is_clients_stamp_;
   const Slot home_slot_;
   const std::uint64_t term_;
+  const MonoTime came_at_;
+  const std::chrono::milliseconds waited_;
+  MonoTime place_;
   MonoTime until_;
   std::vector<AtomicSender> senders_;
   std::function<void()> ended_;
 
-  Phase phase_ = Phase::kLocking;
-  std::shared_ptr<Attempt> attempt_;  // null between two
-  bool waits_for_locks_ = false;
-  bool needs_large_copies_ = false;
-  CopyTurns::Turn turn_;
-  MonoTime runs_until_{};
-  std::size_t decided_bytes_ = 0;  // its share of the home's
-  std::string obstacle_;           // why the last attempt has failed
+  Stage stage_ = Stage::kWaiting;
+  AttemptHistory history_;
+  std::vector<Id128> shards_;
+  TopologyPtr topology_of_shards_;
+  Obstacle last_obstacle_;
+  MonoTime obstacle_until_{};
+  // What its senders get if a COMMIT without shares counts.
+  ReplyStatus status_ = ReplyStatus::kDone;
+  std::string reply_;
+  std::vector<SentMessage> messages_;
   Guard guard_;
 };
+
+// Shared, because it may end while the queue or an attempt still lists it.
+using TransactionPtr = std::shared_ptr<OpenTransaction>;
 
 }  // namespace ringhold

@@ -1,13 +1,10 @@
 #include "dataserver/transactions/participant.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/base/bug.h"
-#include "common/base/log.h"
-#include "common/base/text.h"
 #include "common/command/lookup_error.h"
-#include "dataserver/backup/key_pieces.h"
-#include "dataserver/commands/command_events.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/replica/transaction_limits.h"
 
@@ -23,7 +20,8 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
   } else if (kind == StepKind::kAsk) {
     if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
   }
-  log_.answer_later(std::move(answered), {.text = "ERR malformed step of a transaction"});
+  log_.answer_later(std::move(answered),
+                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kLasting});
 }
 
 // --- LOCK ---
@@ -33,34 +31,77 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   const auto [place, is_new] = open_.try_emplace(attempt);
   place->second.senders.push_back(std::move(answered));
   if (!is_new) return;
-  place->second.arrived_at = world_.clock.now();
-  const LockRequest& own = place->second.request = std::move(request);
-  const std::vector<Slot>& slots = own.step.claim.slots;
-  LockGate& gate = shard_.locks();
-  if (shard_.state().locks().locks().contains(attempt) || !gate.blocks_lock(slots))
+  OpenLock& open = place->second;
+  open.arrived_at = world_.clock.now();
+  open.request = std::move(request);
+  open.slots = open.request.step.claim.slots;
+  if (open.request.is_for_group) leave_out_slots(open);
+  if (open.slots.empty() || shard_.state().locks().locks().contains(attempt) ||
+      !shard_.locks().blocks_lock(open.slots))
     return submit_lock(attempt);
   // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their homes try again later.
-  if (own.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
+  if (open.request.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
     return end_lock(attempt, {StepVerdict::kTaken});
-  place->second.counted_bytes = encode_step(own).size() + LockGate::kWaiterBytes;
-  reserved_.resize(counted_bytes_ += place->second.counted_bytes);
-  const auto go = [this, attempt](bool is_late) {
+  wait_in_line(open);
+}
+
+void Participant::wait_in_line(OpenLock& open) {
+  const LockRequest& request = open.request;
+  open.counted_bytes = encode_step(request).size() + LockGate::kWaiterBytes;
+  reserved_.resize(counted_bytes_ += open.counted_bytes);
+  const auto go = [this, attempt = request.step.claim.attempt,
+                   is_for_group = request.is_for_group](bool is_late) {
     if (!is_late || !shard_.leads()) return submit_lock(attempt);
+    if (is_for_group) return end_lock(attempt, {StepVerdict::kTaken});
     end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(kSlotIsLocked)});
   };
-  const auto wait =
-      std::chrono::milliseconds(std::min<std::uint64_t>(own.wait_ms, limits::kPartReplyTime.count()));
-  place->second.ticket =
-      gate.add({.slots = slots, .until = world_.clock.turn_time() + wait, .go = guard_.wrap(go)});
+  const std::chrono::milliseconds wait(
+      std::min<std::uint64_t>(request.wait_ms, limits::kPartReplyTime.count()));
+  open.ticket = shard_.locks().add({.slots = open.slots,
+                                    .is_patient = request.is_for_group,
+                                    .until = world_.clock.turn_time() + wait,
+                                    .go = guard_.wrap(go)});
+}
+
+bool Participant::leave_out_slots(OpenLock& open) {
+  SlotSet abandoned;
+  for (const auto& [attempt, held] : shard_.state().locks().locks()) {
+    const LockClaim& claim = held->claim;
+    const bool is_abandoned = watch_.is_silent(claim.home) || shard_.locks().is_stuck(claim.slots.front());
+    if (!is_abandoned || attempt == open.request.step.claim.attempt) continue;
+    for (const Slot slot : claim.slots) abandoned.set(slot.value);
+  }
+  const Ownership& ownership = shard_.placement().ownership();
+  std::erase_if(open.slots, [&](Slot slot) { return abandoned[slot.value] || !ownership.owns(slot); });
+  return abandoned.any();
+}
+
+// Earlier waiters may be held up by an abandoned lock, too, so a group passes them.
+void Participant::tick() {
+  bool has_waiting_group = false;
+  for (auto& [attempt, open] : open_) {
+    if (open.is_submitted || !open.request.is_for_group) continue;
+    has_waiting_group = true;
+    if (leave_out_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
+  }
+  if (has_waiting_group) {
+    for (const auto& [attempt, held] : shard_.state().locks().locks()) watch_.expect_answer(held->claim.home);
+  }
+  room_.tick();
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
   for (auto next = open_.begin(); next != open_.end();) {
-    const auto& [attempt, lock] = *next++;
-    if (lock.is_submitted || lock.request.step.claim.home != home) continue;
-    shard_.locks().remove(lock.ticket);
-    end_lock(Id128(attempt), {StepVerdict::kTaken});
+    const auto& [attempt, open] = *next++;
+    if (open.request.step.claim.home == home) return_if_waiting(attempt);
   }
+}
+
+void Participant::return_if_waiting(Id128 attempt) {
+  const auto found = open_.find(attempt);
+  if (found == open_.end() || found->second.is_submitted) return;
+  shard_.locks().remove(found->second.ticket);
+  end_lock(attempt, {StepVerdict::kTaken});
 }
 
 std::string_view Participant::why_refused(const LockStep& step) {
@@ -72,24 +113,39 @@ std::string_view Participant::why_refused(const LockStep& step) {
 }
 
 void Participant::submit_lock(const Id128& attempt) {
-  const LockStep& step = open_.at(attempt).request.step;
+  OpenLock& open = open_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
-  const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
-  if (!std::ranges::all_of(step.claim.slots, is_served)) return end_lock(attempt, {StepVerdict::kNotServed});
-  if (const std::string_view why = why_refused(step); !why.empty())
+  const bool is_for_group = open.request.is_for_group;
+  // An answer of an earlier level could not name missing slots and changed keys.
+  if (is_for_group && shard_.state().level() < kLevelOfGroups)
+    return end_lock(attempt, {StepVerdict::kTaken});
+  const auto moved =
+      std::erase_if(open.slots, [this](Slot slot) { return !shard_.placement().ownership().owns(slot); });
+  if (open.slots.empty() || (moved > 0 && !is_for_group)) {
+    StepAnswer answer{StepVerdict::kNotServed};
+    add_missing_slots(open.request, {}, answer);
+    return end_lock(attempt, std::move(answer));
+  }
+  if (const std::string_view why = why_refused(open.request.step); !why.empty())
     return end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(why)});
-  open_.at(attempt).is_submitted = true;
-  shard_.locks().begin_lock(step.claim.slots);
+  open.is_submitted = true;
+  LockStep step = open.request.step;
+  step.claim.slots = open.slots;
+  if (is_for_group) step.watched.clear();  // they are compared once the lock is held
+  shard_.locks().begin_lock(open.slots);
+  // A hot slot is open only between two groups.
+  if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
-    const LockRequest& request = open_.at(attempt).request;
-    shard_.locks().end_lock(request.step.claim.slots);
-    if (answer.verdict == StepVerdict::kDone) add_to_grant(request, answer);
-    add_times(open_.at(attempt), answer);
+    const OpenLock& logged = open_.at(attempt);
+    shard_.locks().end_lock(logged.slots);
+    if (answer.verdict == StepVerdict::kDone) add_to_grant(logged.request, answer);
+    add_times(logged, answer);
     end_lock(attempt, std::move(answer));
   }));
 }
 
 void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
+  answer.level = shard_.state().level();
   reserved_.resize(counted_bytes_ -= open_.at(attempt).counted_bytes);
   std::vector<StepAnswered> senders = std::move(open_.extract(attempt).mapped().senders);
   // Only the last one is still there.
@@ -98,20 +154,33 @@ void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
   for (StepAnswered& earlier : senders) log_.answer_later(std::move(earlier), {});
 }
 
-// Nothing changes the keys of a locked slot, so they can be read without the log.
+void Participant::add_missing_slots(const LockRequest& request, std::span<const Slot> locked,
+                                    StepAnswer& answer) {
+  if (!request.is_for_group) return;
+  std::ranges::set_difference(request.step.claim.slots, locked, std::back_inserter(answer.missing));
+  std::ranges::copy_if(answer.missing, std::back_inserter(answer.stuck),
+                       [this](Slot slot) { return shard_.locks().is_stuck(slot); });
+}
+
 void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   const SlotLocks::Locks& locks = shard_.state().locks().locks();
   const auto held = locks.find(request.step.claim.attempt);
   if (held == locks.end() || held->second->token != grant.token) return void(grant = {});
-  grant.level = shard_.state().level();
+  // The lock may come from an earlier copy of this LOCK, which has left out other slots.
+  add_missing_slots(request, held->second->claim.slots, grant);
   grant.is_full = shard_.memory().is_full();
   const std::uint64_t ceiling = shard_.memory().bound().ceiling();
-  grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, shard_.store().live_bytes());
+  // Earlier groups may have filled the memory just now. RESERVE waits until it has been freed.
+  const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
+  const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();
+  grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, used);
   grant.reserved_bytes = room_.room_of_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
-  for (const std::string& encoded : request.probes)
-    grant.probe_replies.push_back(probe(encoded, request.resp, grant.lock_time));
-  if (!request.copied.empty()) add_copies(request, grant);
+  // Other groups need room, too, and the home can only estimate the replies.
+  const std::size_t reply_room =
+      std::min(shard_.state().locks().reply_room(), world_.network.memory().limit());
+  grant.reply_room_bytes = std::max(reply_room / 16, limits::kGroupRepliesBytesMin);
+  reader_.read(request, grant);
 }
 
 void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
@@ -125,59 +194,10 @@ void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
   grant.took_ms = static_cast<std::uint64_t>(ms_since(lock.arrived_at));
 }
 
-void Participant::add_copies(const LockRequest& request, StepAnswer& grant) {
-  Store& store = shard_.store();
-  const auto find = [&](const std::string& key) {
-    return store.find(store.hash(key, {}), grant.lock_time, Use::kWrite);
-  };
-  std::uint64_t bytes = 0;
-  std::pair<std::size_t, std::string_view> largest;
-  for (const std::string& key : request.copied) {
-    const Place place = find(key);
-    const std::size_t own = place ? place.entry->bytes() : 0;
-    bytes += own;
-    record_copy(key, own);
-    largest = std::max(largest, {own, key});
-  }
-  if (bytes > request.copy_bytes_max) {
-    grant.verdict = StepVerdict::kTooLarge;
-    grant.text = printable(largest.second);
-    return;
-  }
-  KeyBundle bundle;
-  for (const std::string& key : request.copied) {
-    if (const Place place = find(key)) bundle.add(*place.entry, grant.lock_time);
-  }
-  grant.copies = bundle.take();
-}
-
-void Participant::record_copy(std::string_view key, std::size_t bytes) {
-  if (bytes < limits::kCopyWarningBytes && large_copy_.bytes == 0) return;
-  const MonoTime now = world_.clock.turn_time();
-  if (now >= large_copy_until_ || printable(key) == large_copy_.name) large_copy_ = {};
-  if (bytes < std::max<std::uint64_t>(limits::kCopyWarningBytes, large_copy_.bytes)) return;
-  large_copy_ = {printable(key), bytes};
-  large_copy_until_ = now + limits::kCopyWarningTime;
-  if (now < may_warn_at_) return;
-  may_warn_at_ = now + limits::kCopyWarningPause;
-  log::warn("{}", large_copy_.warning());
-}
-
-std::string Participant::probe(std::string_view encoded, RespVersion resp, UnixMs now) {
-  std::vector<std::string_view> args;
-  const CommandRow* row = decode_arguments(encoded, args) && !args.empty() ? find_command_row(args) : nullptr;
-  if (row == nullptr || !row->has(kReadOnly) || row->has(kInternal) || store_handler(row->id) == nullptr)
-    return "-ERR malformed step of a transaction\r\n";
-  ByteBuffer bytes;
-  ReplyWriter reply(bytes, resp);
-  CommandContext context = shard_.state().begin_command(args, {}, /*is_write=*/false, now, 0, reply);
-  run_handler(*row, context);
-  return std::string(bytes.view());
-}
-
 // --- UNLOCK ---
 
 void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnswered answered) {
+  return_if_waiting(step.attempt);
   log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
               guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
                 room_.release(attempt);
@@ -190,11 +210,18 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 // An attempt that is not running here submits no COMMIT any more. The log shows whether one has come before,
 // and that this server still leads.
 void Participant::ask(const AskStep& step, StepAnswered answered) {
+  if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =
       shard_.state().locks().outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
   if (running_.contains(step.attempt) || has_outcome)
     return log_.answer_later(std::move(answered), {StepVerdict::kTaken});
   log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));
+}
+
+StepAnswer Participant::answer_to_poll() {
+  if (shard_.serving_term() == 0 || log_.is_stalled() || shard_.work().is_busy_for(limits::kPollAfter))
+    return {};
+  return {.verdict = StepVerdict::kDone, .level = shard_.state().level()};
 }
 
 }  // namespace ringhold

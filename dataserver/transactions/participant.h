@@ -6,9 +6,10 @@
 #include <set>
 
 #include "common/base/guard.h"
-#include "common/base/server_usage.h"
 #include "common/reactor/buffer_memory.h"
+#include "dataserver/transactions/grant_reader.h"
 #include "dataserver/transactions/reserved_room.h"
+#include "dataserver/transactions/shard_watch.h"
 #include "dataserver/transactions/step_log.h"
 
 namespace ringhold {
@@ -16,23 +17,25 @@ namespace ringhold {
 class Participant {
  public:
   // `running`: the attempts of this server that may still commit.
-  Participant(const World& world, LocalShard& shard, StepLog& log, const std::set<Id128>& running)
-      : world_(world), shard_(shard), log_(log), running_(running) {}
+  Participant(const World& world, LocalShard& shard, StepLog& log, ShardWatch& watch,
+              const std::set<Id128>& running)
+      : world_(world), shard_(shard), log_(log), watch_(watch), running_(running) {}
 
   // `answered` may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
   // Sends back the LOCKs of that home that wait for their slots. Those that still count come again.
   void return_waiting_locks(const Id128& home);
-  ReservedRoom& room() { return room_; }
+  // Call it at intervals, and when a shard has fallen silent.
+  void tick();
+  bool is_idle() const { return open_.empty() && room_.empty(); }
   const ReservedRoom& room() const { return room_; }
-  CopiedKey large_copy() const {
-    return world_.clock.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey();
-  }
+  CopiedKey large_copy() const { return reader_.large_copy(); }
 
  private:
   // A LOCK that waits, or is in the log. It may come several times meanwhile.
   struct OpenLock {
     LockRequest request;
+    std::vector<Slot> slots;  // those of the request that are to be locked
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;
@@ -41,28 +44,31 @@ class Participant {
   };
 
   void lock(LockRequest request, StepAnswered answered);
+  void wait_in_line(OpenLock& open);
+  // A group does without slots that are moving, or whose locks will not end soon. Returns whether the shard
+  // has such a lock.
+  bool leave_out_slots(OpenLock& open);
+  void return_if_waiting(Id128 attempt);
   std::string_view why_refused(const LockStep& step);
   void submit_lock(const Id128& attempt);
   void end_lock(const Id128& attempt, StepAnswer answer);
   void add_to_grant(const LockRequest& request, StepAnswer& grant);
   void add_times(const OpenLock& lock, StepAnswer& grant);
-  void add_copies(const LockRequest& request, StepAnswer& grant);
-  void record_copy(std::string_view key, std::size_t bytes);
-  std::string probe(std::string_view encoded, RespVersion resp, UnixMs now);
+  void add_missing_slots(const LockRequest& request, std::span<const Slot> locked, StepAnswer& answer);
   void unlock(const UnlockStep& step, std::string_view body, StepAnswered answered);
   void ask(const AskStep& step, StepAnswered answered);
+  StepAnswer answer_to_poll();
 
   World world_;
   LocalShard& shard_;
   StepLog& log_;
+  ShardWatch& watch_;
   const std::set<Id128>& running_;
   std::map<Id128, OpenLock> open_;  // by attempt
   ReservedRoom room_{world_.clock, shard_, log_};
   std::size_t counted_bytes_ = 0;
   BufferMemory::Reservation reserved_{world_.network.memory()};
-  CopiedKey large_copy_;
-  MonoTime large_copy_until_{};
-  MonoTime may_warn_at_{};
+  GrantReader reader_{world_.clock, shard_};
   Guard guard_;
 };
 

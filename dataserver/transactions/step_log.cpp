@@ -1,5 +1,7 @@
 #include "dataserver/transactions/step_log.h"
 
+#include <algorithm>
+
 namespace ringhold {
 
 void StepLog::submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered) {
@@ -13,8 +15,24 @@ void StepLog::submit(StepKind kind, std::string body, UnixMs not_before, StepAns
   }
   raise_archive_time(not_before);
   const ByteBuffer encoded = encoded_arguments(step_arguments(kind, {}, body));
-  submitted_[++next_tag_] = std::move(answered);
+  submitted_[++next_tag_] = {std::move(answered), world_.clock.turn_time()};
   shard_.submit({.command = {.arguments = encoded.view()}, .is_followed = false}, nullptr, *this, next_tag_);
+}
+
+void StepLog::commit(const CommitStep& step, StepAnswered answered) {
+  std::vector<Slot> slots(step.outcome.members.size());
+  std::ranges::transform(step.outcome.members, slots.begin(), &TransactionOutcome::Member::home_slot);
+  for (const Slot slot : slots) shard_.locks().begin_commit(slot);
+  submit(StepKind::kCommit, encode_step(step), step.not_before,
+         [this, slots = std::move(slots), answered = std::move(answered)](StepAnswer answer) {
+           for (const Slot slot : slots) shard_.locks().end_commit(slot);
+           answered(std::move(answer));
+         });
+}
+
+bool StepLog::is_stalled() const {
+  return !submitted_.empty() &&
+         world_.clock.turn_time() - submitted_.begin()->second.since > shard_.locks().deadline() / 2;
 }
 
 void StepLog::execute(StepKind kind, std::string_view body, StepAnswered answered) {
@@ -45,13 +63,22 @@ void StepLog::raise_archive_time(UnixMs time) {
 }
 
 void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {
-  const StepAnswered answered = std::move(submitted_.extract(tag).mapped());
-  StepAnswer answer = end == CommandEnd::kDone ? answer_in_reply(text) : StepAnswer{};
+  const StepAnswered answered = std::move(submitted_.extract(tag).mapped().answered);
+  StepAnswer answer = end == CommandEnd::kDone ? typed_answer(classify_reply(text)) : StepAnswer{};
   answer.archive_time = shard_.archive_time();
   if (end == CommandEnd::kUnknown) shard_.locks().record_doubt();
   if (answer.verdict == StepVerdict::kEarly) raised_to_ = 0;
   shard_.locks().release_soon();
   if (answered) answered(std::move(answer));
+}
+
+StepAnswer typed_answer(const TypedReply& reply) {
+  StepAnswer answer = answer_in_reply(reply.bytes);
+  if (reply.error == ErrorKind::kShardUnavailable || reply.outcome == CommandOutcome::kUnknown)
+    answer.failure = StepFailure::kPassing;
+  if (reply.error == ErrorKind::kBuffersFull) answer.failure = StepFailure::kNoBuffer;
+  if (reply.error == ErrorKind::kReplyTooLarge) answer.failure = StepFailure::kAnswerTooLarge;
+  return answer;
 }
 
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 namespace ringhold {
 
 void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered) {
+  answered = watch_.track(shard, std::move(answered));
   if (shard == shard_.served_shard()) return participant_.handle(kind, body, std::move(answered));
   if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
@@ -16,15 +17,14 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
 // In the middle of the router's work.
 void StepSender::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   StepAnswered answered = std::move(sent_.extract(tag).mapped());
-  if (!answered) return;
-  world_.scheduler.defer([life = guard_.watch(), answered = std::move(answered),
-                          answer = answer_in_reply(reply.bytes)]() mutable {
-    if (!life.expired()) answered(std::move(answer));
-  });
+  world_.scheduler.defer(
+      [life = guard_.watch(), answered = std::move(answered), answer = typed_answer(reply)]() mutable {
+        if (!life.expired()) answered(std::move(answer));
+      });
 }
 
-void StepSender::abort(const Id128& shard, const Id128& attempt) {
-  send(shard, StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), nullptr);
+void StepSender::abort(const Id128& shard, const Id128& attempt, StepAnswered answered) {
+  send(shard, StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), std::move(answered));
 }
 
 Id128 StepSender::present_shard(const Id128& shard, Slot slot) const {
@@ -38,6 +38,10 @@ std::string StepSender::name_of(const Id128& shard) const {
   return listed != nullptr ? listed->name : shard.hex();
 }
 
+std::string StepSender::why_not_locked(const Id128& shard) const {
+  return fmt::format("shard '{}' has not locked its slots in time", name_of(shard));
+}
+
 void StepSender::retry_later(std::function<void()> task) {
   if (retry_timer_ == nullptr) {
     retry_timer_ = world_.scheduler.make_timer([this] {
@@ -46,14 +50,6 @@ void StepSender::retry_later(std::function<void()> task) {
   }
   retries_.push_back(std::move(task));
   if (!retry_timer_->active()) retry_timer_->start(limits::kStepRetryPause);
-}
-
-// The error may come from this server's own log, or inside another's answer, so no link has classified it.
-bool is_passing_failure(const StepAnswer& answer) {
-  const std::string bytes = encode_error(answer.text);
-  const TypedReply reply = classify_reply(bytes);
-  return answer.text.empty() || reply.error == ErrorKind::kShardUnavailable ||
-         reply.outcome == CommandOutcome::kUnknown;
 }
 
 }  // namespace ringhold

@@ -14,18 +14,21 @@ namespace ringhold {
 
 class StepSender final : private ReplySink {
  public:
-  StepSender(const World& world, LocalShard& shard, Router& router, Participant& participant)
-      : world_(world), shard_(shard), router_(router), participant_(participant) {}
+  StepSender(const World& world, LocalShard& shard, Router& router, Participant& participant,
+             ShardWatch& watch)
+      : world_(world), shard_(shard), router_(router), participant_(participant), watch_(watch) {}
 
   // `answered` may be empty. Precondition: there is a topology.
   void send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered);
   // Gives up an attempt's lock. If that fails, its shard asks for it later.
-  void abort(const Id128& shard, const Id128& attempt);
+  void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);
   // The shard, or if that has left the cluster, the owner of a slot that it had. A shard leaves only after
   // its locks and outcomes, so that one rightly knows of none.
   Id128 present_shard(const Id128& shard, Slot slot) const;
   // The shard's name, for people.
   std::string name_of(const Id128& shard) const;
+  // The words for a client whose transaction has waited for the shard in vain.
+  std::string why_not_locked(const Id128& shard) const;
   // Calls `task` after limits::kStepRetryPause at the latest.
   void retry_later(std::function<void()> task);
 
@@ -36,6 +39,7 @@ class StepSender final : private ReplySink {
   LocalShard& shard_;
   Router& router_;
   Participant& participant_;
+  ShardWatch& watch_;
   std::map<std::uint64_t, StepAnswered> sent_;
   std::uint64_t next_tag_ = 0;
   std::vector<std::function<void()>> retries_;
@@ -44,8 +48,5 @@ class StepSender final : private ReplySink {
   std::unique_ptr<Sender> sender_;
   Guard guard_;
 };
-
-// Whether a step without a verdict may succeed if it is sent again.
-bool is_passing_failure(const StepAnswer& answer);
 
 }  // namespace ringhold

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "common/command/effects.h"
-#include "common/command/pop_options.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
 
@@ -38,11 +37,6 @@ bool suits_a_part(const CommandRow& row, CommandArguments args, const CommandKey
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
 }
 
-bool moves_list_item(const CommandRow& row) {
-  return row.id == CommandId::kLmove || row.id == CommandId::kRpoplpush || row.id == CommandId::kBlmove ||
-         row.id == CommandId::kBrpoplpush;
-}
-
 class Planner {
  public:
   explicit Planner(TransactionPlan& plan) : plan_(plan) {}
@@ -67,7 +61,7 @@ class Planner {
       slots[plan_.topology->owner(slot_of(key)).id].insert(slot_of(key));
     };
     for (std::size_t i = 0; i < watched_.size(); i += 2) lock(watched_[i]);
-    for (const CommandKeys& keys : keys_) std::ranges::for_each(keys, lock);
+    for (const TransactionPlan::Command& command : plan_.commands) std::ranges::for_each(command.keys, lock);
     for (const auto& [shard, own] : slots)
       plan_.shares.push_back(
           {.shard = shard, .slots = {own.begin(), own.end()}, .commands = BareTransaction()});
@@ -77,37 +71,20 @@ class Planner {
     }
   }
 
-  // An element can be moved without a copy of its list or set, unless other commands are to see that.
-  bool plan_probes() {
-    if (is_envelope(*plan_.row)) return false;
-    const CommandArguments args = plan_.commands.front().args;
-    if (plan_.row->id == CommandId::kSmove) {
-      probe({"scard", args[1]});
-      probe({"scard", args[2]});
-      probe({"sismember", args[1], args[3]});
-    } else if (moves_list_item(*plan_.row)) {
-      const Result<PopOptions> pop = parse_pop(*plan_.row, args);
-      if (!pop) return false;
-      probe({"lindex", args[1], pop->from_front ? "0" : "-1"});
-      probe({"llen", args[2]});
-    }
-    return !plan_.probe_shares.empty();
-  }
-
   // A command that shares a key with one that runs on copies does so, too.
   void plan_copies() {
     std::multimap<std::string_view, std::size_t> users;
     std::vector<std::size_t> next;
-    for (std::size_t i = 0; i < keys_.size(); ++i) {
+    for (std::size_t i = 0; i < plan_.commands.size(); ++i) {
       if (plan_.commands[i].runs_at_home) next.push_back(i);
     }
-    for (std::size_t i = 0; i < keys_.size() && !next.empty(); ++i) {
-      for (const std::string_view key : keys_[i]) users.emplace(key, i);
+    for (std::size_t i = 0; i < plan_.commands.size() && !next.empty(); ++i) {
+      for (const std::string_view key : plan_.commands[i].keys) users.emplace(key, i);
     }
     while (!next.empty()) {
       const std::size_t command = next.back();
       next.pop_back();
-      for (const std::string_view key : keys_[command]) {
+      for (const std::string_view key : plan_.commands[command].keys) {
         const auto [first, end] = users.equal_range(key);
         if (first != end) plan_.shares[plan_.share_of(key)].copied.emplace_back(key);
         for (auto user = first; user != end; ++user) {
@@ -119,14 +96,13 @@ class Planner {
   }
 
   void plan_parts() {
-    for (std::size_t i = 0; i < keys_.size(); ++i) {
-      TransactionPlan::Command& command = plan_.commands[i];
+    for (TransactionPlan::Command& command : plan_.commands) {
       if (command.runs_at_home) continue;
       const CommandRow& row = *command.row;
-      const bool is_whole = is_in_one_slot(keys_[i]);
+      const bool is_whole = is_in_one_slot(command.keys);
       std::vector<std::size_t> parts;
       if (is_whole) {
-        parts.push_back(add_to_part(row, command.args, keys_[i].front()));
+        parts.push_back(add_to_part(row, command.args, command.keys.front()));
       } else {
         for (const auto& one : split_by_key(row, command.args))
           parts.push_back(add_to_part(row, one, one[1]));
@@ -142,14 +118,10 @@ class Planner {
     // Only the scripts of this server can be meant.
     if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
       return false;
-    const CommandKeys& keys = keys_.emplace_back(keys_named_by(*row, args));
-    plan_.commands.push_back({row, args, !suits_a_part(*row, args, keys), {}});
+    CommandKeys keys = keys_named_by(*row, args);
+    const bool runs_at_home = !suits_a_part(*row, args, keys);
+    plan_.commands.push_back({row, args, std::move(keys), runs_at_home, {}});
     return true;
-  }
-
-  void probe(const std::vector<std::string_view>& args) {
-    plan_.probe_shares.push_back(plan_.share_of(args[1]));
-    plan_.shares[plan_.probe_shares.back()].probes.emplace_back(encoded_arguments(args).view());
   }
 
   std::size_t add_to_part(const CommandRow& row, CommandArguments args, std::string_view key) {
@@ -161,7 +133,6 @@ class Planner {
 
   TransactionPlan& plan_;
   CommandArguments watched_;
-  std::vector<CommandKeys> keys_;  // of each command
 };
 
 }  // namespace
@@ -192,7 +163,12 @@ bool TransactionPlan::has_copies() const {
 }
 
 bool TransactionPlan::runs_at_home() const {
-  return probe_shares.empty() && std::ranges::any_of(commands, &Command::runs_at_home);
+  return !move && std::ranges::any_of(commands, &Command::runs_at_home);
+}
+
+bool TransactionPlan::reads_at_lock() const {
+  return move || has_copies() ||
+         std::ranges::any_of(shares, [](const Share& share) { return !share.watched.empty(); });
 }
 
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology) {
@@ -202,21 +178,14 @@ Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPt
   planner.make_shares();
   if (plan.shares.empty() || (!is_transaction(*plan.row) && plan.commands.size() != 1))
     return Error{kMalformedAtomic};
-  if (plan.commands.empty() || !plan.commands.front().runs_at_home || !planner.plan_probes()) {
+  // An element can be moved without a copy of its list or set, unless other commands are to see that.
+  if (!is_envelope(*plan.row) && plan.commands.front().runs_at_home)
+    plan.move = element_move_of(*plan.row, command.args);
+  if (!plan.move) {
     planner.plan_copies();
     planner.plan_parts();
   }
   return plan;
-}
-
-std::vector<std::vector<std::string_view>> halves_of_move(const CommandRow& row, CommandArguments args,
-                                                          std::string_view element) {
-  if (row.id == CommandId::kSmove) return {{"srem", args[1], args[3]}, {"sadd", args[2], args[3]}};
-  if (!moves_list_item(row)) return {};
-  const Result<PopOptions> pop = parse_pop(row, args);
-  if (!pop) return {};
-  return {{pop->from_front ? "lpop" : "rpop", args[1]},
-          {pop->to_front ? "lpush" : "rpush", args[2], element}};
 }
 
 }  // namespace ringhold

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "common/command/effects.h"
 #include "common/command/envelopes.h"
 #include "dataserver/replica/transaction_part.h"
+#include "dataserver/transactions/element_move.h"
 
 namespace ringhold {
 
@@ -34,13 +36,13 @@ struct TransactionPlan {
     std::vector<Slot> slots;
     std::vector<std::string> watched;  // keys, each followed by its state
     std::vector<std::string> copied;   // keys
-    std::vector<std::string> probes;   // reads that the home needs instead of copies
     BareTransaction commands;          // that the shard executes itself
     ShareNeeds needs;                  // of those
   };
   struct Command {
     const CommandRow* row = nullptr;
     CommandArguments args;
+    std::vector<std::string_view> keys;
     bool runs_at_home = false;  // on copies of its keys
     std::string reply_shape;    // unless it does
   };
@@ -50,21 +52,17 @@ struct TransactionPlan {
   std::vector<Command> commands;
   const CommandRow* row = nullptr;  // of the command in the ATOMIC
   std::string_view caller;          // see kAsUser
-  // If that is an LMOVE or the like, the share of each of its probes. It has no copies then.
-  std::vector<std::size_t> probe_shares;
+  std::optional<ElementMove> move;  // if it is an LMOVE or the like; it has no copies then
 
   // The position in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
   bool has_copies() const;
   bool runs_at_home() const;
+  // Whether its decision depends on keys as they were at the LOCK: by copies, probes or WATCH.
+  bool reads_at_lock() const;
 };
 
 // `command` is the one in the ATOMIC. The error is for the client.
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology);
-
-// The two commands, on one key each, that do what an LMOVE, an SMOVE or their kin has done to two different
-// keys, when it has moved `element`: first that on the source. Empty for other commands.
-std::vector<std::vector<std::string_view>> halves_of_move(const CommandRow& row, CommandArguments args,
-                                                          std::string_view element);
 
 }  // namespace ringhold

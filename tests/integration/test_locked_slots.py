@@ -2,7 +2,6 @@
 
 import contextlib
 import itertools
-import re
 import time
 
 from harness.case import case
@@ -91,17 +90,19 @@ def a_proxy_with_a_short_deadline_gets_nil_at_a_stuck_lock():
 
 
 @case(slow=True)
-def waiting_locks_stay_within_buffer_memory():
+def waiting_transactions_stay_within_buffer_memory():
     with Cluster(2, *SMALL[:2], dataserver_flags=SMALL) as cluster, contextlib.ExitStack() as stack:
-        clients = [stack.enter_context(cluster.proxy.connect()) for _ in range(6)]
-        homes = keys_of(cluster.owners(), "b", 7)[1:]
+        modest, *clients = (stack.enter_context(cluster.proxy.connect()) for _ in range(21))
+        home = keys_of(cluster.owners(), "b", 2)[1]
         with locked_key(cluster) as (server, key), server.connect("admin") as admin:
-            # Each LOCK carries a name of 1 MB, and they may fill 4 MB.
-            for client, home in zip(clients, homes):
+            # Each carries a name of 1 MB, and they may fill 8 MB.
+            for client in clients:
                 client.send_command("EVAL", "return 1", 2, home, f"{{{key}}}" + "x" * (1 << 20))
-            wait = eventually(lambda: re.search(rb"(\d+) commands wait for slots", admin.command("INFO", "ringhold")), "LOCKs wait")
-            assert int(wait[1]) == 4
-        assert [client.reply() for client in clients] == [1] * 6
+            eventually(lambda: b"transactions across shards wait for earlier ones" in admin.command("INFO", "ringhold"), "the queue is named")
+            modest.send_command("EVAL", "return 1", 2, home, key)
+        errors = [str(reply) for client in clients if (reply := client.reply()) != 1]
+        assert len(errors) == 12 and all(error.startswith("OOM not enough --buffer-memory") for error in errors), errors
+        assert modest.reply() == 1
 
 
 @case(slow=True)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/bug.h"
+#include "dataserver/replica/group_part.h"
 #include "dataserver/replica/transaction_part.h"
 #include "transfer/files/store_records.h"
 
@@ -41,7 +42,9 @@ Result<void> OpenLocks::yield(RecordSink& sink, ShardKeys::Scale scale) {
     SlotLocks unused(*aside.store);
     for (const auto& lock : aside.locks) {
       const TransactionOutcome::Part* part = part_of(*lock);
-      if (part != nullptr && !part->work.empty()) execute_part(part->work, *lock, *aside.store, unused, 0);
+      if (part == nullptr) continue;
+      for (const std::string_view work : parts_in(part->work))
+        execute_part(work, *lock, *aside.store, unused, 0);
     }
     ShardKeys keys(sink, aside.slots, no_jobs, scale);
     if (Result<void> yielded = yield_keys(*aside.store, aside.slots, aside.log_time, keys); !yielded)

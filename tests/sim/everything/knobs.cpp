@@ -7,6 +7,7 @@
 #include "cluster/upstream/limits.h"
 #include "dataserver/migration/limits.h"
 #include "dataserver/replica/kept_read_limits.h"
+#include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold::sim {
 
@@ -30,6 +31,10 @@ const KnobRow kKnobs[] = {
     {KNOB(kFreeBacklogBytes), 256 * kKiB, Bounds::kMemory},
     {KNOB(kFreeLaterBytesMin), 100},
     {KNOB(kFreeSliceEntries), 2},
+    {KNOB(kGroupBytesMax), 200},
+    {KNOB(kGroupCopyBytes), 200},
+    {KNOB(kGroupKeysMax), 4},
+    {KNOB(kGroupMembersMax), 2},
     {KNOB(kHeldMessageBytesMax), 100},
     {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kInFlightCommandsMax), 2},
@@ -47,6 +52,7 @@ const KnobRow kKnobs[] = {
     {KNOB(kMoveSlotsMax), 1000},
     {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
     {KNOB(kReplyBytesMax), kMiB, Bounds::kMemory},
+    {KNOB(kReplyPageBytes), 16},
     {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
     {KNOB(kRunBytesMax), 100},
     {KNOB(kRunCommandsMax), 2},

@@ -26,7 +26,7 @@ struct WalkedPair {
 bool can_happen(DeliveryEvent event, RequestPlace place, const CommandRow& row) {
   const bool is_for_blocking = event == kBlocks || event == kClientTimeout || place == RequestPlace::kBlocked;
   if (is_for_blocking && !row.has(kBlocking)) return false;
-  if (event == kChainBroken && row.has(kBlocking)) return false;
+  if ((event == kChainBroken || event == kQueued) && row.has(kBlocking)) return false;
   if (event <= kLinkLost) return place == RequestPlace::kInFlight || place == RequestPlace::kBlocked;
   return (event <= kForbidden) == (place == RequestPlace::kRouting);
 }
@@ -56,8 +56,8 @@ const char* check_outcome(const WalkedPair& pair, const Delivery& after, NextSte
   const bool is_unanswered = event == kLinkLost ||
                              (event == kDeadline && has_ended && at.place == RequestPlace::kInFlight) ||
                              (event == kNotLeader && at.stamp != StampOwner::kNobody);
-  const bool is_disproved =
-      event == kChainBroken || (event == kNoBuffer && at.place == RequestPlace::kBlocked);
+  const bool is_disproved = event == kChainBroken || (event == kQueued && at.stamp == StampOwner::kRouter) ||
+                            (event == kNoBuffer && at.place == RequestPlace::kBlocked);
   const bool may_have_run = (before.may_have_run || is_unanswered) && !is_disproved;
   if (step == kFailUnknown && event != kSuspectScript && (!may_have_run || at.row.is_read_only()))
     return "only a write that may have run is uncertain";
@@ -93,6 +93,8 @@ const char* check_progress(const WalkedPair& pair, const Delivery& after, NextSt
     return "retries are limited";
   if ((event == kGoodbye || event == kNotOwner || event == kNotLeader) && before.retries == 0 && !retries)
     return "a move or a failover fails no command";
+  if (event == kQueued && before.retries == 0 && (!retries || !after.is_paused))
+    return "a queued transaction gets a new deadline";
   const bool needs_time =
       (event == kDeadline && step < kPassError) || (retries && at.place == RequestPlace::kBlocked);
   if (needs_time && after.deadline <= at.now) return "a request that goes on has a deadline";

@@ -1,0 +1,102 @@
+#include "dataserver/transactions/attempt_locks.h"
+
+#include <algorithm>
+
+#include "common/reactor/draw_id.h"
+
+namespace ringhold {
+namespace {
+
+// Whether the shard may have the lock.
+bool may_hold_lock(const StepAnswer& answer) {
+  return answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kTooLarge ||
+         answer.verdict == StepVerdict::kUnknown;
+}
+
+}  // namespace
+
+void AttemptLocks::acquire(const Options& options) {
+  release();
+  options_ = options;
+  id_ = draw_id(home_.world.rng);
+  home_.running.insert(id_);
+  grants_.resize(plan_.shares.size());
+  answers_ = 0;
+  for (std::size_t share = 0; share < (waits() ? 1 : plan_.shares.size()); ++share) ask(share);
+}
+
+void AttemptLocks::release() {
+  for (const Id128& shard : held_) abort(shard, id_);
+  if (in_line_at_) abort(*in_line_at_, id_);
+  leave_to_outcome();
+}
+
+void AttemptLocks::leave_to_outcome() {
+  home_.running.erase(std::exchange(id_, {}));
+  held_.clear();
+  in_line_at_.reset();
+  grants_.clear();
+}
+
+LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
+  LockRequest request{.step = {{id_, home_.shard.served_shard(), options_.home_slot,
+                                plan_.plan_of(0).topology->version, share.slots},
+                               share.only_reads,
+                               share.watched},
+                      .copy_bytes_max = options_.copy_bytes_max,
+                      .copied = share.copied.all(),
+                      .probes = share.probes.all(),
+                      .is_for_group = options_.is_for_group,
+                      .measured = share.measured.all()};
+  if (waits()) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());
+    request.wait_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 1));
+  }
+  return request;
+}
+
+void AttemptLocks::ask(std::size_t share) {
+  const Id128 shard = plan_.shares[share].shard;
+  awaited_.insert(shard);
+  if (waits()) in_line_at_ = shard;
+  const auto answered = [this, &home = home_, life = guard_.watch(), shard, id = id_, share,
+                         sent_at = home_.world.clock.now()](StepAnswer answer) {
+    home.watch.record_level(shard, answer);
+    if (life.expired()) {
+      if (may_hold_lock(answer)) home.steps.abort(shard, id);
+      return;
+    }
+    const ClockOffset clock = clock_offset_of(answer, {sent_at, home.world.clock.now()});
+    on_answer(share, id, {std::move(answer), clock});
+  };
+  home_.steps.send(shard, StepKind::kLock, encode_step(request_for(plan_.shares[share])), answered);
+}
+
+void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answer) {
+  const Id128& shard = plan_.shares[share].shard;
+  awaited_.erase(awaited_.find(shard));
+  if (id == id_ && answer.verdict == StepVerdict::kDone) {
+    if (held_.empty()) held_since_ = home_.world.clock.turn_time();
+    held_.push_back(shard);
+  } else if (may_hold_lock(answer)) {
+    abort(shard, id);
+  }
+  if (id != id_) return hooks_.unlocked();
+  in_line_at_.reset();
+  hooks_.answered(share, answer);
+  if (id != id_) return;
+  grants_[share] = std::move(answer);
+  if (++answers_ == grants_.size()) return hooks_.all_answered(std::exchange(grants_, {}));
+  if (waits()) ask(share + 1);
+}
+
+void AttemptLocks::abort(const Id128& shard, const Id128& id) {
+  awaited_.insert(shard);
+  home_.steps.abort(shard, id, guard_.wrap([this, shard](const StepAnswer&) {
+    awaited_.erase(awaited_.find(shard));
+    hooks_.unlocked();
+  }));
+}
+
+}  // namespace ringhold

@@ -1,0 +1,110 @@
+#include "dataserver/transactions/grant_reader.h"
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+#include "common/base/log.h"
+#include "common/base/text.h"
+#include "dataserver/backup/key_pieces.h"
+#include "dataserver/commands/command_events.h"
+#include "dataserver/replica/transaction_limits.h"
+#include "dataserver/store/collection.h"
+#include "dataserver/transactions/element_move.h"
+
+namespace ringhold {
+namespace {
+
+bool is_in_grant(std::string_view key, const StepAnswer& grant) {
+  return grant.missing.empty() || !std::ranges::binary_search(grant.missing, slot_of(key));
+}
+
+MeasuredKey measure_entry(const Entry* entry) {
+  if (entry == nullptr) return {};
+  const bool has_elements = entry->payload() == Payload::kTable && entry->type() != ValueType::kString &&
+                            entry->type() != ValueType::kJson;
+  return {entry->bytes(),
+          entry->bytes() / std::max<std::size_t>(has_elements ? entry->collection()->size() : 1, 1)};
+}
+
+}  // namespace
+
+void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
+  Store& store = shard_.store();
+  if (request.is_for_group) compare_watched(request.step.watched, grant);
+  for (const std::string& key : request.measured)
+    grant.sizes.push_back(measure_entry(store.peek(store.hash(key, {}))));
+  std::size_t probed_bytes = 0;
+  for (const std::string& encoded : request.probes) {
+    // The first move gets its element, whatever the size.
+    if (probed_bytes > grant.reply_room_bytes && grant.probe_replies.size() >= kProbesOfMoveMax) break;
+    probed_bytes += grant.probe_replies.emplace_back(probe(encoded, request.resp, grant)).size();
+  }
+  if (!request.copied.empty()) add_copies(request, grant);
+}
+
+void GrantReader::compare_watched(const std::vector<std::string>& watched, StepAnswer& grant) {
+  if (watched.empty() || broken(Bug::kLockIgnoresWatch)) return;
+  const Database selected = shard_.store().database();
+  shard_.store().select({});
+  for (std::size_t i = 0; i < watched.size(); i += 2) {
+    if (is_in_grant(watched[i], grant) &&
+        !shard_.state().changed_keys().is_unchanged(watched[i], watched[i + 1], grant.lock_time))
+      grant.offenders.push_back(i / 2);
+  }
+  shard_.store().select(selected);
+}
+
+void GrantReader::add_copies(const LockRequest& request, StepAnswer& grant) {
+  Store& store = shard_.store();
+  const auto find = [&](const std::string& key) {
+    return is_in_grant(key, grant) ? store.find(store.hash(key, {}), grant.lock_time, Use::kWrite) : Place();
+  };
+  std::uint64_t bytes = 0;
+  std::pair<std::size_t, std::string_view> largest;
+  for (const std::string& key : request.copied) {
+    const Place place = find(key);
+    const std::size_t own = place ? place.entry->bytes() : 0;
+    bytes += own;
+    record_copy(key, own);
+    largest = std::max(largest, {own, key});
+  }
+  if (bytes > request.copy_bytes_max) {
+    grant.verdict = StepVerdict::kTooLarge;
+    grant.text = printable(largest.second);
+    return;
+  }
+  KeyBundle bundle;
+  for (const std::string& key : request.copied) {
+    if (const Place place = find(key)) bundle.add(*place.entry, grant.lock_time);
+  }
+  grant.copies = bundle.take();
+}
+
+void GrantReader::record_copy(std::string_view key, std::size_t bytes) {
+  if (bytes < limits::kCopyWarningBytes && large_copy_.bytes == 0) return;
+  const MonoTime now = clock_.turn_time();
+  if (now >= large_copy_until_ || printable(key) == large_copy_.name) large_copy_ = {};
+  if (bytes < std::max<std::uint64_t>(limits::kCopyWarningBytes, large_copy_.bytes)) return;
+  large_copy_ = {printable(key), bytes};
+  large_copy_until_ = now + limits::kCopyWarningTime;
+  if (now < may_warn_at_) return;
+  may_warn_at_ = now + limits::kCopyWarningPause;
+  log::warn("{}", large_copy_.warning());
+}
+
+std::string GrantReader::probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
+  std::vector<std::string_view> args;
+  const CommandRow* row =
+      decode_arguments(encoded, args) && args.size() > 1 ? find_command_row(args) : nullptr;
+  if (row == nullptr || !row->has(kReadOnly) || row->has(kInternal) || store_handler(row->id) == nullptr)
+    return "-ERR malformed step of a transaction\r\n";
+  if (!is_in_grant(args[1], grant)) return {};
+  ByteBuffer bytes;
+  ReplyWriter reply(bytes, resp);
+  CommandContext context =
+      shard_.state().begin_command(args, {}, /*is_write=*/false, grant.lock_time, 0, reply);
+  run_handler(*row, context);
+  return std::string(bytes.view());
+}
+
+}  // namespace ringhold

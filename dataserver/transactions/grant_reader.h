@@ -1,0 +1,34 @@
+// GrantReader: reads what the answer to a LOCK says about keys: copies, probes, sizes, and a group's WATCH.
+// Nothing changes the keys of a locked slot, so the leader does this without the log.
+//
+// Owned by the Participant.
+#pragma once
+
+#include "common/base/server_usage.h"
+#include "dataserver/replica/transaction_steps.h"
+#include "dataserver/shard/local_shard.h"
+
+namespace ringhold {
+
+class GrantReader {
+ public:
+  GrantReader(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
+
+  // Precondition: the lock is held, and `grant` has its time, its limits and the missing slots.
+  void read(const LockRequest& request, StepAnswer& grant);
+  CopiedKey large_copy() const { return clock_.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey(); }
+
+ private:
+  void compare_watched(const std::vector<std::string>& watched, StepAnswer& grant);
+  void add_copies(const LockRequest& request, StepAnswer& grant);
+  void record_copy(std::string_view key, std::size_t bytes);
+  std::string probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
+
+  Clock& clock_;
+  LocalShard& shard_;
+  CopiedKey large_copy_;
+  MonoTime large_copy_until_{};
+  MonoTime may_warn_at_{};
+};
+
+}  // namespace ringhold

@@ -1,0 +1,234 @@
+#include "dataserver/transactions/group_attempt.h"
+
+#include <algorithm>
+
+namespace ringhold {
+namespace {
+
+// A server that ends abandons a paused script with its stack, so the store must forget the run on it.
+std::shared_ptr<Store> make_store_for_copies() {
+  const auto destroy = [](Store* store) {
+    if (KeyEventQueue* const run = store->event_queue()) store->stop_observing(*run);
+    store->set_event_queue(nullptr);
+    std::default_delete<Store>()(store);
+  };
+  return {std::make_unique<Store>(StoreOptions{}).release(), destroy};
+}
+
+}  // namespace
+
+GroupAttempt::GroupAttempt(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members,
+                           std::function<void()> ended)
+    : home_(home),
+      shard_(home.shard),
+      kind_(kind),
+      members_(home, kind, std::move(members)),
+      plan_(*members_.plan()),
+      locks_(
+          home, plan_,
+          {.answered = [this](std::size_t share, const StepAnswer& answer) { on_lock_answer(share, answer); },
+           .all_answered = [this](std::vector<LockGrant> grants) { on_locked(std::move(grants)); },
+           .unlocked = [this] { end_if_unlocked(); }}),
+      ended_(std::move(ended)) {}
+
+void GroupAttempt::begin() {
+  const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().has_met_lock;
+  const bool waits = kind_ != AttemptKind::kTry && (has_tried || plan_.shares.size() == 1);
+  const bool is_large = members_.has_large_copies();
+  if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large)) return lock(waits);
+  (is_large ? home_.large_copies : home_.small_copies)
+      .request(until_wound_up_.wrap([this, waits](CopyTurns::Turn turn) {
+        turn_ = std::move(turn);
+        lock(waits);
+      }));
+}
+
+void GroupAttempt::check() {
+  if (phase_ != Phase::kLocking && phase_ != Phase::kReserving) return end_if_unlocked();
+  const std::vector<OpenTransaction*> present = members_.present();
+  const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
+  if (present.empty() || is_void || lets_go(present)) return wind_up();
+  // It may be waiting for a script here, without a step.
+  if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
+}
+
+// A shard is also silent while it packs copies. So large ones are waited for, and patience grows with each
+// attempt that has let go.
+bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
+  if (members_.has_large_copies()) return false;
+  const MonoTime now = home_.world.clock.turn_time();
+  // Commands that wait for its slots are about to be refused.
+  if (now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4) return true;
+  MonoTime silent_since = home_.watch.silent_since(shard_.served_shard());
+  for (const GroupPlan::Share& share : plan_.shares)
+    silent_since = std::min(silent_since, home_.watch.silent_since(share.shard));
+  int silences = 0;
+  for (OpenTransaction* member : present) silences = std::max(silences, member->history().silences);
+  if (silent_since > now - silences * (limits::kPollAfter + limits::kPollPatience)) return false;
+  for (OpenTransaction* member : present) ++member->history().silences;
+  return true;
+}
+
+// --- locks ---
+
+void GroupAttempt::lock(bool waits) {
+  const std::vector<TransactionPtr>& all = members_.all();
+  AttemptLocks::Options options{.home_slot = all.front()->home_slot(),
+                                .is_for_group = kind_ == AttemptKind::kGroup,
+                                .copy_bytes_max = copy_bytes_max()};
+  if (waits) options.waits_until = (*std::ranges::max_element(all, {}, &OpenTransaction::until))->until();
+  locks_.acquire(options);
+}
+
+std::uint64_t GroupAttempt::copy_bytes_max() const {
+  if (members_.has_large_copies()) return limits::kCopyBytesMax;
+  const std::size_t bytes = kind_ == AttemptKind::kGroup ? limits::kGroupCopyBytes : limits::kSmallCopyBytes;
+  return bytes / std::max<std::size_t>(plan_.shares_with_copies(), 1);
+}
+
+void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {
+  if (answer.verdict == StepVerdict::kTaken) return on_slot_taken(share);
+  members_.on_lock_answer(share, answer);
+  if (members_.present().empty()) wind_up();
+}
+
+void GroupAttempt::on_slot_taken(std::size_t share) {
+  if (kind_ != AttemptKind::kTry && !locks_.waits()) return lock(/*waits=*/true);
+  for (OpenTransaction* member : members_.present()) {
+    if (std::exchange(member->history().has_met_lock, true))
+      member->pause(home_.steps.why_not_locked(plan_.shares[share].shard));
+  }
+  wind_up();
+}
+
+void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
+  std::size_t copied_bytes = 0;
+  for (const LockGrant& grant : grants) copied_bytes += grant.copies.size();
+  if (copied_bytes > limits::kCopyBytesMax) {
+    for (std::size_t share = 0; share < grants.size(); ++share) members_.on_too_large(share, {});
+    return wind_up();
+  }
+  decision_ = std::make_shared<GroupDecision>(members_.plan(), std::move(grants));
+  plan_.runs_at_home() ? decide_when_possible() : decide();
+}
+
+// --- the decision ---
+
+void GroupAttempt::decide_when_possible() {
+  shard_.work().when_idle(until_wound_up_.wrap([this] {
+    // A few words of a script may write megabytes.
+    if (home_.decided_bytes < limits::kDecidedBytesMax &&
+        shard_.state().locks().outcome_bytes() < limits::kOutcomeBytesMax)
+      return decide();
+    home_.steps.retry_later(until_wound_up_.wrap([this] { decide_when_possible(); }));
+  }));
+}
+
+void GroupAttempt::decide() {
+  if (!members_.begin_decision(*decision_)) return wind_up();
+  phase_ = Phase::kDeciding;
+  if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
+  const CopyRun::Means means{*home_.scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions()};
+  const auto work = [decision = decision_, scratch = home_.scratch, means, &clock = home_.world.clock] {
+    decision->decide(means, clock);
+  };
+  if (!plan_.runs_at_home()) {
+    work();
+    return on_decided();
+  }
+  // So a scan in one script goes on where that in another has ended. A group's scripts have the same seed.
+  const std::vector<TransactionPtr>& all = members_.all();
+  const auto script =
+      std::ranges::find_if(all, [](const TransactionPtr& one) { return runs_scripts(one->row()); });
+  home_.scratch->reseed(shard_.store().seed((script != all.end() ? *script : all.front())->home_slot()));
+  home_.scratch->encoding() = shard_.store().encoding();
+  phase_until_ = home_.world.clock.turn_time() + limits::kCopyRunTimeMax;
+  if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
+  paused_member_ = SIZE_MAX;
+  script_timer_ = home_.world.scheduler.make_timer([this] { check_script(); });
+  script_timer_->start(limits::kMemberRunTime);
+}
+
+// A member counts as slow if two checks find it running: the first pause may come from the time of others.
+void GroupAttempt::check_script() {
+  if (phase_ != Phase::kDeciding) return;
+  script_timer_->start(limits::kMemberRunTime);
+  const std::size_t member = decision_->running_member();
+  const bool is_alone = plan_.members.size() == 1;
+  if (is_alone ? home_.world.clock.turn_time() < phase_until_
+               : std::exchange(paused_member_, member) != member)
+    return;
+  decision_->stop_running_member(
+      is_alone ? GroupDecision::Fate::kRefused : GroupDecision::Fate::kTooSlow,
+      "ERR a script on keys of several slots was ended after a second; it has had no effect");
+  shard_.scripts().end_now();
+}
+
+void GroupAttempt::on_decided() {
+  phase_ = Phase::kReserving;
+  turn_.reset();
+  members_.end_decision(*decision_);
+  if (decision_->accepted().empty()) return wind_up();
+  decided_bytes_ = decision_->bytes();
+  home_.decided_bytes += decided_bytes_;
+  reserve_from(0);
+}
+
+// One shard after the other, so that no two attempts wait for each other's room.
+void GroupAttempt::reserve_from(std::size_t share) {
+  while (share < plan_.shares.size() && decision_->bytes_to_reserve(share) == 0) ++share;
+  if (share == plan_.shares.size()) return commit();
+  const auto answered = [this, share](const StepAnswer& answer) {
+    if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
+    members_.on_reserve_failed(share, answer);
+    wind_up();
+  };
+  home_.steps.send(plan_.shares[share].shard, StepKind::kReserve,
+                   encode_step(ReserveStep{locks_.id(), decision_->bytes_to_reserve(share)}),
+                   until_wound_up_.wrap(answered));
+}
+
+void GroupAttempt::commit() {
+  if (!members_.is_complete(*decision_)) return wind_up();
+  phase_ = Phase::kCommitting;
+  CommitStep step = members_.begin_commit(*decision_);
+  // All locks were held together, if this server still leads: the log shows that.
+  if (step.outcome.parts.empty()) locks_.release();
+  step.outcome.attempt = committed_id_ = locks_.id();
+  home_.log.commit(step, guard_.wrap([this](const StepAnswer& answer) { on_committed(answer); }));
+}
+
+void GroupAttempt::on_committed(const StepAnswer& answer) {
+  if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kUnknown)
+    locks_.leave_to_outcome();
+  members_.on_committed(committed_id_, answer);
+  home_.completions.follow(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
+  wind_up();
+}
+
+// --- the end ---
+
+void GroupAttempt::wind_up() {
+  until_wound_up_.end();
+  locks_.release();
+  turn_.reset();
+  decision_.reset();
+  home_.decided_bytes -= std::exchange(decided_bytes_, 0);
+  for (OpenTransaction* member : members_.present()) member->set_stage(OpenTransaction::Stage::kWaiting);
+  phase_ = Phase::kUnlocking;
+  phase_until_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
+  end_if_unlocked();
+}
+
+// The next attempt would only meet these locks. But it must not wait for a shard that it may not need.
+void GroupAttempt::end_if_unlocked() {
+  if (phase_ != Phase::kUnlocking) return;
+  const auto is_silent = [this](const Id128& shard) { return home_.watch.is_silent(shard); };
+  const bool is_unlocked = std::ranges::all_of(locks_.awaited_shards(), is_silent) &&
+                           std::ranges::all_of(home_.completions.awaited_shards(committed_id_), is_silent);
+  if (!is_unlocked && home_.world.clock.turn_time() < phase_until_) return;
+  phase_ = Phase::kEnded;
+  ended_();
+}
+
+}  // namespace ringhold

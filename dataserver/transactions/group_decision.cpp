@@ -1,0 +1,209 @@
+#include "dataserver/transactions/group_decision.h"
+
+#include <algorithm>
+
+#include "dataserver/backup/key_pieces.h"
+#include "dataserver/replica/group_part.h"
+#include "dataserver/replica/transaction_limits.h"
+#include "dataserver/transactions/reply_shape.h"
+
+namespace ringhold {
+
+GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants)
+    : plan_(std::move(plan)),
+      grants_(std::move(grants)),
+      members_(plan_->members.size()),
+      totals_(grants_.size()) {
+  for (std::size_t member = 1; member < members_.size(); ++member) {
+    if (plan_->plan_of(member).reads_at_lock()) last_reader_ = member;
+  }
+}
+
+void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
+  for (std::size_t member = 0; member < members_.size() && !is_full(); ++member) {
+    const TransactionPlan& plan = plan_->plan_of(member);
+    if (members_[member].fate == Fate::kAbsent || writes_.conflicts_with(plan)) continue;
+    if (plan.runs_at_home() && !may_run(means, clock)) continue;
+    if (plan.runs_at_home() && !load_error_.empty()) {
+      members_[member] = {Fate::kRefused, load_error_};
+    } else {
+      decide_member(member, means);
+    }
+  }
+  drop_copies(means.scratch);
+}
+
+// The member that passes this bound still counts, so that its work is not thrown away.
+bool GroupDecision::is_full() const {
+  return bytes_ >= limits::kGroupBytesMax || std::ranges::any_of(totals_, [](const Total& total) {
+           return total.growth_bytes >= limits::kGroupBytesMax;
+         });
+}
+
+// --- copies ---
+
+bool GroupDecision::may_run(const CopyRun::Means& means, const Clock& clock) {
+  if (runs_until_) return clock.now() < *runs_until_;
+  for (const LockGrant& grant : grants_) {
+    if (const Result<void> loaded = unpack_keys(grant.copies, means.scratch, grant.lock_time); !loaded)
+      load_error_ = "ERR a shard has sent copies that cannot be read: " + loaded.error().message;
+  }
+  runs_until_ = clock.now() + limits::kGroupRunTime;
+  return true;
+}
+
+void GroupDecision::drop_copies(Store& scratch) {
+  for (LockGrant& grant : grants_) std::string().swap(grant.copies);
+  // Otherwise the store may be in use by a script that has paused.
+  if (!runs_until_) return;
+  for (const GroupPlan::Share& share : plan_->shares) {
+    for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
+  }
+  while (scratch.free_slice(limits::kFreeSliceEntries)) {
+  }
+}
+
+void GroupDecision::stop_running_member(Fate fate, std::string_view error) {
+  if (running_ == nullptr) return;
+  members_[running_member_] = {fate, std::string(error)};
+  running_->fail(error);
+  runs_until_ = MonoTime::min();
+}
+
+// --- one member ---
+
+void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& means) {
+  const GroupPlan::Member& planned = plan_->members[member];
+  const TransactionPlan& plan = planned.command->plan;
+  const auto probe_replies = find_probe_replies(member);
+  const auto reply_bytes = estimate_replies(member);
+  if (!probe_replies || !reply_bytes) return;
+  std::vector<const LockGrant*> grants(planned.shares.size());
+  for (std::size_t own = 0; own < grants.size(); ++own) grants[own] = &grants_[planned.shares[own]];
+  running_member_ = member;
+  Result<TransactionDecision> decision =
+      decide_transaction(plan, grants, *probe_replies, planned.command->resp, means, running_);
+  if (decision && fits(member, *decision)) return accept(member, std::move(*decision), *reply_bytes);
+  // An earlier error, such as that of SCRIPT KILL, counts more than stop_running_member().
+  if (!decision && decision.error().message != members_[member].error)
+    members_[member] = {Fate::kRefused, decision.error().message};
+  // Copies have no undo, so no later member may see them.
+  if (plan.has_copies()) runs_until_ = MonoTime::min();
+}
+
+std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(std::size_t member) const {
+  const TransactionPlan& plan = plan_->plan_of(member);
+  std::vector<std::string_view> replies;
+  if (!plan.move) return replies;
+  for (const ElementMove::Probe& probe : plan.move->probes(writes_.taken_before(*plan.move))) {
+    const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
+    const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
+    // A shard stops probing when the elements are large.
+    if (position >= grants_[share].probe_replies.size()) return std::nullopt;
+    replies.emplace_back(grants_[share].probe_replies[position]);
+  }
+  // A target of the wrong type is an error only if the source exists, which may have changed.
+  if (replies[1].starts_with('-') && writes_.has(plan.move->source)) return std::nullopt;
+  return replies;
+}
+
+// For each share of the member's plan. The only part at a shard may have a reply of any size.
+std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::size_t member) const {
+  const GroupPlan::Member& planned = plan_->members[member];
+  std::vector<std::uint64_t> bytes(planned.shares.size());
+  for (const GroupPlan::ReturnedKey& key : planned.returned) {
+    const std::vector<MeasuredKey>& sizes = grants_[planned.shares[key.share]].sizes;
+    const MeasuredKey size = key.position < sizes.size() ? sizes[key.position] : MeasuredKey();
+    bytes[key.share] += key.elements == 0
+                            ? size.bytes
+                            : std::min<std::uint64_t>(size.bytes, key.elements * size.element_bytes);
+  }
+  for (std::size_t own = 0; own < bytes.size(); ++own) {
+    const std::size_t share = planned.shares[own];
+    if (totals_[share].work_bytes > 0 &&
+        totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
+      return std::nullopt;
+  }
+  return bytes;
+}
+
+// decide_transaction() has checked the member by itself.
+bool GroupDecision::fits(std::size_t member, const TransactionDecision& decision) const {
+  if (accepted_.empty()) return true;
+  for (std::size_t own = 0; own < decision.work.size(); ++own) {
+    const std::size_t share = plan_->members[member].shares[own];
+    ShareNeeds needs = decision.needs[own];
+    needs.raise_level(kLevelOfGroups);
+    needs.bytes += totals_[share].growth_bytes;
+    const std::size_t work_bytes = totals_[share].work_bytes + decision.work[own].size();
+    if (!check_part(*plan_->plan_of(member).row, needs, work_bytes, grants_[share])) return false;
+  }
+  return bytes_ + decision.bytes() <= outcome_bytes_max();
+}
+
+void GroupDecision::accept(std::size_t member, TransactionDecision decision,
+                           std::span<const std::uint64_t> reply_bytes) {
+  for (std::size_t own = 0; own < decision.work.size(); ++own) {
+    Total& total = totals_[plan_->members[member].shares[own]];
+    if (!decision.work[own].empty()) total.work_bytes += kVarintBytesMax + decision.work[own].size();
+    total.growth_bytes += decision.needs[own].bytes;
+    total.reply_bytes += reply_bytes[own];
+  }
+  if (member < last_reader_ && decision.has_work()) writes_.add(plan_->plan_of(member));
+  bytes_ += decision.bytes();
+  accepted_.push_back(member);
+  members_[member] = {Fate::kAccepted, {}, std::move(decision)};
+}
+
+// --- the COMMIT ---
+
+std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
+  return totals_[share].growth_bytes > grants_[share].reserved_bytes ? totals_[share].growth_bytes : 0;
+}
+
+CommitStep GroupDecision::take_commit() {
+  std::vector<std::size_t> locked;  // the share of each part
+  for (std::size_t share = 0; share < grants_.size(); ++share) {
+    if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
+  }
+  CommitStep step;
+  for (const std::size_t member : accepted_) {
+    TransactionDecision& decision = members_[member].decision;
+    TransactionOutcome::Member& logged = step.outcome.members.emplace_back();
+    logged.reply_shape = std::move(decision.reply_shape);
+    if (!decision.has_work()) {
+      logged.reply_shape = *fill_shape(logged.reply_shape, {});
+      continue;
+    }
+    for (std::size_t own = 0; own < decision.work.size(); ++own) {
+      const auto part = std::ranges::find(locked, plan_->members[member].shares[own]);
+      logged.shares.push_back({static_cast<std::size_t>(part - locked.begin()), !decision.work[own].empty()});
+    }
+  }
+  if (std::ranges::all_of(totals_, [](const Total& total) { return total.work_bytes == 0; })) return step;
+  for (const std::size_t share : locked) {
+    step.not_before = std::max(step.not_before, grants_[share].archive_time);
+    step.outcome.parts.push_back(take_part(share));
+  }
+  return step;
+}
+
+TransactionOutcome::Part GroupDecision::take_part(std::size_t share) {
+  const GroupPlan::Share& planned = plan_->shares[share];
+  std::vector<std::string> parts;
+  for (const std::size_t member : planned.members) {
+    if (members_[member].fate != Fate::kAccepted) continue;
+    const std::vector<std::size_t>& shares = plan_->members[member].shares;
+    const auto own = static_cast<std::size_t>(std::ranges::find(shares, share) - shares.begin());
+    std::string& work = members_[member].decision.work[own];
+    if (!work.empty()) parts.push_back(std::move(work));
+  }
+  // A restore finds the part by the first slot of its lock.
+  const LockGrant& grant = grants_[share];
+  const auto first = std::find_if(planned.slots.begin(), planned.slots.end() - 1, [&grant](Slot slot) {
+    return !std::ranges::binary_search(grant.missing, slot);
+  });
+  return {planned.shard, *first, grant.token, join_parts(std::move(parts))};
+}
+
+}  // namespace ringhold

@@ -1,0 +1,193 @@
+#include "dataserver/transactions/group_members.h"
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+#include "common/base/text.h"
+#include "dataserver/commands/memory_bound.h"
+
+namespace ringhold {
+namespace {
+
+constexpr std::string_view kCopiesBeyondBuffers =
+    "ERR a command on keys of several slots copies more than --buffer-memory lets through, and has written "
+    "nothing; give its keys one hash tag, or use a database from 1 to 15";
+
+std::string too_many_copies_error(std::string_view key) {
+  return fmt::format(
+      "ERR a command on keys of several slots copies at most {} MB of them{}; give its keys one hash tag, or "
+      "use a database from 1 to 15",
+      limits::kCopyBytesMax / limits::kMiB, key.empty() ? "" : fmt::format(", and '{}' is the largest", key));
+}
+
+}  // namespace
+
+// Copies, probes and WATCH do not show what parts write, so members with those go first. But the oldest leads
+// if it was deferred before, so that nobody is deferred for ever.
+GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members)
+    : home_(home), kind_(kind) {
+  const AttemptHistory& oldest = members.front().transaction->history();
+  has_large_copies_ = oldest.copies >= (kind == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge
+                                                                    : AttemptHistory::Copies::kMedium);
+  if (members.size() > 1 && !broken(Bug::kCopyBehindPart)) {
+    std::stable_partition(members.begin() + (oldest.was_deferred ? 1 : 0), members.end(),
+                          [](const PlannedTransaction& one) { return one.command->plan.reads_at_lock(); });
+  }
+  std::vector<PlannedCommandPtr> commands;
+  for (PlannedTransaction& member : members) {
+    member.transaction->set_stage(Stage::kInAttempt);
+    all_.push_back(std::move(member.transaction));
+    commands.push_back(std::move(member.command));
+  }
+  plan_ = std::make_shared<const GroupPlan>(plan_group(commands));
+}
+
+std::vector<OpenTransaction*> GroupMembers::present() const {
+  std::vector<OpenTransaction*> members;
+  for (std::size_t member = 0; member < all_.size(); ++member) {
+    if (is_present(member)) members.push_back(all_[member].get());
+  }
+  return members;
+}
+
+// --- LOCK and RESERVE ---
+
+void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
+  if (answer.verdict == StepVerdict::kTooLarge) return on_too_large(share, answer.text);
+  const GroupPlan::Share& planned = plan_->shares[share];
+  for (const std::uint64_t key : answer.offenders) {
+    if (key < planned.watchers.size() && is_present(planned.watchers[key]))
+      all_[planned.watchers[key]]->answer_nil();
+  }
+  if (answer.verdict == StepVerdict::kDone && answer.missing.empty()) return;
+  for (const std::size_t position : planned.members) {
+    if (!is_present(position)) continue;
+    OpenTransaction& member = *all_[position];
+    if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kNotServed) {
+      on_slots_missing(position, planned.shard, answer);
+    } else if (answer.verdict == StepVerdict::kChanged) {
+      member.answer_nil();
+    } else if (answer.verdict != StepVerdict::kRefused) {
+      on_step_failed(member, planned.shard, answer);
+    } else if (plan_->plan_of(position).row->is_read_only() && !planned.only_reads) {
+      split_or_refuse(member, answer.text);  // the shard may refuse only writes
+    } else {
+      member.refuse(answer.text);
+    }
+  }
+}
+
+void GroupMembers::on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer) {
+  const auto names_any_of = [&own = plan_->share_of(member, shard).slots](const std::vector<Slot>& slots) {
+    return std::ranges::any_of(own, [&slots](Slot slot) { return std::ranges::binary_search(slots, slot); });
+  };
+  if (names_any_of(answer.stuck)) return all_[member]->refuse(kSlotIsLocked);
+  if (answer.verdict != StepVerdict::kDone || names_any_of(answer.missing))
+    all_[member]->pause("a slot was still moving, or locked by a shard that does not answer");
+}
+
+void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
+  const GroupPlan::Share& planned = plan_->shares[share];
+  const auto is_largest = [key](const std::string& one) { return printable(one) == key; };
+  for (const std::size_t position : planned.members) {
+    if (!is_present(position)) continue;
+    OpenTransaction& member = *all_[position];
+    member.set_stage(Stage::kWaiting);
+    const std::vector<std::string>& copied = plan_->share_of(position, planned.shard).copied;
+    if (copied.empty() && !key.empty()) continue;
+    if (has_large_copies_ || (all_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
+      split_or_refuse(member, too_many_copies_error(key));
+    } else {
+      member.history().copies =
+          kind_ == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge : AttemptHistory::Copies::kMedium;
+    }
+  }
+}
+
+void GroupMembers::on_reserve_failed(std::size_t share, const StepAnswer& answer) {
+  for (const std::size_t member : plan_->shares[share].members) {
+    if (!is_present(member)) continue;
+    answer.verdict == StepVerdict::kTooLarge
+        ? split_or_refuse(*all_[member], no_room_error(*plan_->plan_of(member).row))
+        : on_step_failed(*all_[member], plan_->shares[share].shard, answer);
+  }
+}
+
+// A link's error speaks of the step. That the step was executed says nothing of the client's command.
+void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
+  if (answer.failure == StepFailure::kPassing) return member.pause(home_.steps.why_not_locked(shard));
+  split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
+                                                                         : std::string_view(answer.text));
+}
+
+void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view error) {
+  if (all_.size() == 1) return member.refuse(error);
+  member.history().group_size_max = all_.size() / 2;
+  member.set_stage(Stage::kWaiting);
+}
+
+// --- the decision ---
+
+// One stamp that is no longer new would fail the whole COMMIT.
+bool GroupMembers::begin_decision(GroupDecision& decision) {
+  bool has_members = false;
+  for (std::size_t member = 0; member < all_.size(); ++member) {
+    const bool takes_part = is_present(member) && all_[member]->may_go_on();
+    takes_part ? all_[member]->set_stage(Stage::kDeciding) : decision.leave_out(member);
+    has_members = has_members || takes_part;
+  }
+  return has_members;
+}
+
+void GroupMembers::end_decision(GroupDecision& decision) {
+  using Fate = GroupDecision::Fate;
+  for (std::size_t position = 0; position < all_.size(); ++position) {
+    const GroupDecision::Member& decided = decision.member(position);
+    if (decided.fate == Fate::kAbsent) continue;
+    OpenTransaction& member = *all_[position];
+    member.set_stage(decided.fate == Fate::kAccepted ? Stage::kInAttempt : Stage::kWaiting);
+    if (decided.fate == Fate::kRefused) member.refuse(decided.error);
+    if (decided.fate == Fate::kTooSlow) member.history().group_size_max = 1;
+    if (decided.fate != Fate::kDeferred) continue;
+    member.history().was_deferred = true;
+    ++deferred_;
+  }
+}
+
+// --- COMMIT ---
+
+bool GroupMembers::is_complete(const GroupDecision& decision) const {
+  return std::ranges::all_of(decision.accepted(), [this](std::size_t member) {
+    return is_present(member) && all_[member]->is_at_home();
+  });
+}
+
+CommitStep GroupMembers::begin_commit(GroupDecision& decision) {
+  CommitStep step = decision.take_commit();
+  for (const std::size_t member : decision.accepted()) {
+    TransactionOutcome::Member& logged = step.outcome.members[committed_.size()];
+    all_[member]->begin_commit(logged, std::move(decision.member(member).decision.messages));
+    committed_.push_back({all_[member].get(), !logged.shares.empty()});
+  }
+  return step;
+}
+
+void GroupMembers::on_committed(const Id128& attempt, const StepAnswer& answer) {
+  std::size_t in_outcome = 0;
+  for (const auto& [member, has_shares] : committed_) {
+    if (answer.verdict == StepVerdict::kDone && has_shares) {
+      member->complete(attempt, in_outcome++);
+    } else if (!answer.offenders.empty()) {
+      member->set_stage(Stage::kWaiting);
+    } else if (answer.verdict == StepVerdict::kTaken || answer.verdict == StepVerdict::kEarly) {
+      member->pause("it could not be committed in time");
+    } else {
+      member->on_committed(answer);
+    }
+  }
+  // Alone, each gets the verdict on its own stamp.
+  for (const std::uint64_t offender : answer.offenders)
+    committed_.at(offender).member->history().group_size_max = 1;
+}
+
+}  // namespace ringhold

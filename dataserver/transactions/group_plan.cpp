@@ -1,0 +1,102 @@
+#include "dataserver/transactions/group_plan.h"
+
+#include <algorithm>
+#include <set>
+
+namespace ringhold {
+namespace {
+
+void merge_last_member(GroupPlan& group) {
+  const std::size_t member = group.members.size() - 1;
+  const TransactionPlan& plan = group.plan_of(member);
+  for (const TransactionPlan::Share& own : plan.shares) {
+    const auto share = std::ranges::lower_bound(group.shares, own.shard, {}, &GroupPlan::Share::shard);
+    group.members.back().shares.push_back(static_cast<std::size_t>(share - group.shares.begin()));
+    share->members.push_back(member);
+    share->slots.insert(share->slots.end(), own.slots.begin(), own.slots.end());
+    share->only_reads = share->only_reads && plan.row->is_read_only();
+    share->watched.insert(share->watched.end(), own.watched.begin(), own.watched.end());
+    share->watchers.resize(share->watched.size() / 2, member);
+    for (const std::string& key : own.copied) share->copied.add(key);
+  }
+}
+
+// A fast command returns about one element for each argument, unless it is a pop with a count.
+void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
+  const TransactionPlan& plan = member.command->plan;
+  for (const TransactionPlan::Command& command : plan.commands) {
+    if (command.runs_at_home) continue;
+    const Effects effects = effects_of(*command.row, command.args);
+    const bool may_have_count = (effects.first_key_flags & kKeyDelete) != 0 && command.args.size() > 2;
+    const std::size_t elements = command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
+    for (std::size_t i = 0; i < command.keys.size(); ++i) {
+      if ((effects.flags_of_key(i) & kKeyAccess) == 0) continue;
+      const std::size_t share = plan.share_of(command.keys[i]);
+      member.returned.push_back(
+          {share, group.shares[member.shares[share]].measured.add(command.keys[i]), elements});
+    }
+  }
+}
+
+}  // namespace
+
+Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic, RespVersion resp,
+                                       TopologyPtr topology) {
+  auto command = std::make_shared<PlannedCommand>();
+  command->bytes = std::move(atomic);
+  command->resp = resp;
+  INVARIANT(decode_arguments(*command->bytes, command->args));
+  Result<TransactionPlan> plan =
+      plan_transaction(without_atomic(*find_command_row(command->args), command->args), std::move(topology));
+  if (!plan) return plan.error();
+  command->plan = std::move(*plan);
+  return PlannedCommandPtr(std::move(command));
+}
+
+std::size_t DistinctTexts::add(std::string_view text) {
+  const auto [place, is_new] = positions_.try_emplace(std::string(text), texts_.size());
+  if (is_new) texts_.emplace_back(text);
+  return place->second;
+}
+
+const TransactionPlan::Share& GroupPlan::share_of(std::size_t member, const Id128& shard) const {
+  return *std::ranges::find(plan_of(member).shares, shard, &TransactionPlan::Share::shard);
+}
+
+std::size_t GroupPlan::shares_with_copies() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(shares, [](const Share& share) { return !share.copied.all().empty(); }));
+}
+
+bool GroupPlan::runs_at_home() const {
+  return std::ranges::any_of(members,
+                             [](const Member& member) { return member.command->plan.runs_at_home(); });
+}
+
+GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands) {
+  GroupPlan group;
+  std::set<Id128> shards;
+  for (const PlannedCommandPtr& command : commands) {
+    for (const TransactionPlan::Share& share : command->plan.shares) shards.insert(share.shard);
+  }
+  group.shares.reserve(shards.size());
+  for (const Id128& shard : shards) group.shares.emplace_back().shard = shard;
+  std::map<std::pair<std::string_view, ElementMove::From>, std::size_t> moves;
+  for (const PlannedCommandPtr& command : commands) {
+    GroupPlan::Member& member = group.members.emplace_back();
+    member.command = command;
+    merge_last_member(group);
+    if (commands.size() > 1) find_returned_keys(group, member);
+    const std::optional<ElementMove>& move = command->plan.move;
+    if (!move) continue;
+    for (const ElementMove::Probe& probe : move->probes(moves[{move->source, move->from}]++))
+      group.shares[member.shares[command->plan.share_of(probe.key)]].probes.add(probe.encoded);
+  }
+  for (GroupPlan::Share& share : group.shares) {
+    std::ranges::sort(share.slots);
+    share.slots.erase(std::unique(share.slots.begin(), share.slots.end()), share.slots.end());
+  }
+  return group;
+}
+
+}  // namespace ringhold

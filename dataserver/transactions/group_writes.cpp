@@ -1,0 +1,62 @@
+#include "dataserver/transactions/group_writes.h"
+
+#include "common/base/bug.h"
+
+namespace ringhold {
+
+unsigned GroupWrites::change_of_source(const ElementMove& move) {
+  if (move.from == ElementMove::From::kSet) return kSetChanged;
+  return move.from == ElementMove::From::kFront ? kFrontPopped : kBackPopped;
+}
+
+void GroupWrites::add(const TransactionPlan& plan) {
+  if (const std::optional<ElementMove>& move = plan.move) {
+    const bool is_set = move->from == ElementMove::From::kSet;
+    keys_[move->source].changes |= change_of_source(*move);
+    ++keys_[move->source].taken;
+    keys_[move->target].changes |= is_set ? kSetChanged : kPushed;
+    if (!is_set) return;
+    moved_.emplace(move->source, move->element);
+    moved_.emplace(move->target, move->element);
+    return;
+  }
+  for (const TransactionPlan::Command& command : plan.commands) {
+    if (command.row->is_read_only() && !is_script(*command.row)) continue;
+    for (const std::string_view key : command.keys)
+      keys_[key].changes |= command.runs_at_home ? kOnCopy : kByPart;
+  }
+}
+
+bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
+  const auto found = keys_.find(key);
+  return found != keys_.end() && (found->second.changes & ~harmless) != 0;
+}
+
+// A WATCH behind a write cannot be answered with nil either, because that write may change nothing.
+bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
+  if (plan.move) return conflicts_with(*plan.move);
+  for (const TransactionPlan::Share& share : plan.shares) {
+    for (const std::string& key : share.copied) {
+      if (is_changed(key, kOnCopy) && !broken(Bug::kCopyBehindPart)) return true;
+    }
+    for (std::size_t i = 0; i < share.watched.size(); i += 2) {
+      if (has(share.watched[i]) && !broken(Bug::kWatchBehindWrite)) return true;
+    }
+  }
+  return false;
+}
+
+// Only the type of the target matters, and moves of the same type leave that as it is.
+bool GroupWrites::conflicts_with(const ElementMove& move) const {
+  if (is_changed(move.source, change_of_source(move))) return true;
+  if (move.from != ElementMove::From::kSet)
+    return is_changed(move.target, kFrontPopped | kBackPopped | kPushed);
+  return is_changed(move.target, kSetChanged) || moved_.contains({move.source, move.element});
+}
+
+std::size_t GroupWrites::taken_before(const ElementMove& move) const {
+  const auto found = keys_.find(move.source);
+  return found == keys_.end() || broken(Bug::kMovesShareElement) ? 0 : found->second.taken;
+}
+
+}  // namespace ringhold

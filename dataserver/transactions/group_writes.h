@@ -1,0 +1,46 @@
+// GroupWrites: what the members of a group have written so far. Copies, probes and WATCH show the keys as
+// they were at the LOCK, so this says whether they still hold for the next member. Pure.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "dataserver/transactions/transaction_plan.h"
+
+namespace ringhold {
+
+// The plans must outlive it.
+class GroupWrites {
+ public:
+  // Adds a member that was accepted, and has work for some shard.
+  void add(const TransactionPlan& plan);
+
+  // Whether the transaction has to wait for the next group.
+  bool conflicts_with(const TransactionPlan& plan) const;
+  bool has(std::string_view key) const { return keys_.contains(key); }
+  // The elements that earlier moves have taken from the source.
+  std::size_t taken_before(const ElementMove& move) const;
+
+ private:
+  enum Change : unsigned {
+    kOnCopy = 1U << 0U,
+    kByPart = 1U << 1U,
+    kFrontPopped = 1U << 2U,
+    kBackPopped = 1U << 3U,
+    kPushed = 1U << 4U,
+    kSetChanged = 1U << 5U,
+  };
+  struct Key {
+    unsigned changes = 0;
+    std::size_t taken = 0;
+  };
+
+  static unsigned change_of_source(const ElementMove& move);
+  bool is_changed(std::string_view key, unsigned harmless) const;
+  bool conflicts_with(const ElementMove& move) const;
+
+  std::map<std::string_view, Key> keys_;
+  std::set<std::pair<std::string_view, std::string_view>> moved_;  // a set, and an element that came or went
+};
+
+}  // namespace ringhold

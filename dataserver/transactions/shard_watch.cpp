@@ -1,0 +1,94 @@
+#include "dataserver/transactions/shard_watch.h"
+
+#include <algorithm>
+
+#include "dataserver/replica/transaction_limits.h"
+
+namespace ringhold {
+
+StepAnswered ShardWatch::track(const Id128& shard, StepAnswered answered) {
+  ++shards_[shard].open_steps;
+  expect_answer(shard);
+  return [this, shard, sent_at = world_.clock.listening_time(),
+          answered = std::move(answered)](StepAnswer answer) {
+    on_answer(shard, answer, sent_at);
+    if (answered) answered(std::move(answer));
+  };
+}
+
+void ShardWatch::expect_answer(const Id128& shard) {
+  Watched& watched = shards_[shard];
+  if (!watched.quiet_since) watched.quiet_since = world_.clock.listening_time();
+  if (timer_ == nullptr) timer_ = world_.scheduler.make_timer([this] { tick(); });
+  if (!timer_->active()) timer_->start(limits::kPollTick);
+}
+
+void ShardWatch::on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at) {
+  Watched& watched = shards_.at(shard);
+  --watched.open_steps;
+  if (answer.verdict == StepVerdict::kUnknown && answer.failure == StepFailure::kPassing) return;
+  // The estimate falls at once and rises slowly, so that one stall does not hide the next.
+  watched.round_trip =
+      std::min<MonoTime::duration>({world_.clock.listening_time() - sent_at,
+                                    watched.round_trip + limits::kPollTick, limits::kPollRoundTripMax});
+  end_doubt(shard, watched);
+  if (watched.open_steps > 0) expect_answer(shard);
+}
+
+void ShardWatch::end_doubt(const Id128& shard, Watched& watched) {
+  watched.quiet_since.reset();
+  watched.doubted_since.reset();
+  if (silent_.erase(shard) > 0) hooks_.changed();
+}
+
+MonoTime ShardWatch::silent_since(const Id128& shard) const {
+  const auto found = silent_.find(shard);
+  return found == silent_.end() ? MonoTime::max() : found->second;
+}
+
+void ShardWatch::tick() {
+  const TopologyPtr topology = shard_.placement().topology().current();
+  const bool is_serving = shard_.serving_term() != 0 && topology != nullptr;
+  for (auto next = shards_.begin(); next != shards_.end();) {
+    const auto place = next++;
+    auto& [shard, watched] = *place;
+    if (is_serving && topology->find_shard(shard) != nullptr) {
+      if (watched.quiet_since) check(shard, watched);
+      continue;
+    }
+    end_doubt(shard, watched);
+    if (watched.open_steps == 0) shards_.erase(place);
+  }
+}
+
+void ShardWatch::check(const Id128& shard, Watched& watched) {
+  if (!timer_->active()) timer_->start(limits::kPollTick);
+  const MonoTime now = world_.clock.listening_time();
+  if (now - *watched.quiet_since < limits::kPollAfter) return;
+  if (!watched.doubted_since) watched.doubted_since = now;
+  if (now - *watched.doubted_since >= limits::kPollPatience + 2 * watched.round_trip &&
+      silent_.try_emplace(shard, world_.clock.turn_time()).second)
+    hooks_.changed();
+  if (watched.has_open_poll || now - watched.polled_at < limits::kPollAfter) return;
+  watched.has_open_poll = true;
+  watched.polled_at = now;
+  hooks_.poll(shard, [this, shard](const StepAnswer& answer) {
+    shards_.at(shard).has_open_poll = false;
+    record_level(shard, answer);
+  });
+}
+
+// After an error, a cache may have been restarted with an older release.
+void ShardWatch::record_level(const Id128& shard, const StepAnswer& answer) {
+  std::optional<bool>& known = shards_[shard].knows_groups;
+  if (answer.verdict != StepVerdict::kUnknown) known = answer.level >= kLevelOfGroups;
+  if (answer.failure == StepFailure::kLasting) known.reset();
+}
+
+std::optional<bool> ShardWatch::knows_groups(const Id128& shard) const {
+  if (shard == shard_.served_shard()) return shard_.state().level() >= kLevelOfGroups;
+  const auto found = shards_.find(shard);
+  return found == shards_.end() ? std::nullopt : found->second.knows_groups;
+}
+
+}  // namespace ringhold

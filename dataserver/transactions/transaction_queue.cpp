@@ -1,0 +1,205 @@
+#include "dataserver/transactions/transaction_queue.h"
+
+#include <algorithm>
+
+#include "common/resp/memory_errors.h"
+
+namespace ringhold {
+namespace {
+
+std::size_t bytes_in_queue(const OpenTransaction& transaction) {
+  return transaction.bytes() + LockGate::kWaiterBytes;
+}
+
+}  // namespace
+
+// The members of the next group, within its bounds.
+class TransactionQueue::NextGroup {
+ public:
+  NextGroup(const Store& store, std::size_t size_max) : store_(store), size_max_(size_max) {}
+
+  bool empty() const { return members_.empty(); }
+  bool is_full() const {
+    return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= limits::kGroupBytesMax;
+  }
+  // One that does not suit will lead a later group.
+  bool suits(OpenTransaction& transaction) const {
+    if (empty()) return true;
+    if (script_seed_ && runs_scripts(transaction.row()) &&
+        store_.seed(transaction.home_slot()) != *script_seed_)
+      return false;
+    return members_.size() < transaction.history().group_size_max &&
+           transaction.bytes() < limits::kGroupBytesMax &&
+           has_large_copies(transaction) == has_large_copies(*members_.front().transaction);
+  }
+  void add(PlannedTransaction member) {
+    OpenTransaction& transaction = *member.transaction;
+    size_max_ = std::min(size_max_, transaction.history().group_size_max);
+    bytes_ += transaction.bytes();
+    for (const TransactionPlan::Command& command : member.command->plan.commands)
+      keys_ += command.keys.size();
+    if (runs_scripts(transaction.row())) script_seed_ = store_.seed(transaction.home_slot());
+    members_.push_back(std::move(member));
+  }
+  std::vector<PlannedTransaction> take() { return std::move(members_); }
+
+ private:
+  static bool has_large_copies(OpenTransaction& transaction) {
+    return transaction.history().copies == AttemptHistory::Copies::kLarge;
+  }
+
+  const Store& store_;
+  std::size_t size_max_;
+  std::size_t keys_ = 0;
+  std::size_t bytes_ = 0;
+  std::optional<std::uint64_t> script_seed_;  // all copies are in one store, whose seed orders scans
+  std::vector<PlannedTransaction> members_;
+};
+
+// --- into the queue ---
+
+void TransactionQueue::add(const TransactionPtr& transaction) {
+  users_.resize(kSlotCount);
+  bool must_queue = transaction->has_returned() || transaction->names_silent_shard();
+  for (const Slot slot : transaction->slots()) must_queue = users_[slot.value]++ > 0 || must_queue;
+  if (must_queue) {
+    transaction->may_go_on();  // a command that was executed before does not wait for its reply
+  } else if (PlannedCommandPtr command = transaction->prepare()) {
+    for (const Slot slot : transaction->slots()) tried_alone_.set(slot.value);
+    return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}}, Holds::kItsSlots);
+  }
+  enqueue(transaction, /*goes_first=*/false);
+  start_group_soon();
+}
+
+// `goes_first`: among those that came in the same turn.
+void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
+  if (transaction->is_open() && !transaction->history().was_queued) count_or_refuse(*transaction);
+  if (!transaction->is_open()) return forget(*transaction);
+  const MonoTime place = transaction->place();
+  waiting_.emplace_hint(goes_first ? waiting_.lower_bound(place) : waiting_.upper_bound(place), place,
+                        transaction);
+  resume_later(transaction);
+}
+
+// The queue has three eighths of --buffer-memory. The last of them is kept from large newcomers.
+void TransactionQueue::count_or_refuse(OpenTransaction& transaction) {
+  const bool is_preferred =
+      transaction.has_returned() || transaction.bytes() < limits::kSmallTransactionBytes;
+  if (queued_bytes_ >= home_.world.network.memory().limit() / 8 * (is_preferred ? 3U : 2U))
+    return transaction.refuse(text_of_error(kNoBufferMemory));
+  transaction.history().was_queued = true;
+  reserved_.resize(queued_bytes_ += bytes_in_queue(transaction));
+}
+
+void TransactionQueue::resume_later(const TransactionPtr& transaction) {
+  if (transaction->stage() != OpenTransaction::Stage::kPaused) return;
+  home_.steps.retry_later(guard_.wrap([this, transaction] {
+    if (transaction->stage() == OpenTransaction::Stage::kPaused)
+      transaction->set_stage(OpenTransaction::Stage::kWaiting);
+    start_group_soon();
+  }));
+}
+
+void TransactionQueue::forget(OpenTransaction& transaction) {
+  if (transaction.history().was_queued) reserved_.resize(queued_bytes_ -= bytes_in_queue(transaction));
+  for (const Slot slot : transaction.slots()) --users_[slot.value];
+}
+
+void TransactionQueue::remove(Waiting::iterator place) {
+  if (!place->second->is_open()) forget(*place->second);
+  waiting_.erase(place);
+}
+
+// --- out of the queue ---
+
+bool TransactionQueue::is_ready(OpenTransaction& transaction) const {
+  return transaction.stage() == OpenTransaction::Stage::kWaiting && !transaction.names_silent_shard() &&
+         std::ranges::none_of(transaction.slots(), [this](Slot slot) { return tried_alone_[slot.value]; });
+}
+
+std::optional<bool> TransactionQueue::may_join_group(OpenTransaction& transaction) const {
+  std::optional<bool> all_know = true;
+  for (const Id128& shard : transaction.shards()) {
+    const std::optional<bool> knows = home_.watch.knows_groups(shard);
+    if (!knows.value_or(true)) return knows;
+    if (!knows.has_value()) all_know.reset();
+  }
+  return all_know;
+}
+
+std::optional<PlannedTransaction> TransactionQueue::take(Waiting::iterator place) {
+  PlannedTransaction taken{place->second, place->second->prepare()};
+  taken.transaction->stage() == OpenTransaction::Stage::kPaused ? resume_later(taken.transaction)
+                                                                : remove(place);
+  if (taken.command == nullptr) return std::nullopt;
+  return taken;
+}
+
+// In a later turn, so that the clients and commands that have waited for the last group go first.
+void TransactionQueue::start_group_soon() {
+  if (group_since_ || waiting_.empty() || std::exchange(starts_soon_, true)) return;
+  home_.world.scheduler.post(guard_.wrap([this] {
+    starts_soon_ = false;
+    start_group();
+  }));
+}
+
+void TransactionQueue::start_group() {
+  NextGroup group(home_.shard.store(), group_size_max_);
+  for (auto next = waiting_.begin(); next != waiting_.end() && !group.is_full();) {
+    const auto place = next++;
+    OpenTransaction& transaction = *place->second;
+    if (!group.suits(transaction) || !is_ready(transaction)) continue;
+    const std::optional<bool> may_join = may_join_group(transaction);
+    if (!may_join.has_value() && !group.empty()) continue;
+    std::optional<PlannedTransaction> taken = take(place);
+    if (!taken) continue;
+    // The answers to a try tell the levels of its shards.
+    if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
+    const AttemptKind alone = transaction.history().has_met_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
+    *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, Holds::kNobody);
+  }
+  if (!group.empty()) start(AttemptKind::kGroup, group.take(), Holds::kAll);
+}
+
+void TransactionQueue::start(AttemptKind kind, std::vector<PlannedTransaction> members, Holds holds) {
+  if (holds == Holds::kAll) group_since_ = home_.world.clock.turn_time();
+  const std::uint64_t number = ++last_attempt_;
+  const auto ended = [this, number, holds] { on_attempt_ended(number, holds); };
+  (attempts_[number] = std::make_unique<GroupAttempt>(home_, kind, std::move(members), ended))->begin();
+}
+
+void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
+  const GroupMembers& members = attempts_.at(number)->members();
+  home_.world.scheduler.defer(guard_.wrap([this, number] { attempts_.erase(number); }));
+  for (auto member = members.all().rbegin(); member != members.all().rend(); ++member)
+    enqueue(*member, /*goes_first=*/true);
+  if (holds == Holds::kItsSlots) {
+    for (const Slot slot : members.all().front()->slots()) tried_alone_.reset(slot.value);
+  } else if (holds == Holds::kAll) {
+    home_.group_time = home_.world.clock.turn_time() - *std::exchange(group_since_, std::nullopt);
+    // If few members get through, planning and locking for all of them again would take quadratic time.
+    const std::size_t settled = members.all().size() - members.deferred();
+    const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * group_size_max_;
+    group_size_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::kGroupMembersMax);
+  }
+  start_group_soon();
+}
+
+void TransactionQueue::tick() {
+  for (const auto& [number, attempt] : attempts_) attempt->check();
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const auto place = next++;
+    if (!place->second->is_open()) remove(place);
+  }
+  start_group_soon();
+}
+
+void TransactionQueue::report_waits(WaitReport& waits) const {
+  if (!waiting_.empty())
+    waits.add(WaitName("transaction-queue"), waiting_.begin()->second->first_came_at(),
+              "{} transactions across shards wait for earlier ones", waiting_.size());
+}
+
+}  // namespace ringhold
