@@ -2,19 +2,16 @@
 
 import contextlib
 import json
-import random
 import re
-import threading
 import time
 
-import redis
+from harness.bank import PAY, Bank
 from harness.case import case, note
 from harness.cluster import Cluster, keys_of
 from harness.replicas import ReplicatedCluster
 from harness.wait import eventually
 
 PLACES = {"caches": lambda *flags: Cluster(3, *flags), "logs": lambda *flags: ReplicatedCluster(1, 3, *flags)}
-PAY = "local n = (tonumber(redis.call('GET', KEYS[1])) or 0) % 9 + 1 redis.call('DECRBY', KEYS[1], n) return redis.call('INCRBY', KEYS[2], n)"
 QUEUE = """
 local job = redis.call('RPOPLPUSH', KEYS[1], KEYS[2])
 redis.call('HSET', KEYS[3], 'job', job, 'picked', redis.call('SPOP', KEYS[4]))
@@ -74,45 +71,6 @@ def a_data_server_takes_any_keys_until_its_client_knows_the_cluster(place):
         client.command("CLUSTER", "SLOTS")
         for words in (("RENAME", "b", "c"), ("EVAL", PAY, 2, "b", "c"), ("WATCH", "b", "c")):
             assert str(client.command(*words)).startswith("CROSSSLOT"), words
-
-
-class Bank:
-    """Clients that move money between untagged accounts, and count their transfers there. None may get an error."""
-
-    def __init__(self, node):
-        self.node, self.accounts = node, [f"account:{number}" for number in range(8)]
-        self.is_over, self.counts, self.faults = threading.Event(), [0] * 4, []
-        self.threads = [threading.Thread(target=self.run, args=(number,)) for number in range(len(self.counts))]
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, kind, *_):
-        self.is_over.set()
-        for thread in self.threads:
-            thread.join()
-        if kind is None:
-            assert not self.faults, self.faults[:3]
-            assert [int(count) for count in self.node.redis().mget([f"count:{number}" for number in range(len(self.counts))])] == self.counts
-
-    def run(self, number):
-        client, rng = self.node.redis(), random.Random(number)
-        try:
-            while not self.is_over.is_set():
-                source, target = rng.sample(self.accounts, 2)
-                client.eval(PAY, 2, source, target)
-                client.pipeline().decr(target).incr(source).incr(f"count:{number}").execute()
-                self.counts[number] += 1
-                (balances,) = client.pipeline().mget(self.accounts).execute()
-                assert sum(int(balance or 0) for balance in balances) == 0, balances
-        except (redis.RedisError, AssertionError) as error:
-            self.faults.append(repr(error))
-
-    def flows(self):
-        before = list(self.counts)
-        eventually(lambda: self.faults or all(now > then + 3 for now, then in zip(self.counts, before)), "every client gets on", 20)
 
 
 @case(slow=True)
@@ -211,10 +169,8 @@ def a_copy_that_does_not_fit_is_not_called_executed():
 
 @case(slow=True, variants={"refusing": "noeviction", "evicting": "allkeys-lru"})
 def transactions_at_once_share_the_free_memory(eviction):
-    # They take turns for the memory, which lasts longer than the default deadline on a busy machine.
-    deadline = ("--deadline", "10s")
-    flags = ("--max-memory", "16mb", "--buffer-memory", "32mb", "--eviction", eviction, *deadline)
-    with ReplicatedCluster(1, 2, *deadline, flags=flags) as cluster, contextlib.ExitStack() as stack:
+    flags = ("--max-memory", "16mb", "--buffer-memory", "32mb", "--eviction", eviction)
+    with ReplicatedCluster(1, 2, flags=flags) as cluster, contextlib.ExitStack() as stack:
         homes, bitmaps = (keys_of(cluster.owners(), server, 40) for server in ("a1", "b1"))
         clients = [stack.enter_context(cluster.proxy.connect()) for _ in homes]
         for client, home, bitmap in zip(clients, homes, bitmaps):

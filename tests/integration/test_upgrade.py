@@ -8,6 +8,7 @@ import threading
 from pathlib import Path
 
 from harness import http, workspace
+from harness.bank import Bank
 from harness.case import case, note
 from harness.cluster import keys_of, proxy
 from harness.keyspace import ask, contents, expect_same, fill, pipelined, select
@@ -19,6 +20,8 @@ from harness.wait import eventually
 BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
 BEFORE_LOCKS = "fd938d10235779e9ea8396388eab64e5c201307a"
 BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
+# The last of level 14. RINGHOLD_TEST_BEFORE_GROUPS names a folder, likewise.
+BEFORE_GROUPS = "555231f8aa6d7662da0358d8b7da93b8fd54890b"
 QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
@@ -140,6 +143,32 @@ def servers_one_after_the_other():
         cluster.proxy.start()
         cluster.wait_whole()
         load.check(cluster.proxy)
+
+
+@case(timeout=2400, full_only=True)
+def transactions_go_on_while_shards_learn_groups():
+    """Old and new homes meet old and new shards, then an old proxy meets groups, and at last all replay their logs of both levels."""
+    old = Path(os.environ.get("RINGHOLD_TEST_BEFORE_GROUPS") or previous_programs(BEFORE_GROUPS))
+    patient = ("--deadline", "8s")
+    made = ReplicatedCluster(3, 2, *patient, flags=patient)
+    with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
+        with Bank(cluster.proxy, clients=12) as bank:
+            for server in cluster.servers.values():
+                bank.flows()
+                server.kill()
+                server.command[0] = str(workspace.DATASERVER)
+                server.start()
+                cluster.wait_whole()
+            bank.flows()
+        balances = cluster.proxy.redis().mget(bank.accounts)
+        nodes = [*cluster.servers.values(), cluster.proxy]
+        cluster.proxy.command[0] = str(workspace.PROXY)
+        for node in nodes:
+            node.kill()
+        for node in nodes:
+            node.start()
+        cluster.wait_whole()
+        assert cluster.proxy.redis().pipeline().mget(bank.accounts).execute() == [balances]
 
 
 @case(timeout=2400, full_only=True)
