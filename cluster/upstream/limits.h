@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 #include "common/base/limits.h"
 
@@ -12,6 +13,13 @@ namespace ringhold::limits {
 // with 50 clients: all on one link cost the proxy and the servers a third less CPU than spread over ten,
 // because their commands share writes and reads.
 inline constinit Knob kBusyClientsPerLink = 64;
+// A slot is hot when the transactions of so many clients in a row have named it, each within kHotSlotGap of
+// the one before. Chance seldom does that. It stays hot while another client follows within kHotSlotTime.
+inline constexpr std::uint32_t kHotSlotClients = 6;
+inline constexpr std::chrono::milliseconds kHotSlotGap{100};
+inline constexpr std::chrono::milliseconds kHotSlotTime{1000};
+// Transactions with more keys would make all slots hot, and bring all work to one home.
+inline constexpr std::size_t kHotSlotKeysMax = 64;
 // After a chain has broken, the next one has only a read and a write. Each that holds doubles the length.
 inline constexpr std::size_t kChainCommandsMin = 2;
 // A client whose pipeline has needed a chain is expected to need one again, for this many waves.

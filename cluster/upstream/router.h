@@ -14,6 +14,7 @@
 
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/hot_slots.h"
 #include "cluster/upstream/lane_loads.h"
 #include "cluster/upstream/next_step.h"
 #include "cluster/upstream/shard_upstream.h"
@@ -73,6 +74,7 @@ class Router {
   // --- for senders and their stand-ins ---
 
   LaneLoads& lanes() { return lanes_; }
+  HotSlots& hot_slots() { return hot_slots_; }
   ScriptTexts* scripts() const { return options_.scripts; }
   UpstreamRequest& allocate();
   // For a command that joins a run. The pool is null if the slot has no owner, or no links to it exist.
@@ -195,6 +197,7 @@ class Router {
   std::vector<Sender*> to_release_;
   std::vector<Sender*> to_release_soon_;  // null: it is gone
   LaneLoads lanes_;
+  HotSlots hot_slots_;
   std::vector<std::string_view> args_;  // scratch
   std::uint64_t next_id_ = 1;
   RouteState route_;

@@ -63,23 +63,35 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
     return slot_of(command.args[at], command.database) == slot;
   });
   if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
-  const auto start_on_many_slots = [&](const ClientCommand& sent) {
-    UpstreamRequest& request = make_request(sent, sink, tag);
-    request.target = {.slot = slot, .many_slots = true};
-    start(request);
-  };
   const bool is_sharded = !router_.is_alone() && !command.database.is_whole();
   // A router without any topology will get one.
   const bool will_be_sharded = is_sharded || (router_.topology() == nullptr && !command.database.is_whole());
-  if (will_be_sharded && needs_atomic(command.row, command.args, one_slot)) {
-    const std::vector<std::string_view> args = wrap_in_atomic(command.row, command.args, key);
-    return start_on_many_slots({*find_command_row(args), args, command.resp, command.role, command.stamp,
-                                command.database, command.tracking});
-  }
+  if (will_be_sharded && (is_atomic(command.row) || needs_atomic(command.row, command.args, one_slot)))
+    return submit_atomic(command, key, sink, tag);
   if (one_slot && (is_sharded || !command.row.keys.patterns)) return submit_to_slot(command, slot, sink, tag);
   if (is_sharded && command.row.routing != Routing::kSplit)
     return answer_error(command, sink, tag, kCrossSlot);
-  start_on_many_slots(command);
+  UpstreamRequest& request = make_request(command, sink, tag);
+  request.target = {.slot = slot, .many_slots = true};
+  start(request);
+}
+
+// A command with its client's stamp may have been sent before, and must find that home again.
+void Sender::submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink,
+                           std::uint64_t tag) {
+  std::vector<std::string_view> args =
+      is_atomic(command.row) ? std::vector<std::string_view>(command.args.begin(), command.args.end())
+                             : wrap_in_atomic(command.row, command.args, key);
+  if (command.stamp.session == 0 && !router_.is_alone()) {
+    const KnownCommand inner = without_atomic(command.row, command.args);
+    const MonoTime now = router_.world().clock.turn_time();
+    args[1] = router_.hot_slots().choose_home_key(inner, client(), *router_.topology(), now).value_or(key);
+  }
+  UpstreamRequest& request = make_request({*find_command_row(args), args, command.resp, command.role,
+                                           command.stamp, command.database, command.tracking},
+                                          sink, tag);
+  request.target = {.slot = slot_of(args[1]), .many_slots = true};
+  start(request);
 }
 
 void Sender::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag) {

@@ -146,6 +146,8 @@ class Sender {
   virtual bool may_begin_wave() const { return true; }
   virtual void send_wave(std::span<UpstreamRequest* const> requests);
 
+  // `command` is an ATOMIC already, or is wrapped in one. `key` is its first.
+  void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void begin_wait(UpstreamRequest& request, const ClientCommand& command);
   void become_idle();

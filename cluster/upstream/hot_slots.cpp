@@ -1,0 +1,42 @@
+#include "cluster/upstream/hot_slots.h"
+
+#include <algorithm>
+
+#include "cluster/upstream/limits.h"
+#include "common/base/slot.h"
+
+namespace ringhold {
+
+// A script keeps its home, whose seed orders its scans. Nor does a cache decide in place of a durable shard.
+std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& command, std::uint64_t client,
+                                                          const Topology& topology, MonoTime now) {
+  std::vector<std::uint32_t> keys;
+  if (command.row == nullptr || runs_scripts(*command.row) ||
+      !key_positions(*command.row, command.args, keys) || keys.empty() ||
+      keys.size() > limits::kHotSlotKeysMax)
+    return std::nullopt;
+  const bool needs_log = topology.owner(slot_of(command.args[keys.front()])).is_durable();
+  std::optional<std::string_view> chosen;
+  std::size_t chosen_shard = SIZE_MAX;
+  for (const std::uint32_t at : keys) {
+    const Slot slot = slot_of(command.args[at]);
+    if (!record(slot, static_cast<std::uint32_t>(client), now) || topology.owner_index(slot) >= chosen_shard)
+      continue;
+    if (needs_log && !topology.owner(slot).is_durable()) continue;
+    chosen = command.args[at];
+    chosen_shard = topology.owner_index(slot);
+  }
+  return chosen;
+}
+
+bool HotSlots::record(Slot slot, std::uint32_t client, MonoTime now) {
+  uses_.resize(kSlotCount);
+  SlotUse& use = uses_[slot.value];
+  const bool was_hot = use.changes == limits::kHotSlotClients;
+  if (now - use.at > (was_hot ? limits::kHotSlotTime : limits::kHotSlotGap)) use.changes = 0;
+  if (use.changes == 0 || use.client != client)
+    use = {now, client, std::min(use.changes + 1, limits::kHotSlotClients)};
+  return use.changes == limits::kHotSlotClients;
+}
+
+}  // namespace ringhold

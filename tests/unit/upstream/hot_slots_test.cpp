@@ -1,0 +1,33 @@
+#include "cluster/upstream/hot_slots.h"
+
+#include <doctest/doctest.h>
+
+#include "cluster/upstream/limits.h"
+#include "common/base/slot.h"
+
+namespace ringhold {
+namespace {
+
+TEST_CASE("hot slots: transactions of many clients get one home, until they stop") {
+  Topology topology;
+  topology.shards.resize(2);
+  topology.slots[slot_of("later").value] = 1;
+  HotSlots hot;
+  MonoTime now{std::chrono::hours(1)};
+  const auto home_of = [&](std::uint64_t client) {
+    const std::string own = std::to_string(client);
+    const std::vector<std::string_view> args = {"sinter", own, "later", "earlier"};
+    return std::string(
+        hot.choose_home_key({find_command_row(args), args}, client, topology, now).value_or("own"));
+  };
+  for (int i = 0; i < 10; ++i) CHECK(home_of(1) == "own");
+  for (std::uint64_t client = 2; client < limits::kHotSlotClients; ++client) CHECK(home_of(client) == "own");
+  CHECK(home_of(100) == "earlier");
+  now += limits::kHotSlotTime;
+  CHECK(home_of(101) == "earlier");
+  now += 2 * limits::kHotSlotTime;
+  CHECK(home_of(102) == "own");
+}
+
+}  // namespace
+}  // namespace ringhold
