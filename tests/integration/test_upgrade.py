@@ -20,8 +20,6 @@ from harness.wait import eventually
 BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
 BEFORE_LOCKS = "fd938d10235779e9ea8396388eab64e5c201307a"
 BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
-# The last of level 14. RINGHOLD_TEST_BEFORE_GROUPS names a folder, likewise.
-BEFORE_GROUPS = "555231f8aa6d7662da0358d8b7da93b8fd54890b"
 QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
@@ -148,7 +146,7 @@ def servers_one_after_the_other():
 @case(timeout=2400, full_only=True)
 def transactions_go_on_while_shards_learn_groups():
     """Old and new homes meet old and new shards, then an old proxy meets groups, and at last all replay their logs of both levels."""
-    old = Path(os.environ.get("RINGHOLD_TEST_BEFORE_GROUPS") or previous_programs(BEFORE_GROUPS))
+    old = previous_programs(next(release.commit for release in RELEASES if release.level == 14))
     patient = ("--deadline", "8s")
     made = ReplicatedCluster(3, 2, *patient, flags=patient)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
