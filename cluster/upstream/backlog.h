@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -11,7 +12,8 @@ namespace ringhold {
 
 struct Backlog {
   UpstreamRequest* first = nullptr;     // a list of all requests, unordered
-  std::vector<UpstreamRequest*> queue;  // those that are held, or wait for a retry
+  std::vector<UpstreamRequest*> queue;  // those that are held, or wait for a retry; unordered
+  std::uint64_t next_ticket = 0;
   std::size_t requests = 0;
   std::size_t reads = 0;
   std::size_t barriers = 0;
@@ -57,22 +59,29 @@ struct Backlog {
     if (request.place == RequestPlace::kParked) --parked;
     if (request.place == RequestPlace::kRetry) --retries;
     if (request.place == RequestPlace::kHeld && request.is_message()) --held_messages;
-    if (request.is_queued()) queue.erase(std::ranges::find(queue, &request));
+    if (request.is_queued()) {
+      queue.back()->queue_index = request.queue_index;
+      queue[request.queue_index] = queue.back();
+      queue.pop_back();
+    }
     request.place = to;
     if (request.is_outstanding()) ++outstanding;
     if (to == RequestPlace::kParked) ++parked;
     if (to == RequestPlace::kRetry) ++retries;
     if (to == RequestPlace::kHeld && request.is_message()) ++held_messages;
-    if (request.is_queued()) queue.push_back(&request);
+    if (!request.is_queued()) return;
+    request.queue_index = queue.size();
+    request.queue_ticket = next_ticket++;
+    queue.push_back(&request);
   }
   // Empties the queue. Returns its requests in the client's order, with the place kRouting.
   std::vector<UpstreamRequest*> take_queue() {
     std::vector<UpstreamRequest*> taken = std::exchange(queue, {});
     // Among the parts of one command, retries go first.
     const auto order = [](const UpstreamRequest* request) {
-      return 2 * request->origin.order + (request->place == RequestPlace::kHeld ? 1 : 0);
+      return std::tuple(request->origin.order, request->place == RequestPlace::kHeld, request->queue_ticket);
     };
-    if (!std::ranges::is_sorted(taken, {}, order)) std::ranges::stable_sort(taken, {}, order);
+    if (!std::ranges::is_sorted(taken, {}, order)) std::ranges::sort(taken, {}, order);
     for (UpstreamRequest* request : taken) request->place = RequestPlace::kRouting;
     outstanding += taken.size();
     retries = held_messages = 0;

@@ -130,6 +130,8 @@ struct UpstreamRequest : RequestState {
   std::uint64_t id = 0;  // changes with each reuse; 0 while it is free
   UpstreamRequest* previous = nullptr;
   UpstreamRequest* next = nullptr;
+  std::size_t queue_index = 0;              // in Backlog::queue
+  std::uint64_t queue_ticket = 0;           // ascends as requests enter that queue
   std::string shard;                        // if not empty, it goes there instead of to its slot's owner
   ByteBuffer arguments;                     // encode_arguments, for each command
   Run run;                                  // if there is one, the state is that of its first command

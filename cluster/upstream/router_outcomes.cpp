@@ -130,7 +130,7 @@ void Router::requeue(UpstreamRequest& request) {
   if (request.delivery.may_have_run) sender.record_effect(request, request.origin.order);
   if (request.place == RequestPlace::kBlocked) request.origin.sink->on_interrupted(request.origin.tag);
   sender.move(request, RequestPlace::kRetry);
-  if (std::ranges::find(to_release_, &sender) == to_release_.end()) to_release_.push_back(&sender);
+  if (sender.begin_retry_pause()) to_release_.push_back(&sender);
   if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
 }
 

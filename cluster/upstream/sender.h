@@ -99,8 +99,13 @@ class Sender {
     if (!backlog_.queue.empty()) release_now_or_soon();
   }
   void release();
+  // Returns false if it already waits for allow_retry().
+  bool begin_retry_pause() { return !std::exchange(is_in_retry_pause_, true); }
   // Lets retries leave although the route has not changed.
-  void allow_retry() { may_retry_ = true; }
+  void allow_retry() {
+    may_retry_ = true;
+    is_in_retry_pause_ = false;
+  }
   // A command has ended without its shard's reply, so its link may still hold it.
   void keep_lane() { keeps_lane_ = true; }
   // Fails a request that check_again() refuses. Returns false if it may be routed.
@@ -159,6 +164,7 @@ class Sender {
   bool is_busy_ = false;  // the router counts it on its lane
   bool keeps_lane_ = false;
   bool may_retry_ = false;
+  bool is_in_retry_pause_ = false;
   bool releases_soon_ = false;      // the router will call release()
   bool releases_again_ = false;     // commands have come or ended during the present wave
   std::size_t gathered_bytes_ = 0;  // held by its Scatters
