@@ -24,6 +24,8 @@ inline constexpr std::size_t kHotSlotKeysMax = 64;
 inline constexpr std::size_t kChainCommandsMin = 2;
 // A client whose pipeline has needed a chain is expected to need one again, for this many waves.
 inline constexpr int kGatheredWaves = 4;
+// The smallest SendWindow. With ten links, commands of 20 ms each still meet the default deadline.
+inline constexpr std::size_t kSendWindowMin = 8;
 // The replies of wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
 // worker acknowledges its reply with its next wake-up before that, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);

@@ -106,6 +106,7 @@ struct RequestState {
   struct Attempt {
     ShardUpstream* upstream = nullptr;  // null unless it is parked, in flight or blocked there
     std::uint64_t number = 0;           // on the link
+    std::uint64_t head = 0;             // of the link's SendWindow at that time
     MonoTime sent_at{};
     std::uint32_t lane = 0;
     std::uint16_t shard_index = 0;  // in the topology of that time

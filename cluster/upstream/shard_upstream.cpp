@@ -164,14 +164,45 @@ bool ShardUpstream::congested(const Lane& lane) const {
   const std::size_t unsent = lane.link->unsent();
   return (unsent > limits::kOutputHighBytes && is_memory_short()) ||
          unsent > limits::kUpstreamQueueBytesMax / lanes_.size() ||
-         lane.in_flight.size() >= limits::kUpstreamQueueRequestsMax ||
-         (lane.link->was_busy_lately() && is_held_up(lane));
+         lane.in_flight.size() >= limits::kUpstreamQueueRequestsMax;
 }
 
 // What was sent now would wait at the server, and overtake earlier requests that come back as too late.
-bool ShardUpstream::is_held_up(const Lane& lane) const {
-  if (lane.link->refuses_keys() || lane.in_flight.empty() || lane.in_flight.front() == nullptr) return false;
-  return world_.clock.turn_time() - lane.in_flight.front()->attempt.sent_at >= limits::kBusyHoldsBackAfter;
+bool ShardUpstream::is_held_up(Lane& lane) const {
+  if (!lane.link->was_busy_lately() || lane.link->refuses_keys()) return false;
+  for (SendWindow& window = lane.window; window.head() < lane.next_number();
+       window.advance_to(window.head() + 1)) {
+    if (const UpstreamRequest* head = in_flight_at(lane, window.head())) {
+      return !window.admits(lane.next_number()) ||
+             world_.clock.turn_time() - head->attempt.sent_at >= limits::kBusyHoldsBackAfter;
+    }
+  }
+  return false;
+}
+
+bool ShardUpstream::may_write(Lane& lane, const UpstreamRequest& request) const {
+  if (!is_open(lane)) return false;
+  // SCRIPT KILL must not wait for the script.
+  if (request.row->passes_scripts() && request.is_alone()) return true;
+  if (congested(lane)) return false;
+  if (lane.parked.empty() && !is_held_up(lane)) return true;
+  // The queue may wait for locks. A step releases them, and another client's lone command may need none.
+  if (request.row->has(kAcrossShards)) return request.row->id == CommandId::kTransactStep;
+  return request.is_alone() && lane.last_transaction >= lane.window.head();
+}
+
+// The router finds the request under its old deadline, and then enters the new one.
+void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
+  const MonoTime renewed = world_.clock.turn_time() + options_.deadline + request.transfer_time();
+  request.delivery.deadline = std::max(request.delivery.deadline, renewed);
+}
+
+void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end,
+                                std::size_t count) const {
+  lane.window.record({end, count, request.attempt.head, world_.clock.turn_time() - request.attempt.sent_at});
+  // A cache and a log work in order, so earlier commands without a reply wait for something else.
+  if (!is_durable() || (!request.has_reads() && request.has_writes() && !request.may_wait()))
+    lane.window.advance_to(end);
 }
 
 bool ShardUpstream::is_busy() const {
@@ -242,9 +273,7 @@ void ShardUpstream::send(UpstreamRequest& request) {
   Lane& lane = lanes_[request.attempt.lane];
   if (!lane.is_used) note_use(lane);
   if (refuse_if_unfit(lane, request)) return;
-  // SCRIPT KILL must not wait for the script.
-  const bool goes_first = request.row->passes_scripts() && request.is_alone();
-  if (is_open(lane) && (goes_first || (lane.parked.empty() && !congested(lane)))) return write(lane, request);
+  if (may_write(lane, request)) return write(lane, request);
   attach(request);
   lane.parked.push_back(&request);
   router_.on_request_parked(request);
@@ -310,7 +339,9 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   attach(request);
   request.place = RequestPlace::kInFlight;
   request.attempt.sent_at = world_.clock.turn_time();
-  request.attempt.number = lane.first_number + lane.in_flight.size();
+  request.attempt.number = lane.next_number();
+  request.attempt.head = lane.window.head();
+  if (request.row->has(kAcrossShards)) lane.last_transaction = request.attempt.number;
   lane.in_flight.push_back(&request);
   const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(request.delivery.deadline -
                                                                           world_.clock.turn_time());
@@ -393,9 +424,10 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
   });
 }
 
-void ShardUpstream::send_parked(Lane& lane) {
-  while (!lane.parked.empty() && is_open(lane) && !congested(lane)) {
+void ShardUpstream::send_parked(Lane& lane, bool renews_deadlines) {
+  while (!lane.parked.empty() && is_open(lane) && !congested(lane) && !is_held_up(lane)) {
     UpstreamRequest& request = take_parked(lane);
+    if (renews_deadlines) renew_deadline(request);
     if (!refuse_if_unfit(lane, request)) write(lane, request);
   }
 }
@@ -445,8 +477,9 @@ void ShardUpstream::on_link_up(PeerLink& link) {
   send_parked(*lane);
 }
 
+// These requests have only waited for their turn, which does not count towards their deadlines.
 void ShardUpstream::on_link_drained(PeerLink& link) {
-  if (Lane* lane = lane_of(link)) send_parked(*lane);
+  if (Lane* lane = lane_of(link)) send_parked(*lane, /*renews_deadlines=*/true);
 }
 
 void ShardUpstream::on_link_down(PeerLink& link) {
@@ -470,6 +503,7 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   for (UpstreamRequest* request : lost) detach(*request);
   lane.first_number += lane.in_flight.size();
   lane.in_flight.clear();
+  lane.window.advance_to(lane.first_number);
   if (lost.empty()) return;
   return_parked(lane);
   router_.on_requests_lost(*this, lost, unexecuted, reason);
@@ -485,6 +519,7 @@ void ShardUpstream::drop_answered(Lane& lane) {
     lane.in_flight.pop_front();
     ++lane.first_number;
   }
+  lane.window.advance_to(lane.first_number);
   if (!lane.in_flight.empty()) lane.in_flight.front()->prefetch();
 }
 
@@ -542,6 +577,8 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   }
   if (request->is_run()) take_apart(*request);
   request = std::exchange(lane.in_flight[message.request - lane.first_number], nullptr);
+  if (message.status == ReplyStatus::kDone || message.status == ReplyStatus::kWaits)
+    record_pace(lane, *request, message.request + 1, 1);
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->attempt.number, request);
@@ -551,6 +588,11 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   const TypedReply reply = classify_reply(message.reply, request->row->name);
   if (reply.error == ErrorKind::kScriptMissing) lane.scripts.clear();
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
+  if (message.status == ReplyStatus::kTooLate && is_busy()) {
+    // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
+    if (!request->may_wait() && !request->row->has(kAcrossShards)) renew_deadline(*request);
+    for (UpstreamRequest* parked : lane.parked) renew_deadline(*parked);
+  }
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || message.status == ReplyStatus::kTooLate)
     return_parked(lane);

@@ -26,6 +26,7 @@
 #include "cluster/topology/shard_health.h"
 #include "cluster/upstream/peer_link.h"
 #include "cluster/upstream/request.h"
+#include "cluster/upstream/send_window.h"
 #include "cluster/upstream/stamps.h"
 #include "common/base/latency_histogram.h"
 #include "common/base/limits.h"
@@ -138,13 +139,17 @@ class ShardUpstream final : private PeerLinkHandler {
  private:
   // One connection of the pool, with its requests.
   struct Lane {
+    std::uint64_t next_number() const { return first_number + in_flight.size(); }
+
     std::unique_ptr<PeerLink> link;
     // In flight, by consecutive numbers from first_number on; null: answered or forgotten. A run stands
     // here once for each command.
     std::deque<UpstreamRequest*> in_flight;
     std::uint64_t first_number = 1;
-    OpenFrame last_frame;       // of the last one in flight, if that may become or is a run
-    bool needs_stamps = false;  // for writes in that frame
+    SendWindow window;
+    std::uint64_t last_transaction = 0;  // the number of the last request that crosses shards
+    OpenFrame last_frame;                // of the last one in flight, if that may become or is a run
+    bool needs_stamps = false;           // for writes in that frame
     // Requests that the server has accepted and answers later, by number.
     std::map<std::uint64_t, UpstreamRequest*> waiting;
     std::deque<UpstreamRequest*> parked;
@@ -170,14 +175,19 @@ class ShardUpstream final : private PeerLinkHandler {
   void note_open(Lane& lane);
   void note_silence(MonoTime since);
   bool congested(const Lane& lane) const;
-  bool is_held_up(const Lane& lane) const;
+  // Whether its server is busy, and has enough commands of this lane.
+  bool is_held_up(Lane& lane) const;
+  bool may_write(Lane& lane, const UpstreamRequest& request) const;
+  void renew_deadline(UpstreamRequest& request) const;
+  // Records `count` replies to the request, the last of which has the number `end` - 1.
+  void record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end, std::size_t count) const;
   // Refuses a request that the server of this lane must not get. Returns false if it may.
   bool refuse_if_unfit(const Lane& lane, UpstreamRequest& request);
   void refuse(UpstreamRequest& request, std::string_view why);
   void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
-  void send_parked(Lane& lane);
+  void send_parked(Lane& lane, bool renews_deadlines = false);
   void refuse_if_long_closed(Lane& lane);
   // Takes a parked request out of this pool.
   UpstreamRequest& take_parked(Lane& lane, std::size_t index = 0);

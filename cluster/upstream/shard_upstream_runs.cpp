@@ -14,6 +14,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
       request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
     return nullptr;
+  if (!lane.window.admits(lane.next_number()) && lane.link->was_busy_lately()) return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
   // Other lanes draw from the same numbers.
   return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
@@ -44,6 +45,7 @@ std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint6
   std::size_t count = 0;
   for (; count < replies.size() && place != lane.in_flight.end() && *place == &request; ++count)
     *place++ = nullptr;
+  record_pace(lane, request, number + count, count);
   drop_answered(lane);
   pending_ -= count;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),

@@ -305,6 +305,8 @@ inline constexpr auto kBusyRemembered = std::chrono::seconds(1);
 // When a busy server has left a request unanswered for this long, later ones wait at their sender, where
 // their time does not run out.
 inline constexpr auto kBusyHoldsBackAfter = std::chrono::milliseconds(100);
+// The work that a link queues at a busy server: many commits' worth, and an eighth of the default deadline.
+inline constexpr auto kLinkQueueTime = std::chrono::milliseconds(250);
 
 // --- Topology ---
 inline constexpr std::size_t kShardsMax = 1024;

@@ -11,6 +11,7 @@ void TurnShare::wait(Waiter& waiter) {
 
 void TurnShare::serve_next_turn() {
   if (std::exchange(planned_, true)) return;
+  planned_at_ = std::max(clock_.turn_time(), began_);
   scheduler_.post(guard_.wrap([this] { serve(); }));
 }
 
@@ -18,6 +19,7 @@ void TurnShare::serve_next_turn() {
 void TurnShare::serve() {
   planned_ = false;
   began_ = clock_.now();
+  waited_ += began_ - planned_at_;
   for (std::size_t left = line_.size(); left > 0 && !line_.empty(); --left) {
     Waiter* waiter = line_.front();
     line_.pop_front();

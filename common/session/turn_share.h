@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "common/base/guard.h"
 #include "common/base/limits.h"
@@ -35,6 +36,8 @@ class TurnShare {
   // on_share() is called once, in a later turn. A waiter that is destroyed must call leave() first.
   void wait(Waiter& waiter);
   void leave(Waiter& waiter) { std::erase(line_, &waiter); }
+  // For how long sessions have been waiting since the last call.
+  MonoTime::duration take_waited_time() { return std::exchange(waited_, {}); }
 
  private:
   void serve_next_turn();
@@ -45,6 +48,8 @@ class TurnShare {
   std::deque<Waiter*> line_;
   MonoTime began_{};      // when the waiting sessions were last served
   bool planned_ = false;  // serve() is scheduled
+  MonoTime planned_at_{};
+  MonoTime::duration waited_{};
   Guard guard_;
 };
 

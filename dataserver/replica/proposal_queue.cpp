@@ -272,6 +272,8 @@ void ProposalQueue::record_commit(const Proposal& batch) {
     gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
   gathered_ = 0;
   pace_.record_commit(batch.sealed_at, now);
+  if (now - batch.since > limits::kLinkQueueTime && bytes() >= full_batch_bytes())
+    backlog_until_ = now + limits::kLinkQueueTime;
 }
 
 // --- batches that run ahead of the log: see ReplicatedStore::run_ahead ---
@@ -473,7 +475,8 @@ void ProposalQueue::end_overdue() {
 bool ProposalQueue::was_held_up() {
   const auto busy_time = world_.clock.busy_time();
   const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
-  return is_running_ahead() || (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
+  return is_running_ahead() || has_backlog() ||
+         (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
 }
 
 // Stamped writes keep their place, because their sender repeats them, and has sent others after them.

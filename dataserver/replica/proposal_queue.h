@@ -83,6 +83,8 @@ class ProposalQueue {
 
   // --- state ---
   bool has_batch() const;
+  // Whether batches are being committed, but more slowly than commands arrive.
+  bool has_backlog() const { return leads() && world_.clock.turn_time() < backlog_until_; }
   bool is_running_ahead() const { return !queued_.empty() && queued_.front().is_running; }
   // Of all that is not applied yet.
   std::size_t bytes() const { return bytes_ + (open_ == nullptr ? 0 : open_->writer.bytes()); }
@@ -171,6 +173,7 @@ class ProposalQueue {
 
   std::chrono::microseconds busy_time_{0};  // the clock's, at the last end_overdue()
   MonoTime held_up_at_{};                   // deadlines count from here at the earliest
+  MonoTime backlog_until_{};
   Guard guard_;
 };
 

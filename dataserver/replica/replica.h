@@ -80,6 +80,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void on_idle();
   // Whether it leads, and commands may have to wait for another replica that is busy.
   bool awaits_busy_replica() const { return leads() && driver_.has_busy_peer(); }
+  bool has_backlog() const { return queue_.has_backlog(); }
   // Call it every limits::kHousekeepingInterval: advances log time, and ends commands that have waited too
   // long.
   void tick();

@@ -251,7 +251,10 @@ void PeerControl::on_load_changed() {
 void PeerControl::tick() {
   on_load_changed();
   // The loop runs, so its streams send no busy signal, but commands wait all the same.
-  if (!shard_.work().is_busy() && (replica() == nullptr || !replica()->awaits_busy_replica())) return;
+  const bool is_saturated = process_.turns.take_waited_time() >= limits::kBusyAfter;
+  const bool is_log_busy =
+      replica() != nullptr && (replica()->awaits_busy_replica() || replica()->has_backlog());
+  if (!is_saturated && !is_log_busy && !shard_.work().is_busy()) return;
   for (const auto& [id, peer] : peers_) {
     if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
     write_message(peer->stream->output(), BusyMessage{});

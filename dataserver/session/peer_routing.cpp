@@ -32,7 +32,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   // client.
   if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
   // Only the log knows what became of a command with a stamp.
-  if ((call.stamp->session == 0 || message.term == 0) && message.deadline < shard_.log_time())
+  if ((call.stamp->session == 0 || message.term == 0) && is_overdue(message.deadline))
     return send_back(ReplyStatus::kTooLate);
   if (call.args.empty()) return refuse("ERR no arguments, or too many");
   if (call.row == nullptr) return refuse(find_command(call.args).error);
@@ -56,6 +56,14 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
       placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
     return refuse(kCrossSlot);
   return serves_keys(message, call) || is_shard_offer(row, call.args) || send_back(ReplyStatus::kNotOwner);
+}
+
+// The commands of a burst have nearly the same deadline. If one is late, the rest go back with it, so that
+// none overtakes it and its sender can retry them all.
+bool PeerSession::is_overdue(UnixMs deadline) {
+  const UnixMs now = shard_.log_time();
+  if (deadline < now) missed_deadline_ = deadline;
+  return deadline < std::min(missed_deadline_, now) + limits::kLinkQueueTime.count();
 }
 
 // Whether the sender has allowed a command by users that have changed since. It checks the command again with

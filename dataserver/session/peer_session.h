@@ -86,6 +86,7 @@ class PeerSession final : private StreamHandler,
 
   // --- peer_routing.cpp ---
   bool accept(const CommandMessage& message, Call& call);
+  bool is_overdue(UnixMs deadline);
   bool has_outdated_users(TopologyVersion version);
   bool is_meant(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
@@ -142,6 +143,7 @@ class PeerSession final : private StreamHandler,
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
   TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
   MonoTime keeps_required_until_{};
+  UnixMs missed_deadline_ = 0;  // of the last command that came too late
   LinkMemory::Link memory_{
       process_.links,
       peer_.client.id,
