@@ -86,7 +86,9 @@ class DataServer::Impl final : private AcceptHandler,
       if (!restored) return restored.error();
     }
     if (const Result<void> started = users_.start(); !started) return started.error();
-    const ListenOptions listen{options_.connections_max, options_.connections_per_address_max};
+    const ListenOptions listen{.connections_max = options_.connections_max,
+                               .connections_per_address_max = options_.connections_per_address_max,
+                               .extra_links = limits::kExtraLinksMax};
     Result<std::unique_ptr<Listener>> listener = world_.network.listen(options_.addr, listen, *this);
     if (!listener) return listener.error();
     listener_ = std::move(*listener);

@@ -106,6 +106,7 @@ inline constexpr std::size_t kConsumedBytesMax = 16 * kMiB;
 // The default of --buffer-memory, and its least value. Its shares are in common/reactor/limits.h.
 inline constexpr std::size_t kBufferBytesTotal = 2 * kGiB;
 inline constexpr std::size_t kBufferBytesMin = kMiB;
+// For each answer of a peer during its handshake.
 inline constexpr auto kHandshakeTimeout = std::chrono::seconds(10);
 inline constexpr auto kConnectTimeout = std::chrono::seconds(2);
 // A look-up of a host name that takes longer returns the last known addresses.
@@ -166,7 +167,12 @@ inline constexpr std::uint32_t kConnectionsPerAddressMax = 20000;  // --connecti
 // At --health-addr, where anybody may connect: probes and a few Prometheus servers.
 inline constexpr std::uint32_t kHealthConnectionsMax = 256;
 inline constexpr std::uint32_t kHealthConnectionsPerAddressMax = 32;
-inline constexpr int kListenBacklog = 511;
+// Links that a data server still accepts when clients have filled it: its replicas', and those of 80 proxies.
+inline constexpr std::uint32_t kExtraLinksMax = 1024;
+// Linux's default maximum. A connection beyond it, perhaps a link, is retried only after a second.
+inline constexpr int kListenBacklog = 4096;
+// Accepting so many takes a few milliseconds.
+inline constexpr int kTurnAcceptsMax = 256;
 // Descriptors kept free for files and for connections to data servers; accepting stops short of them.
 inline constexpr int kReservedDescriptors = 64;
 

@@ -1,31 +1,36 @@
 #include "common/net/handshake_queue.h"
 
+#include <algorithm>
+
 #include "common/base/limits.h"
 #include "common/net/stream_core.h"
 
 namespace ringhold {
 
-bool HandshakeQueue::admit(StreamCore& core, bool has_begun) {
+bool HandshakeQueue::admit(StreamCore& core, Rank rank) {
   const bool is_reserved = std::erase(resumed_, &core) > 0;
-  if (is_reserved || (waiting_.empty() && steps_ + resumed_.size() < limits::kTurnHandshakeStepsMax)) {
+  const bool is_first = std::ranges::all_of(waiting_, [](const auto& line) { return line.empty(); });
+  if (is_reserved || (is_first && steps_ + resumed_.size() < limits::kTurnHandshakeStepsMax)) {
     ++steps_;
     return true;
   }
-  waiting_.insert(has_begun ? waiting_.begin() : waiting_.end(), &core);
+  waiting_[static_cast<std::size_t>(rank)].push_back(&core);
   return false;
 }
 
 void HandshakeQueue::remove(StreamCore& core) {
-  std::erase(waiting_, &core);
+  for (auto& line : waiting_) std::erase(line, &core);
   std::erase(resumed_, &core);
 }
 
 void HandshakeQueue::end_turn() {
   steps_ = 0;
-  while (!waiting_.empty() && resumed_.size() < limits::kTurnHandshakeStepsMax) {
-    resumed_.push_back(waiting_.front());
-    waiting_.pop_front();
-    resumed_.back()->resume_turn();
+  for (auto& line : waiting_) {
+    while (!line.empty() && resumed_.size() < limits::kTurnHandshakeStepsMax) {
+      resumed_.push_back(line.front());
+      line.pop_front();
+      resumed_.back()->resume_turn();
+    }
   }
 }
 

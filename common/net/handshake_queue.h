@@ -5,7 +5,9 @@
 // reading, so its bytes stay in the kernel.
 #pragma once
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <vector>
 
@@ -15,17 +17,19 @@ class StreamCore;
 
 class HandshakeQueue {
  public:
+  // Who goes first: links between servers, and then clients whose handshake has already cost something.
+  enum class Rank : std::uint8_t { kLink, kBegun, kNew };
+
   // Whether `core`, whose socket is readable, may take a step now. If not, it is queued, and gets
-  // resume_turn() when it may. Handshakes that have begun go first, so that an overload does not make all of
-  // them time out.
-  bool admit(StreamCore& core, bool has_begun);
+  // resume_turn() when it may.
+  bool admit(StreamCore& core, Rank rank);
   void remove(StreamCore& core);
   void end_turn();
 
  private:
-  std::deque<StreamCore*> waiting_;
-  std::vector<StreamCore*> resumed_;  // each has a step reserved
-  std::size_t steps_ = 0;             // taken in this turn
+  std::array<std::deque<StreamCore*>, 3> waiting_;  // by rank
+  std::vector<StreamCore*> resumed_;                // each has a step reserved
+  std::size_t steps_ = 0;                           // taken in this turn
 };
 
 }  // namespace ringhold

@@ -45,6 +45,8 @@ class HandshakeObserver {
   // The peer closed the connection during the handshake, without an alert. Browsers do this when they first
   // find out whether a certificate is asked for, and when they have opened more connections than they need.
   virtual void on_left(StreamCore& core, const Error& why) = 0;
+  // Like on_refused: it was admitted only in case it is a link, and is none.
+  virtual void on_over_limit(StreamCore& core, const Error& why) = 0;
   // The connection was never established; destroy the core now.
   virtual void on_gone(StreamCore& core) = 0;
 };
@@ -58,6 +60,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
     std::shared_ptr<void> admission;
     HandshakeObserver* observer;
     bool asks_for_certificate;
+    std::string refusal;  // if not empty, only a link is accepted, and this is the reason
   };
   struct Outgoing {
     Address address;
@@ -117,7 +120,10 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void on_connect(Result<uv_tcp_t*> connected);
   void start_client_handshake();
   bool waits_for_handshake_step();
-  void advance_handshake();
+  std::string_view peek() const;
+  void on_handshake_timeout();
+  void turn_away();
+  void advance_handshake(std::string_view received = {});
   void established();
   std::string reason_to_refuse() const;
   void refuse(Error why);
@@ -179,7 +185,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   ByteBuffer queued_;                        // ciphertext that waits for write_
   std::unique_ptr<BusySignals::Line> line_;  // null: no other thread uses the session
 
-  Error why_;  // set from kClosing on, or after a failed write
+  Error why_;  // set from kClosing on, after a failed write, or with must_be_link_
   OutputChain chain_;
   BufferMemory::Account account_;
   std::uint64_t turn_ = 0;
@@ -189,6 +195,10 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool reading_ = false;        // whether libuv is reading
   bool dirty_ = false;
   bool asks_for_certificate_ = true;
+  bool must_be_link_ = false;
+  bool claims_link_ = false;  // by its ClientHello
+  bool has_received_ = false;
+  bool has_only_hello_ = false;  // so OpenSSL holds no more than for an open connection
   bool was_high_ = false;
   std::optional<int> end_pending_;  // the peer left while paused; see peer_left()
   bool is_half_closed_ = false;     // the peer sends no more, and the user still answers

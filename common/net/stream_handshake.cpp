@@ -1,11 +1,13 @@
 // From the first SYN to an open stream.
 #include <fmt/format.h>
+#include <sys/socket.h>
 
 #include <utility>
 
 #include "common/base/check.h"
 #include "common/net/stream_core.h"
 #include "common/net/uv_stream.h"
+#include "common/tls/client_hello.h"
 
 namespace ringhold {
 
@@ -22,7 +24,9 @@ std::shared_ptr<StreamCore> StreamCore::accept(StreamHub& hub, TlsContextPtr con
   core->admission_ = std::move(accepted.admission);
   core->observer_ = accepted.observer;
   core->asks_for_certificate_ = accepted.asks_for_certificate;
-  core->start_timer(hub.timeouts().handshake);
+  core->must_be_link_ = !accepted.refusal.empty();
+  core->why_ = Error{std::move(accepted.refusal)};
+  core->start_timer(core->must_be_link_ ? hub.timeouts().connect : hub.timeouts().handshake);
   core->adopt(accepted.socket);
   return core;
 }
@@ -50,15 +54,35 @@ void StreamCore::on_timer() {
     case State::kConnecting:
       return finish(Error{fmt::format("cannot connect to {}: no answer within {} ms", peer_.address.text(),
                                       hub_.timeouts().connect.count())});
-    case State::kHandshaking: {
-      const auto limit = tickets_ ? hub_.timeouts().connect : hub_.timeouts().handshake;
-      const Error why{fmt::format("the TLS handshake was not complete within {} ms", limit.count())};
-      if (observer_ != nullptr) observer_->on_refused(*this, why);
-      return finish(why);
-    }
+    case State::kHandshaking:
+      return on_handshake_timeout();
     default:
       return finish(why_);
   }
+}
+
+void StreamCore::on_handshake_timeout() {
+  const auto limit = tickets_ ? hub_.timeouts().connect : hub_.timeouts().handshake;
+  // The peer has done its part, and this server is the one that is late.
+  if (observer_ != nullptr && !write_broken_ && !peek().empty()) return start_timer(limit);
+  if (must_be_link_) return turn_away();
+  const Error why{fmt::format("the TLS handshake was not complete within {} ms", limit.count())};
+  if (observer_ != nullptr) observer_->on_refused(*this, why);
+  finish(why);
+}
+
+// The bytes that wait in the socket. They stay there; the view is valid until the loop's next read.
+std::string_view StreamCore::peek() const {
+  uv_os_fd_t fd = -1;
+  uv_fileno(reinterpret_cast<const uv_handle_t*>(socket_), &fd);
+  const uv_buf_t buffer = hub_.loop().read_buffer();
+  const ssize_t got = ::recv(fd, buffer.base, buffer.len, MSG_PEEK | MSG_DONTWAIT);
+  return {buffer.base, got > 0 ? static_cast<std::size_t>(got) : 0};
+}
+
+void StreamCore::turn_away() {
+  observer_->on_over_limit(*this, why_);
+  finish(why_);
 }
 
 void StreamCore::adopt(uv_tcp_t* socket) {
@@ -86,12 +110,21 @@ void StreamCore::start_client_handshake() {
 
 bool StreamCore::waits_for_handshake_step() {
   if (state_ != State::kHandshaking || observer_ == nullptr) return false;
-  resting_ = !hub_.handshakes().admit(*this, session_ != nullptr);
+  if (!has_received_) claims_link_ = offers_peer_protocol(peek());
+  if (must_be_link_ && !claims_link_) return false;  // refusing it costs no step
+  using Rank = HandshakeQueue::Rank;
+  const Rank of_client = has_received_ ? Rank::kBegun : Rank::kNew;
+  resting_ = !hub_.handshakes().admit(*this, claims_link_ ? Rank::kLink : of_client);
   return resting_;
 }
 
-void StreamCore::advance_handshake() {
+void StreamCore::advance_handshake(std::string_view received) {
+  if (must_be_link_ && !claims_link_) return turn_away();
+  has_only_hello_ = !std::exchange(has_received_, true) && is_lone_client_hello(received);
   const TlsSession::Status status = session_->handshake(hub_.scratch());
+  // The peer gets its whole time for each answer. TLS asks for at most two.
+  if (observer_ != nullptr && !write_broken_ && !hub_.scratch().empty())
+    start_timer(hub_.timeouts().handshake);
   send_scratch();
   if (status == TlsSession::Status::kFailed) {
     if (tickets_) tickets_->forget(peer_.address, peer_.protocol);
@@ -127,6 +160,7 @@ void StreamCore::established() {
 
 // The peer protocol is for nodes alone, on both ends.
 std::string StreamCore::reason_to_refuse() const {
+  if (must_be_link_ && !is_link()) return why_.message;
   if (peer_.protocol != Protocol::kPeer || peer_.role == Role::kNode) return {};
   if (!peer_.has_certificate) return fmt::format("{} needs a certificate", alpn_name(peer_.protocol));
   return fmt::format("{} needs a certificate with the role node (OU=node); this one (CN={}) has the role {}",

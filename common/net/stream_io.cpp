@@ -181,7 +181,7 @@ void StreamCore::receive(std::string_view ciphertext) {
     session_->feed(ciphertext);
     send_scratch();
   }
-  if (state_ == State::kHandshaking) advance_handshake();
+  if (state_ == State::kHandshaking) advance_handshake(ciphertext);
   if (state_ == State::kOpen) read_plaintext();
 }
 

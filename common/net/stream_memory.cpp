@@ -22,7 +22,7 @@ void StreamCore::count_memory() {
   std::size_t own = queued_.capacity() + chain_.own_bytes();
   if (stream_ != nullptr) {
     own += stream_->input().capacity() + stream_->output().capacity() + stream_->held();
-  } else if (session_ != nullptr) {
+  } else if (session_ != nullptr && !has_only_hello_) {
     own += limits::kHandshakeBytes;
   }
   if (write_ != nullptr) own += write_->bytes.capacity();

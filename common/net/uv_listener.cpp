@@ -1,6 +1,7 @@
 #include "common/net/uv_listener.h"
 
 #include <fmt/format.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <utility>
@@ -102,51 +103,77 @@ UvListener::~UvListener() {
   }
 }
 
-void UvListener::on_connection(int status) {
-  if (status != 0) return log_refusal(address_, uv_strerror(status));
+uv_tcp_t* UvListener::new_socket() {
   auto* socket = new uv_tcp_t;
   uv_tcp_init(network_.hub().loop().uv(), socket);
   socket->data = nullptr;
+  return socket;
+}
+
+void UvListener::on_connection(int status) {
+  if (status != 0) return log_refusal(address_, uv_strerror(status));
+  uv_tcp_t* socket = new_socket();
+  if (uv_accept(reinterpret_cast<uv_stream_t*>(socket_), reinterpret_cast<uv_stream_t*>(socket)) != 0)
+    return close_and_free(socket);
+  take(socket);
+  // From 1.45 on, libuv accepts one connection in a turn. In the kernel's queue, links cannot pass clients.
+  uv_os_fd_t port = -1;
+  uv_fileno(reinterpret_cast<uv_handle_t*>(socket_), &port);
+  for (int taken = 1; taken < limits::kTurnAcceptsMax; ++taken) {
+    const int fd = ::accept4(port, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd < 0) return;
+    socket = new_socket();
+    INVARIANT(uv_tcp_open(socket, fd) == 0);
+    take(socket);
+  }
+}
+
+void UvListener::take(uv_tcp_t* socket) {
   sockaddr_storage name{};
   int size = sizeof(name);
-  if (uv_accept(reinterpret_cast<uv_stream_t*>(socket_), reinterpret_cast<uv_stream_t*>(socket)) != 0 ||
-      uv_tcp_getpeername(socket, reinterpret_cast<sockaddr*>(&name), &size) != 0) {
+  if (uv_tcp_getpeername(socket, reinterpret_cast<sockaddr*>(&name), &size) != 0)
     return close_and_free(socket);  // it has gone already
+  StreamCore::Accepted accepted{socket, address_of(name), nullptr, this, options_.asks_for_certificate, {}};
+  admit(accepted);
+  if (!accepted.admission) {
+    reject(accepted.peer, accepted.refusal);
+    return close_and_free(socket);
   }
-  Address peer = address_of(name);
-  auto admission = admit(peer, socket);
-  if (!admission) return close_and_free(socket);
-  auto core = StreamCore::accept(
-      network_.hub(), network_.context(),
-      {socket, std::move(peer), std::move(admission), this, options_.asks_for_certificate});
+  auto core = StreamCore::accept(network_.hub(), network_.context(), std::move(accepted));
   handshaking_.emplace(core.get(), std::move(core));
 }
 
-std::shared_ptr<void> UvListener::admit(const Address& peer, uv_tcp_t* socket) {
+void UvListener::admit(StreamCore::Accepted& accepted) {
   uv_os_fd_t fd = -1;
-  uv_fileno(reinterpret_cast<uv_handle_t*>(socket), &fd);
+  uv_fileno(reinterpret_cast<uv_handle_t*>(accepted.socket), &fd);
   // The kernel gives the smallest number that is free, so a high one says how many are in use.
   const int most = descriptor_limit();
   if (fd >= most - std::min(limits::kReservedDescriptors, most / 4)) {
-    ++network_.hub().figures().connections_rejected;
-    log_refusal(peer, fmt::format("this process is at its limit of {} open files (ulimit -n)", most));
-    return nullptr;
+    accepted.refusal = fmt::format("this process is at its limit of {} open files (ulimit -n)", most);
+    return;
   }
-  switch (counter_->admit(peer.host, {options_.connections_max, options_.connections_per_address_max})) {
+  const std::string& host = accepted.peer.host;
+  switch (counter_->admit(host, {options_.connections_max, options_.connections_per_address_max})) {
     case ConnectionCounter::Verdict::kAdmitted:
-      return std::make_shared<Admission>(counter_, open_, peer.host);
+      accepted.admission = std::make_shared<Admission>(counter_, open_, host);
+      return;
     case ConnectionCounter::Verdict::kTooMany:
-      ++network_.hub().figures().connections_rejected;
-      log_refusal(peer, fmt::format("{} connections are open (--connections-max)", options_.connections_max));
-      return nullptr;
+      accepted.refusal = fmt::format("{} connections are open (--connections-max)", options_.connections_max);
+      break;
     case ConnectionCounter::Verdict::kTooManyFromAddress:
-      ++network_.hub().figures().connections_rejected;
-      log_refusal(peer,
-                  fmt::format("{} connections are open from its address (--connections-per-address-max)",
-                              options_.connections_per_address_max));
-      return nullptr;
+      accepted.refusal =
+          fmt::format("{} connections are open from its address (--connections-per-address-max)",
+                      options_.connections_per_address_max);
+      break;
   }
-  return nullptr;
+  if (extra_links_->admit(host, {options_.extra_links, options_.extra_links}) ==
+      ConnectionCounter::Verdict::kAdmitted)
+    accepted.admission = std::make_shared<Admission>(extra_links_, open_, host);
+}
+
+void UvListener::reject(const Address& peer, const std::string& why) {
+  ++network_.hub().figures().connections_rejected;
+  log_refusal(peer, why);
 }
 
 void UvListener::log_refusal(const Address& peer, const std::string& why) {
@@ -172,6 +199,10 @@ void UvListener::on_refused(StreamCore& core, const Error& why) {
 void UvListener::on_left(StreamCore& core, const Error& why) {
   ++network_.hub().figures().handshakes_failed;
   log::debug("{}: {}", core.peer().address.text(), why.message);
+}
+
+void UvListener::on_over_limit(StreamCore& core, const Error& why) {
+  reject(core.peer().address, why.message);
 }
 
 void UvListener::on_gone(StreamCore& core) {

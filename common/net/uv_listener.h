@@ -35,13 +35,17 @@ class UvListener final : public Listener, private HandshakeObserver {
 
   void start(uv_tcp_t* socket, const Address& address, std::shared_ptr<SharedPort> shared);
   void on_connection(int status);
-  // Null if a limit is reached.
-  std::shared_ptr<void> admit(const Address& peer, uv_tcp_t* socket);
+  uv_tcp_t* new_socket();
+  void take(uv_tcp_t* socket);
+  // Sets its admission, its refusal, or both.
+  void admit(StreamCore::Accepted& accepted);
+  void reject(const Address& peer, const std::string& why);
   void log_refusal(const Address& peer, const std::string& why);
 
   void on_established(StreamCore& core) override;
   void on_refused(StreamCore& core, const Error& why) override;
   void on_left(StreamCore& core, const Error& why) override;
+  void on_over_limit(StreamCore& core, const Error& why) override;
   void on_gone(StreamCore& core) override;
 
   UvNetwork& network_;
@@ -52,6 +56,7 @@ class UvListener final : public Listener, private HandshakeObserver {
   std::shared_ptr<SharedPort> shared_;          // with the listeners of other loops on the same port
   std::shared_ptr<ConnectionCounter> counter_;  // shared with them and with the connections
   std::shared_ptr<std::uint32_t> open_ = std::make_shared<std::uint32_t>(0);  // shared with the connections
+  std::shared_ptr<ConnectionCounter> extra_links_ = std::make_shared<ConnectionCounter>();  // likewise
   std::unordered_map<StreamCore*, std::shared_ptr<StreamCore>> handshaking_;
   LogLimiter refusals_;
 };

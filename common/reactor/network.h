@@ -27,6 +27,8 @@ struct ListenOptions {
   bool share_port = false;
   // False: clients are not asked for one, and have no role.
   bool asks_for_certificate = true;
+  // Links from other servers that are accepted beyond the two limits.
+  std::uint32_t extra_links = 0;
 };
 
 // Destroying it stops accepting; accepted streams are not affected.

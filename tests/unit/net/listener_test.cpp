@@ -160,6 +160,22 @@ TEST_CASE("listener: a handshake that is not made in time ends") {
   CHECK(server.peers.empty());
 }
 
+TEST_CASE("listener: only links get in beyond the limit") {
+  TestWorld world({.connect = milliseconds(10000)});
+  TestServer server(world.world, {.connections_max = 1, .connections_per_address_max = 10, .extra_links = 1});
+  const auto gets_in = [&](TestPeer& peer, Protocol protocol) {
+    peer.stream = world.world.network.connect(server.address(), protocol, peer);
+    REQUIRE(world.run_until([&] { return peer.connected || peer.closed; }));
+    return peer.connected;
+  };
+  std::vector<TestPeer> peers(4);
+  CHECK(gets_in(peers[0], Protocol::kRedis));
+  CHECK_FALSE(gets_in(peers[1], Protocol::kRedis));
+  CHECK(gets_in(peers[2], Protocol::kPeer));
+  CHECK_FALSE(gets_in(peers[3], Protocol::kPeer));
+  CHECK(world.world.network.figures().connections_rejected == 2);
+}
+
 TEST_CASE("listener: the handshakes of many clients are spread over several turns") {
   TestWorld world({.connect = milliseconds(10000)});
   TestServer server(world.world);
