@@ -116,7 +116,6 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.election_timeout = flags.election_timeout;
   options.backup_file = flags.backup;
   options.backup_interval = *parse_duration(flags.backup_interval);
-  options.connections_max = flags.connections_max;
   options.connections_per_address_max = flags.connections_per_address_max;
   options.deadline = flags.deadline;
   options.build_id = RINGHOLD_VERSION;
@@ -148,6 +147,7 @@ Result<void> serve(const Flags& flags) {
   if (Result<void> read = passwords.start(); !read) return read;
   DataServerOptions options = options_from(flags, passwords.authenticator(), certificate_ends);
   options.process_memory = memory_limit;
+  options.connections_max = connections_max_of(flags, budget.buffer_bytes);
   options.max_memory = budget.keys_bytes;
   options.script_memory = budget.script_bytes;
   options.tenant_script_time = std::min(flags.tenant_script_time, std::chrono::milliseconds(INT32_MAX));

@@ -65,7 +65,6 @@ ProxyOptions options_from(const Flags& flags, std::shared_ptr<const Authenticato
   options.servers_file = flags.servers;
   options.conns = flags.conns;
   options.deadline = flags.deadline;
-  options.connections_max = flags.connections_max;
   options.connections_per_address_max = flags.connections_per_address_max;
   SystemRng rng;
   options.first_client_id = draw_first_client_id(rng);
@@ -154,8 +153,9 @@ Result<void> serve(const Flags& flags) {
     workers.push_back(std::make_unique<Reactor>(resources, *tls));
     worlds.push_back(workers.back()->world());
   }
-  Proxy proxy(control.world(), std::move(worlds),
-              options_from(flags, passwords.authenticator(), certificate_ends));
+  ProxyOptions options = options_from(flags, passwords.authenticator(), certificate_ends);
+  options.connections_max = connections_max_of(flags, buffer_bytes);
+  Proxy proxy(control.world(), std::move(worlds), std::move(options));
   const auto address = proxy.start();
   if (!address) return address.error();
 

@@ -179,7 +179,8 @@ void CommandLine::flag(const std::string& name, bool& target, const std::string&
 
 void CommandLine::number(const std::string& name, std::uint32_t& target,
                          std::pair<std::uint32_t, std::uint32_t> range, const std::string& help) {
-  option(name, std::to_string(target), help, [&target, range](const std::string& text) -> Result<void> {
+  const std::string current = target < range.first ? "" : std::to_string(target);
+  option(name, current, help, [&target, range](const std::string& text) -> Result<void> {
     const auto value = parse_whole_number(text);
     if (!value || *value < range.first || *value > range.second) {
       return Error{

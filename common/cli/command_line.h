@@ -36,6 +36,7 @@ class CommandLine {
   // by --help. Targets must outlive parse().
   void text(const std::string& name, std::string& target, const std::string& help);
   void flag(const std::string& name, bool& target, const std::string& help);
+  // A `target` below the range has no default to show.
   void number(const std::string& name, std::uint32_t& target, std::pair<std::uint32_t, std::uint32_t> range,
               const std::string& help);
   void size(const std::string& name, std::uint64_t& target, const std::string& help);

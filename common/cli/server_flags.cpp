@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "common/reactor/limits.h"
+
 namespace ringhold {
 
 namespace {
@@ -10,6 +12,10 @@ constexpr std::uint32_t kConnectionsLimitMax =
     1000000;  // more descriptors than Linux gives a process by default
 
 }  // namespace
+
+std::uint32_t connections_max_of(const ServerFlags& flags, std::uint64_t buffer_bytes) {
+  return flags.connections_max != 0 ? flags.connections_max : limits::default_connections_max(buffer_bytes);
+}
 
 void declare(CommandLine& line, ServerFlags& flags) {
   line.address("addr", flags.addr, "HOST:PORT to listen on; port 0 picks a free one");
@@ -29,7 +35,7 @@ void declare(CommandLine& line, ServerFlags& flags) {
   line.text("acl-file", flags.acl_file,
             "The users of the whole cluster, in the format of Redis's aclfile; it is watched");
   line.number("connections-max", flags.connections_max, {1, kConnectionsLimitMax},
-              "The most connections in total");
+              "The most connections (default: 20000, or fewer by --buffer-memory)");
   line.number("connections-per-address-max", flags.connections_per_address_max, {1, kConnectionsLimitMax},
               "The most connections from one address");
   line.size("buffer-memory", flags.buffer_memory,

@@ -21,11 +21,13 @@ struct ServerFlags {
   TlsOptions tls{"certs/server.crt", "certs/server.key", "certs/ca.crt", ClientAuth::kRequired};
   std::string acl_file;
   std::string password_file;
-  std::uint32_t connections_max = limits::kConnectionsMax;
+  std::uint32_t connections_max = 0;  // 0: not given
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;
   std::optional<std::uint64_t> buffer_memory;
   std::chrono::milliseconds deadline{2000};
 };
+
+std::uint32_t connections_max_of(const ServerFlags& flags, std::uint64_t buffer_bytes);
 
 void declare(CommandLine& line, ServerFlags& flags);
 

@@ -67,6 +67,11 @@ constexpr std::size_t tracking_share(std::size_t total, std::size_t tables) {
 constexpr std::size_t script_texts_share(std::size_t total) {
   return total / 4;
 }
+// The default of --connections-max. Connections are outside the account; if all are busy, they take twice as
+// much again.
+constexpr std::uint32_t default_connections_max(std::size_t total) {
+  return static_cast<std::uint32_t>(std::clamp<std::size_t>(total / (32 * kKiB), 1024, kConnectionsMax));
+}
 // Requests that one loop keeps for reuse.
 constexpr std::size_t spare_requests_max(std::size_t total) {
   return std::max<std::size_t>(total / 64 / kUpstreamRequestBytes, 256);
