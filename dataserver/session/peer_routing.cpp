@@ -61,9 +61,11 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
 // The commands of a burst have nearly the same deadline. If one is late, the rest go back with it, so that
 // none overtakes it and its sender can retry them all.
 bool PeerSession::is_overdue(UnixMs deadline) {
-  const UnixMs now = shard_.log_time();
-  if (deadline < now) missed_deadline_ = deadline;
-  return deadline < std::min(missed_deadline_, now) + limits::kLinkQueueTime.count();
+  if (deadline >= missed_deadline_ && deadline < missed_deadline_ + limits::kLinkQueueTime.count())
+    return true;
+  if (deadline >= shard_.log_time()) return false;
+  missed_deadline_ = deadline;
+  return true;
 }
 
 // Whether the sender has allowed a command by users that have changed since. It checks the command again with

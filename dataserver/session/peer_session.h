@@ -143,7 +143,7 @@ class PeerSession final : private StreamHandler,
   std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
   TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
   MonoTime keeps_required_until_{};
-  UnixMs missed_deadline_ = 0;  // of the last command that came too late
+  UnixMs missed_deadline_ = 0;  // of the first command of the last late burst
   LinkMemory::Link memory_{
       process_.links,
       peer_.client.id,
