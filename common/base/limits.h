@@ -136,6 +136,8 @@ inline constexpr auto kLinkGatherTimeMax = std::chrono::microseconds(500);
 inline constexpr std::size_t kTurnBytesMax = kMiB;
 // Steps of incoming TLS handshakes in one turn. A handshake has two.
 inline constexpr std::size_t kTurnHandshakeStepsMax = 32;
+// ... and their time, which ends first on a slow or crowded machine.
+inline constexpr auto kTurnHandshakeTime = std::chrono::milliseconds(20);
 // After this time, sessions with more work continue in a later turn (TurnShare).
 inline constexpr auto kTurnTime = std::chrono::milliseconds(2);
 // A larger append is split into disk requests of this size, because a log's writes wait behind them, because

@@ -7,10 +7,13 @@
 
 namespace ringhold {
 
-bool HandshakeQueue::admit(StreamCore& core, Rank rank) {
+bool HandshakeQueue::admit(StreamCore& core, Rank rank, MonoTime now) {
+  if (steps_ == 0) first_step_at_ = now;
+  const bool has_time = rank == Rank::kLink || now - first_step_at_ < limits::kTurnHandshakeTime;
+  if (!has_time && std::ranges::find(resumed_, &core) != resumed_.end()) return false;
   const bool is_reserved = std::erase(resumed_, &core) > 0;
   const bool is_first = std::ranges::all_of(waiting_, [](const auto& line) { return line.empty(); });
-  if (is_reserved || (is_first && steps_ + resumed_.size() < limits::kTurnHandshakeStepsMax)) {
+  if (is_reserved || (has_time && is_first && steps_ + resumed_.size() < limits::kTurnHandshakeStepsMax)) {
     ++steps_;
     return true;
   }
@@ -29,9 +32,9 @@ void HandshakeQueue::end_turn() {
     while (!line.empty() && resumed_.size() < limits::kTurnHandshakeStepsMax) {
       resumed_.push_back(line.front());
       line.pop_front();
-      resumed_.back()->resume_turn();
     }
   }
+  for (StreamCore* core : resumed_) core->resume_turn();
 }
 
 }  // namespace ringhold

@@ -1,6 +1,6 @@
 // HandshakeQueue: limits the steps of incoming TLS handshakes in one turn of a loop.
 //
-// A step costs up to a millisecond. Without a limit, a thousand clients that connect at once would delay all
+// A step costs about a millisecond. Without a limit, a thousand clients that connect at once would delay all
 // replies, and a leader's heartbeats, for longer than an election takes. A stream that has to wait stops
 // reading, so its bytes stay in the kernel.
 #pragma once
@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <deque>
 #include <vector>
+
+#include "common/reactor/clock.h"
 
 namespace ringhold {
 
@@ -22,7 +24,7 @@ class HandshakeQueue {
 
   // Whether `core`, whose socket is readable, may take a step now. If not, it is queued, and gets
   // resume_turn() when it may.
-  bool admit(StreamCore& core, Rank rank);
+  bool admit(StreamCore& core, Rank rank, MonoTime now);
   void remove(StreamCore& core);
   void end_turn();
 
@@ -30,6 +32,7 @@ class HandshakeQueue {
   std::array<std::deque<StreamCore*>, 3> waiting_;  // by rank
   std::vector<StreamCore*> resumed_;                // each has a step reserved
   std::size_t steps_ = 0;                           // taken in this turn
+  MonoTime first_step_at_{};
 };
 
 }  // namespace ringhold

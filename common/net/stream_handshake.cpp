@@ -114,7 +114,7 @@ bool StreamCore::waits_for_handshake_step() {
   if (must_be_link_ && !claims_link_) return false;  // refusing it costs no step
   using Rank = HandshakeQueue::Rank;
   const Rank of_client = has_received_ ? Rank::kBegun : Rank::kNew;
-  resting_ = !hub_.handshakes().admit(*this, claims_link_ ? Rank::kLink : of_client);
+  resting_ = !hub_.handshakes().admit(*this, claims_link_ ? Rank::kLink : of_client, hub_.loop().now());
   return resting_;
 }
 

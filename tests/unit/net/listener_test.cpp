@@ -1,8 +1,10 @@
 // Who is let in through a port, and who is not.
 #include <doctest/doctest.h>
+
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <thread>
 
 #include <cerrno>
 #include <string>
@@ -158,6 +160,20 @@ TEST_CASE("listener: a handshake that is not made in time ends") {
   CHECK(world.reactor.loop().now() - start < milliseconds(2000));
   REQUIRE(world.run_until([&] { return (*server.listening)->connections() == 0; }));
   CHECK(server.peers.empty());
+}
+
+TEST_CASE("listener: a handshake does not time out while its bytes wait for the server") {
+  TestWorld world({.handshake = milliseconds(300)});
+  TestServer server(world.world);
+  RawSocket client(server.address());
+  REQUIRE(world.run_until([&] { return (*server.listening)->connections() == 1; }));
+  // Timers fire in order, so the loop reads nothing between this one and the handshake's.
+  const auto sends = world.reactor.loop().make_timer([&] { client.send("\x16\x03\x01"); });
+  sends->start(milliseconds(1));
+  std::this_thread::sleep_for(milliseconds(350));
+  world.reactor.loop().run_once();
+  CHECK((*server.listening)->connections() == 1);
+  CHECK(ends(world, client));
 }
 
 TEST_CASE("listener: only links get in beyond the limit") {
