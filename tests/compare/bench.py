@@ -80,15 +80,19 @@ class Bench:
         return self._context
 
     def tool(self, name, shared=False):
-        """A program or a shared library of this folder, compiled once and again when its source has changed."""
         if name not in self._tools:
-            source, program = HERE / f"{name}.cpp", self.cache / "tools" / name
-            if not program.exists() or program.stat().st_mtime < source.stat().st_mtime:
-                program.parent.mkdir(parents=True, exist_ok=True)
-                flags = ["-std=c++20", "-O2", "-Wall", "-Wextra", "-o", program, source]
-                flags += ["-shared", "-fPIC"] if shared else ["-lssl", "-lcrypto", "-ljemalloc"]
-                ended = subprocess.run(["c++", *flags], capture_output=True, text=True, check=False)
-                if ended.returncode != 0:
-                    raise Failed(f"{name}.cpp does not compile: {ended.stderr.strip().splitlines()[0]}")
-            self._tools[name] = program
+            self._tools[name] = compiled(name, self.cache / "tools", shared)
         return self._tools[name]
+
+
+def compiled(name, folder, shared=False):
+    """A program or a shared library of this folder, compiled into `folder` once, and again when its source has changed."""
+    source, program = HERE / f"{name}.cpp", folder / name
+    if not program.exists() or program.stat().st_mtime < max(path.stat().st_mtime for path in (source, *HERE.glob("*.h"))):
+        program.parent.mkdir(parents=True, exist_ok=True)
+        flags = ["-std=c++20", "-O2", "-Wall", "-Wextra", "-o", program, source]
+        flags += ["-shared", "-fPIC"] if shared else ["-lssl", "-lcrypto", "-ljemalloc"]
+        ended = subprocess.run(["c++", *flags], capture_output=True, text=True, check=False)
+        if ended.returncode != 0:
+            raise Failed(f"{name}.cpp does not compile: {ended.stderr.strip().splitlines()[0]}")
+    return program

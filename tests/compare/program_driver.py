@@ -77,9 +77,9 @@ class Tally:
 class Program:
     """Runs within `with`, and sends nothing until it has a `rate`. A request that is due while the program has its fill is left out."""
 
-    def __init__(self, name, port, certs, log_path, database=None, large_every=0):
-        """`large_every`: one job in so many has 1 MB."""
-        self.name, self.kind, self.port, self.log_path = name, KINDS[name], port, log_path
+    def __init__(self, name, port, certs, log_path, database=None, large_every=0, kind=None):
+        """`large_every`: one job in so many has 1 MB. `kind` replaces the one of that name."""
+        self.name, self.kind, self.port, self.log_path = name, kind or KINDS[name], port, log_path
         self.database = self.kind.database if database is None else database
         self.large_every = large_every if self.kind.has_jobs else 0
         self.arguments = (f"127.0.0.1:{port}", self.database, certs.ca, certs.cert("client"), certs.key("client"))

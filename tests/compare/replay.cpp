@@ -11,23 +11,20 @@
 //
 // An error or a nil in any reply ends the program: a refusal or a miss must not pass for a fast success.
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <openssl/ssl.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <deque>
-#include <fstream>
 #include <iostream>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "generator.h"
 
 namespace {
 
@@ -35,33 +32,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr int kSilenceMsMax = 30'000;
-// Sockets block, so a pipeline must fit into their buffers while its replies are not read.
-constexpr size_t kPipelineBytesMax = 256 * 1024;
 constexpr std::string_view kWaitAof = "*4\r\n$7\r\nWAITAOF\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n0\r\n";
-
-[[noreturn]] void fail(const std::string& what) {
-  std::fprintf(stderr, "replay: %s\n", what.c_str());
-  std::exit(1);
-}
-
-struct Pipeline {
-  long replies = 0;
-  std::string bytes;
-};
-
-std::vector<Pipeline> read_pipelines(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::vector<Pipeline> pipelines;
-  long replies = 0;
-  size_t bytes = 0;
-  while (file >> replies >> bytes && file.get() == '\n') {
-    if (replies < 1 || bytes > kPipelineBytesMax) fail("a pipeline of " + path + " is empty or too large");
-    pipelines.push_back({replies, std::string(bytes, '\0')});
-    file.read(pipelines.back().bytes.data(), static_cast<std::streamsize>(bytes));
-  }
-  if (pipelines.empty()) fail(path + " has no pipelines");
-  return pipelines;
-}
 
 struct Client {
   SSL* ssl = nullptr;
@@ -137,16 +108,7 @@ class Replay {
 
  private:
   void connect() {
-    const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(static_cast<uint16_t>(port_));
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    const int on = 1;
-    setsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (::connect(descriptor, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
-      fail("cannot connect to port " + std::to_string(port_));
-    }
+    const int descriptor = connect_to(port_, SOCK_STREAM);
     Client& client = clients_.emplace_back();
     client.ssl = SSL_new(context_);
     SSL_set_fd(client.ssl, descriptor);
@@ -221,16 +183,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: replay PORT CERT KEY CA\n");
     return 2;
   }
-  SSL_CTX* context = SSL_CTX_new(TLS_client_method());
-  SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
-  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-  SSL_CTX_clear_mode(context, SSL_MODE_AUTO_RETRY);
-  if (SSL_CTX_use_certificate_chain_file(context, argv[2]) != 1 ||
-      SSL_CTX_use_PrivateKey_file(context, argv[3], SSL_FILETYPE_PEM) != 1 ||
-      SSL_CTX_load_verify_locations(context, argv[4], nullptr) != 1) {
-    fail("cannot use this certificate, key or CA");
-  }
-  Replay replay(std::atoi(argv[1]), context);
+  Replay replay(std::atoi(argv[1]), client_context(argv[2], argv[3], argv[4]));
   size_t clients = 0;
   double seconds = 0;
   bool waits = false;

@@ -39,13 +39,14 @@ def open_running(bench, name, kinds, program, **options):
         yield system, running
 
 
-def beside_whole(bench, system, program):
+def beside_whole(bench, system, program, kind=None):
     samples = []
     for database in (0, 1):
-        with Program(program, system.port, bench.certs, system.folder / f"{program}.log", database) as running:
+        with Program(program, system.port, bench.certs, system.folder / f"{program}.log", database, kind=kind) as running:
             running.warm_up()
             samples.append(at_peak(bench, (system, running)))
-    return {**samples[0], "whole_requests_per_s": samples[1]["requests_per_s"]}
+    spread, whole = (sample["requests_per_s"] for sample in samples)
+    return {**samples[0], "whole_requests_per_s": whole, "whole_ratio": spread / whole}
 
 
 def at_peak(bench, target):

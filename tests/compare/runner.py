@@ -9,6 +9,7 @@ import rows_applications
 import rows_backup
 import rows_clients
 import rows_cluster
+import rows_crowds
 import rows_documents
 import rows_durable
 import rows_handshakes
@@ -18,6 +19,7 @@ import rows_mixed
 import rows_programs
 import rows_resize
 import rows_speed
+import rows_surge
 import rows_transfer
 import rows_types
 import table
@@ -29,7 +31,7 @@ from rows import BEFORE, OURS, Group
 
 def all_groups():
     kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_handshakes)
-    kinds += (rows_documents, rows_mixed, rows_across, rows_programs, rows_backup, rows_transfer, rows_resize, rows_durable)
+    kinds += (rows_documents, rows_mixed, rows_across, rows_crowds, rows_surge, rows_programs, rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 
 

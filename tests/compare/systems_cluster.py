@@ -1,6 +1,7 @@
 """Whole clusters behind a proxy, and the replicated Redis that durable ones are compared with."""
 
 import json
+import signal
 import statistics
 import sys
 
@@ -61,8 +62,12 @@ class DurableCluster(RingholdCluster):
         syncs = "ringhold_replica_log_syncs_total"
         return [statistics.mean(wire.metric(self.kept_connection(port), syncs) for port in ports) for ports in self.ports_of_shards]
 
-    def kill(self, port):
-        next(one for one in self.processes if one.name.endswith(f"-{port}")).process.kill()
+    def terms(self):
+        """The sum of the shards' terms, which each election raises."""
+        return sum(max(wire.metric(self.kept_connection(port), "ringhold_replica_term") for port in ports) for ports in self.ports_of_shards)
+
+    def kill(self, port, how=signal.SIGKILL):
+        next(one for one in self.processes if one.name.endswith(f"-{port}")).process.send_signal(how)
 
     def leads_all(self, port):
         with wire.connect(port, self.bench.context()) as connection:

@@ -4,7 +4,7 @@ import ssl
 import sys
 
 import celery
-from serving import TLS, URL, serve
+from serving import TLS, URL, count_of, serve
 
 app = celery.Celery("jobs", broker=URL, backend=URL)
 verified = {**TLS, "ssl_cert_reqs": ssl.CERT_REQUIRED}
@@ -31,6 +31,6 @@ def handle(number, payload):
 
 
 if sys.argv[1] == "worker":
-    app.worker_main(["--quiet", "worker", "--concurrency=2", "--without-gossip", "--without-mingle", "--loglevel=WARNING"])
+    app.worker_main(["--quiet", "worker", f"--concurrency={count_of('workers', 2)}", "--without-gossip", "--without-mingle", "--loglevel=WARNING"])
 else:
     serve(handle)

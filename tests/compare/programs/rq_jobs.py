@@ -1,4 +1,4 @@
-"""RQ: a request gives a job to one of two workers, which says when it has done the job. They do not fork for each job."""
+"""RQ: a request gives a job to one of the workers, which says when it has done the job. They do not fork for each job."""
 
 import os
 import sys
