@@ -11,6 +11,7 @@ import subprocess
 import time
 
 import contents
+import overload
 import phases
 from drills import Drills
 from harness import preload, workspace
@@ -76,6 +77,7 @@ def operate(cluster, archive, phase_seconds, faults):
         course = phases.Phases(cluster, programs, phase_seconds, faults)
         print(phases.HEADING, flush=True)
         settle_at_half_of_the_peak(course, programs)
+        course.run("surge", lambda: faults.extend(overload.faults_of_surge(cluster, max(phase_seconds / 6, 3))), may_wait=True)
         course.run("calm")
         follow = stack.enter_context(following(cluster, archive))
         course.run("first backup", lambda: wait_archived(cluster, follow, time.monotonic()))
