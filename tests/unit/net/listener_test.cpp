@@ -4,10 +4,10 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-#include <thread>
 
 #include <cerrno>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "common/loop/process_resources.h"
