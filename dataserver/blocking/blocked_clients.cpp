@@ -360,12 +360,13 @@ bool BlockedClients::put_off(Id id) {
   const Slot slot = slot_of(key.name, key.database);
   if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
   queues_.requeue(id);
+  for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);
   const Client& client = clients_.at(id);
   if (client.is_cancelled) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
     return true;
   }
-  put_off_[slot].insert(id);
+  put_off_[slot].clients.insert(id);
   if (client.is_shard_offer) serve_unlocked_keys(id);
   return true;
 }
@@ -378,9 +379,9 @@ void BlockedClients::on_unlocked() {
       continue;
     }
     // Mark the keys as ready again, so that the client that has waited longest gets the elements.
-    for (const Id id : next->second) {
+    std::ranges::copy(next->second.keys, std::back_inserter(ready_keys_));
+    for (const Id id : next->second.clients) {
       if (!clients_.contains(id)) continue;
-      for (const QueueName& name : queues_.queues_of(id)) ready_keys_.push_back(name.key);
       const Client& client = clients_.at(id);
       if (!queues_.is_woken(id) && (client.runs_as_sent || client.looks_once || may_be_retry(client.stamp)))
         queues_.wake(id);

@@ -95,6 +95,11 @@ class BlockedClients final : public HeldRequests,
     std::size_t count = 0;
     std::vector<Id> undecided;  // OFFERs that get their first answer when one of these ends
   };
+  // The wake-ups that wait for a locked slot. The keys outlast the clients, since others may wait there.
+  struct PutOff {
+    std::set<Id> clients;
+    std::set<NamedKey> keys;
+  };
   struct Outcome {
     HeldRequestHandler* handler;
     std::uint64_t request;
@@ -163,7 +168,7 @@ class BlockedClients final : public HeldRequests,
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
   std::map<std::uint64_t, Id> by_session_;  // by the session of their stamps
   std::vector<NamedKey> ready_keys_;        // keys with waiting clients and new elements
-  std::map<Slot, std::set<Id>> put_off_;    // see put_off()
+  std::map<Slot, PutOff> put_off_;          // see put_off()
   std::deque<Outcome> outcomes_;            // not reported yet
   std::size_t outcome_bytes_ = 0;           // of their replies, at most
   // Wake-ups that the log may still apply although nobody awaits their replies, by session and sequence of

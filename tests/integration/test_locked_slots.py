@@ -5,7 +5,7 @@ import itertools
 import time
 
 from harness.case import case
-from harness.cluster import Cluster, keys_of
+from harness.cluster import Cluster, keys_of, proxy
 from harness.replicas import ReplicatedCluster
 from harness.resp import encode
 from harness.wait import eventually
@@ -79,6 +79,30 @@ def the_longest_waiter_is_served_first():
             assert hasty.command("BRPOP", key, 1.5) is None
         assert [later.reply(), later.reply()] == [1, None]
         assert first.reply() == [key.encode(), b"job"]
+
+
+@case(slow=True)
+def the_next_waiter_is_woken_if_the_first_leaves_during_the_lock():
+    with Cluster(2, *SMALL[:2], dataserver_flags=SMALL) as cluster, contextlib.ExitStack() as stack:
+        key, other = keys_of(cluster.owners(), "b", 2)
+        stalled = proxy(cluster.servers_file, name="stalled", folder=cluster.folder).start()
+        *leavers, waiter, client = (stack.enter_context(node.connect()) for node in [stalled] * 20 + [cluster.proxy] * 2)
+        eventually(lambda: leavers[0].command("LLEN", key) == 0, "the second proxy serves")
+        for leaver in leavers:
+            leaver.send_command("BRPOP", key, other, 0)
+        with stalled.redis() as observer:
+            eventually(lambda: observer.info("clients")["blocked_clients"] == len(leavers), "its clients wait")
+            assert observer.brpop([key, other], 0.05) is None
+        stalled.pause()
+        waiter.send_command("BRPOP", key, 8)
+        assert client.command("BRPOP", key, 0.05) is None
+        # Each of them is offered the job for 100 ms, so the turn of one comes during the lock.
+        assert client.command("RPUSH", key, "job") == 1
+        with locked_key(cluster):
+            assert client.command("BRPOP", other, 0.3) is None
+            stalled.kill()
+            assert client.command("BRPOP", other, 0.1) is None
+        assert waiter.reply() == [key.encode(), b"job"]
 
 
 @case(slow=True)
