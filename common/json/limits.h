@@ -33,8 +33,11 @@ inline constexpr std::uint64_t kValueSteps = 8;
 inline constexpr std::uint64_t kPathPasses = 64;
 inline constexpr std::uint64_t kPassesPerPathPart = 16;
 inline constexpr std::uint64_t kPathPassesMax = 4096;
-// A filter may compare each value with each other. So a path also gets the square of its document's size, up
-// to this: about 10 ms.
-inline constexpr std::uint64_t kPairStepsMax = 2 * kMiB;
+// A filter may compare each value with each other, and `$..a..b` visits a value once for each ancestor. So a
+// path with up to this many `..` and unions also gets kPairSteps times the square of its document's size.
+inline constexpr std::size_t kRepeatingSegmentsMax = 2;
+inline constexpr std::uint64_t kPairSteps = 16;
+// Each further one can multiply the work. Such a path gets the square only once, up to this: about 50 ms.
+inline constexpr std::uint64_t kRepeatedStepsMax = 8 * kMiB;
 
 }  // namespace ringhold::limits

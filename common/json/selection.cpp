@@ -283,15 +283,33 @@ class Walk {
   std::map<std::size_t, Matches> from_root_;  // by operand: each is evaluated once
 };
 
+// Counts the segments after which a path may come to one value several times: `..` and unions.
+std::size_t repeating_segments(Steps steps) {
+  std::size_t count = 0;
+  bool begins_segment = true;
+  for (const Selector& step : steps) {
+    if (begins_segment && (step.descends || !step.ends_segment)) ++count;
+    begins_segment = step.ends_segment;
+  }
+  return count;
+}
+
 std::uint64_t path_steps_max(std::string_view document, const Path& path) {
   // A path has some work to do even in the smallest document.
   constexpr std::uint64_t kAddedBytes = 64;
   const std::uint64_t bytes = document.size() + kAddedBytes;
   std::uint64_t parts = path.selectors.size() + path.expressions.size();
-  for (const Operand& operand : path.operands) parts += 1 + operand.selectors.size();
+  std::size_t repeating = repeating_segments(path.selectors);
+  for (const Operand& operand : path.operands) {
+    parts += 1 + operand.selectors.size();
+    repeating += repeating_segments(operand.selectors);
+  }
+  const std::uint64_t for_pairs = repeating <= limits::kRepeatingSegmentsMax
+                                      ? limits::kPairSteps * bytes * bytes
+                                      : std::min(bytes * bytes, limits::kRepeatedStepsMax);
   const std::uint64_t passes =
       std::min(limits::kPathPasses + limits::kPassesPerPathPart * parts, limits::kPathPassesMax);
-  return passes * bytes + limits::kValueSteps * parts + std::min(bytes * bytes, limits::kPairStepsMax);
+  return passes * bytes + limits::kValueSteps * parts + for_pairs;
 }
 
 // The command goes on to read or change each match. Without repetitions, a byte is in at most one match for

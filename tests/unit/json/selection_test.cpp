@@ -220,8 +220,8 @@ TEST_CASE("paths: a small document allows little work, whatever its command has 
   for (const std::string& path : {"$" + times(3, "..*") + ".x", "$" + times(16, "[0,0]") + ".x",
                                   std::string("$..[?(@..[?(@..x)])]"), std::string("$..[?(@..*<$..*)]")})
     CHECK_MESSAGE(found_in(deep, path) == "spent", path);
-  const std::string wide = "[[\"" + times(10'000, "x") + "\"]]";
-  CHECK(found_in(wide, "$[0,0,0,0,0,0,0,0][0" + times(999, ",0") + "]").substr(0, 9) == "spent");
+  const std::string wide = "[[[\"" + times(10'000, "x") + "\"]]]";
+  CHECK(found_in(wide, "$[0,0][0,0,0,0][0" + times(999, ",0") + "]").substr(0, 9) == "spent");
 
   const std::string dense =
       "[" + times(100'000, "1,") + times(2000, times(30, "[") + times(30, "]") + ",") + "1]";
@@ -231,7 +231,10 @@ TEST_CASE("paths: a small document allows little work, whatever its command has 
     CHECK_MESSAGE(found_in(dense, path) != "spent", path);
     CHECK_MESSAGE(found_in(deep, path) != "spent", path);
   }
-  const std::string two_lists = "[[" + times(200, "1000,") + "7],[" + times(200, "2000,") + "7]]";
+  CHECK(found_in(deep, "$..*..*") != "spent");
+  const std::string thread = times(60, "[" + times(300, "1,")) + "1" + times(60, "]");
+  CHECK(found_in(thread, "$..[?(@..x)]") != "spent");
+  const std::string two_lists = "[[" + times(700, "1000,") + "7],[" + times(700, "2000,") + "7]]";
   CHECK(found_in(two_lists, "$[0][?(@==$[1][*])]") == "7");
 }
 
