@@ -14,6 +14,8 @@ void BlockedClients::look_at_keys(Id id, const WaitingCommand& command) {
   Client& client = clients_.at(id);
   const KeyByKey keys = *KeyByKey::parse(*command.row, command.args);
   const QueueKind kind = command.row->group == CommandGroup::kList ? QueueKind::kList : QueueKind::kSortedSet;
+  queues_.reserve(id, keys.size());
+  client.key_indexes.reserve(keys.size());
   bool is_empty = true;
   while (is_empty && client.next_key < keys.size()) {
     const std::size_t index = client.next_key++;

@@ -14,6 +14,12 @@ void WaitQueues::add_chooser(Id id, UnixMs since) {
   clients_[id] = {.since = since, .chooses = true};
 }
 
+void WaitQueues::reserve(Id id, std::size_t count) {
+  Client& client = clients_.at(id);
+  client.names.reserve(count);
+  client.memberships.reserve(count);
+}
+
 bool WaitQueues::join(Id id, const QueueName& name) {
   Client& client = clients_.at(id);
   if (!enter(id, client, name)) return false;

@@ -48,6 +48,8 @@ class WaitQueues {
   // Precondition: the id is new, and the names are distinct.
   void add(Id id, UnixMs since, std::vector<QueueName> names);
   void add_chooser(Id id, UnixMs since);
+  // Makes room for so many queues of the client.
+  void reserve(Id id, std::size_t count);
   // Adds a queue after the client's others; false if it has it already. Precondition of these: !is_woken(id)
   bool join(Id id, const QueueName& name);
   void remove(Id id);
