@@ -283,15 +283,33 @@ class Walk {
   std::map<std::size_t, Matches> from_root_;  // by operand: each is evaluated once
 };
 
-// Counts the segments after which a path may come to one value several times: `..` and unions.
-std::size_t repeating_segments(Steps steps) {
+std::size_t repeating_segments(const Path& path, Steps steps);
+
+// The work of a comparison's sides multiplies; that of the terms of `&&` and `||` only adds up.
+std::size_t repeating_in_filter(const Path& path, std::size_t index) {
+  const Expression& expression = path.expressions[index];
+  const bool has_operands = expression.kind >= Expression::Kind::kExists;
   std::size_t count = 0;
+  for (const std::size_t part : expression.parts) {
+    count = has_operands ? count + repeating_segments(path, path.operands[part].selectors)
+                         : std::max(count, repeating_in_filter(path, part));
+  }
+  return count;
+}
+
+// Counts the segments after which a path may come to one value several times: `..` and unions.
+std::size_t repeating_segments(const Path& path, Steps steps) {
+  std::size_t count = 0;
+  std::size_t most = 0;
   bool begins_segment = true;
   for (const Selector& step : steps) {
     if (begins_segment && (step.descends || !step.ends_segment)) ++count;
     begins_segment = step.ends_segment;
+    if (step.kind == Selector::Kind::kFilter)
+      most =
+          std::max(most, count + repeating_in_filter(path, static_cast<std::size_t>(step.first.value_or(0))));
   }
-  return count;
+  return std::max(most, count);
 }
 
 std::uint64_t path_steps_max(std::string_view document, const Path& path) {
@@ -299,12 +317,8 @@ std::uint64_t path_steps_max(std::string_view document, const Path& path) {
   constexpr std::uint64_t kAddedBytes = 64;
   const std::uint64_t bytes = document.size() + kAddedBytes;
   std::uint64_t parts = path.selectors.size() + path.expressions.size();
-  std::size_t repeating = repeating_segments(path.selectors);
-  for (const Operand& operand : path.operands) {
-    parts += 1 + operand.selectors.size();
-    repeating += repeating_segments(operand.selectors);
-  }
-  const std::uint64_t for_pairs = repeating <= limits::kRepeatingSegmentsMax
+  for (const Operand& operand : path.operands) parts += 1 + operand.selectors.size();
+  const std::uint64_t for_pairs = repeating_segments(path, path.selectors) <= limits::kRepeatingSegmentsMax
                                       ? limits::kPairSteps * bytes * bytes
                                       : std::min(bytes * bytes, limits::kRepeatedStepsMax);
   const std::uint64_t passes =

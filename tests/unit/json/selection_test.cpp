@@ -233,7 +233,7 @@ TEST_CASE("paths: a small document allows little work, whatever its command has 
   }
   CHECK(found_in(deep, "$..*..*") != "spent");
   const std::string thread = times(60, "[" + times(300, "1,")) + "1" + times(60, "]");
-  CHECK(found_in(thread, "$..[?(@..x)]") != "spent");
+  CHECK(found_in(thread, "$..[?(@..x||@..y)]") != "spent");
   const std::string two_lists = "[[" + times(700, "1000,") + "7],[" + times(700, "2000,") + "7]]";
   CHECK(found_in(two_lists, "$[0][?(@==$[1][*])]") == "7");
 }
