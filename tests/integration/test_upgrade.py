@@ -170,6 +170,24 @@ def transactions_go_on_while_shards_learn_groups():
 
 
 @case(timeout=2400, full_only=True)
+def a_wait_on_many_keys_goes_on_at_an_older_leader():
+    old = previous_programs(next(release.commit for release in RELEASES if release.level == 14))
+    made = ReplicatedCluster(3, 2)
+    with with_programs(made, old, made.servers.values()) as cluster, cluster.proxy.connect() as waiter, cluster.proxy.connect() as client:
+        keys = keys_of([owner[0] for owner in cluster.owners()], "b", 3)
+        newer = cluster["b1"]
+        replace(cluster, newer)
+        transfer = ("MEMBER", "TRANSFER", "b", cluster.address("b1"))
+        eventually(lambda: cluster.proxy.ringhold(*transfer, who="admin") and cluster.leader("b") is newer, "b1 leads", 30, 0.2)
+        assert client.command("BLPOP", *keys, 0.1) is None
+        waiter.send_command("BLPOP", *keys, 0)
+        assert client.command("BLPOP", *keys, 0.1) is None
+        newer.stop()
+        assert client.command("RPUSH", keys[2], "job") == 1
+        assert waiter.reply() == [keys[2].encode(), b"job"]
+
+
+@case(timeout=2400, full_only=True)
 def users_are_refused_until_every_server_can_check_them():
     made = ReplicatedCluster(1, 2)
     with with_programs(made, previous_programs(BEFORE_MOVES), [made["b1"]]) as cluster, cluster.proxy.connect("admin") as admin:
